@@ -1,26 +1,26 @@
 export type ConsensusErrorCode =
-  /** This member does not lead and could not reach the one that does. */
+  /** This member is not the leader, and could not reach the leader. */
   | 'NotLeader'
-  /** No majority of voters answers. */
+  /** The voters have no quorum. */
   | 'NoQuorum'
-  /** The revision asked for is older than the history that is kept. */
+  /** The requested revision has been compacted. */
   | 'Compacted'
   /** The deadline passed before the request was sent to the database: nothing was written. */
   | 'Timeout'
-  /** The request was sent, the answer lost: it may or may not have been written. */
+  /** The request was sent, but the response was lost. It may or may not have been written. */
   | 'Unknown'
   /** The caller's term is over: another member leads now. */
   | 'Fenced'
-  /** The database makes another change of its members: nothing was done. */
+  /** Another Raft configuration change is in progress. Nothing was changed. */
   | 'Busy'
   /** A queue is full. */
   | 'Overloaded'
-  /** The disks of too many voters are nearly full for a write that is no deletion: nothing was written. */
+  /** Too many voters have nearly full disks to accept a write other than a deletion. Nothing was written. */
   | 'NoSpace'
   /** The store is shutting down. */
   | 'Closed';
 
-/** The store cannot serve. A failed compare-and-set is not an error but a `Conflict` result. */
+/** The store cannot serve the request. A failed compare-and-set is not an error, but a `conflict` result. */
 export class ConsensusError extends Error {
   override readonly name = 'ConsensusError';
   readonly code: ConsensusErrorCode;

@@ -34,13 +34,14 @@ import { createTransactionIds } from './store/transaction-ids.ts';
 
 const databaseName = 'dqlite';
 const reserveName = 'reserve';
-// Who belongs to the cluster, and who does no more.
+// The prefix of the membership keys: peers and tombstones.
 const internalPrefix = '/muster/';
 const defaultPatienceMs = 3_000; // two elections
-// A new leader waits out the lease of the former one, so all members need the same, also those of earlier releases.
+// A new leader waits for the previous leader's lease to expire, so all members must use the same value, across releases
+// too.
 const defaultLeaseMs = 100;
 const leaseLatencies = 5;
-// A cluster of up to nine members has no second hop, which costs a millisecond and saves little there.
+// Clusters of up to nine members use no hubs. The extra hop costs a millisecond, and would save little at that size.
 const defaultDirectSpares = 4;
 const bootstrapLimitMs = 30_000;
 
@@ -120,7 +121,7 @@ class MemberConsensus implements Consensus {
     await refuseSecondBootstrap(databaseDir, this.#options);
     const peersPath = join(dataDir, 'peers.json');
     const known = await readPeersFile(peersPath);
-    // What is known by itself is newer than what a joiner was told, also when it was told again.
+    // `peers.json` takes precedence, because it is newer than the list received on joining, even after a repeated join.
     const start = [...this.#options.initialPeers, ...known, self].map((peer) => [peer.id, peer] as const);
     const peers = new StoredPeerDirectory([...new Map(start).values()]);
     const state = this.#state;
@@ -154,7 +155,7 @@ class MemberConsensus implements Consensus {
     await registration.done(deadline.signal);
   }
 
-  /** Makes what follows the leader, or leads; nothing of it works yet. */
+  /** Creates the components for leading and following, without starting them. */
   #connect(engine: Engine, peers: PeerDirectory): Connected {
     const { self, tls, clock, logger } = this.#options;
     const { database } = engine;
@@ -255,7 +256,7 @@ class MemberConsensus implements Consensus {
     this.#serveApi = serve;
   }
 
-  /** While a part of the member starts or stops, clients see a closed connection and try again. */
+  /** While a component is starting or stopping, its connections are closed and clients retry. */
   get #routes(): MemberListenerRoutes {
     return {
       api: (socket, remote) => {
@@ -317,7 +318,7 @@ class MemberConsensus implements Consensus {
     });
   }
 
-  /** Last started is first stopped. */
+  /** Registers a cleanup. Cleanups run in reverse order. */
   #onClose(close: () => Promise<void> | void): void {
     this.#closers.push(close);
   }
@@ -343,7 +344,10 @@ interface Running {
   readonly office: LeaveOffice;
 }
 
-/** dqlite founds a new cluster on an empty directory of node 1, which after a loss of that directory would be a second one. */
+/**
+ * dqlite bootstraps a new cluster if node 1 starts with an empty directory. If the directory was lost, that would create a
+ * second cluster.
+ */
 async function refuseSecondBootstrap(databaseDir: string, options: ConsensusOptions): Promise<void> {
   if (options.bootstrap || options.self.id !== '1') return;
   try {

@@ -10,7 +10,7 @@ export interface ReadBackup {
   readonly files: ReadonlyMap<string, string>;
 }
 
-/** Reads a backup whole, or throws one sentence that says what is wrong with it; completes "the file …". */
+/** Reads and verifies a whole backup. The error message is one sentence about the file, which it calls "it". */
 export function readBackup(archive: Buffer): ReadBackup {
   const files = parseTar(archive);
   const manifest = parseManifest(files.get(manifestName));
@@ -34,7 +34,7 @@ export function readBackup(archive: Buffer): ReadBackup {
 }
 
 function parseManifest(content: Buffer | undefined): BackupManifest {
-  const manifest = parseJson(content?.toString() ?? '') as BackupManifest | undefined; // its format is checked, and then its checksums
+  const manifest = parseJson(content?.toString() ?? '') as BackupManifest | undefined; // the format is checked below, and the checksums by the caller
   if (manifest?.format === backupFormat) return manifest;
   const said =
     typeof manifest?.format === 'string' ? `its format is ${String(manifest.format)}` : 'it has no manifest';

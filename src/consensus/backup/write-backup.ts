@@ -19,10 +19,12 @@ export interface Backup {
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
-// So many lines are a few milliseconds of work: requests are answered in between.
+// This many lines take a few milliseconds to format. The event loop runs between chunks.
 const linesAtOnce = 256;
 
-/** A tar archive with the manifest first. The entries are gone through twice, since it names their checksum. */
+/**
+ * Creates a tar archive with the manifest first. The entries are formatted twice, because the manifest has their checksum.
+ */
 export async function createBackup({ manifest, entries, files, nowMs }: BackupContent): Promise<Backup> {
   const sorted = entries.toSorted((a, b) => a.revision - b.revision);
   const described = [

@@ -75,14 +75,14 @@ const leadershipLostCode = 10_506;
 // dqlite answers membership requests with plain SQLITE_ERROR-like codes and these words.
 const notLeaderText = /not (the )?leader|leadership lost|lost leadership/i;
 
-// The words of Raft for a change that comes while another one is being made.
+// Raft's error message for a configuration change that is requested while another is in progress.
 const configurationBusyText = /configuration change is already in progress/i;
 
 export function isConfigurationBusy(error: unknown): boolean {
   return error instanceof DatabaseError && configurationBusyText.test(error.message);
 }
 
-/** The node does not lead (any more). Whether a statement took effect is not known for `leadership lost`. */
+/** Whether the node is not, or is no longer, the leader. After `leadership lost`, the statement's outcome is unknown. */
 export function isNotLeader(error: unknown): boolean {
   if (!(error instanceof DatabaseError)) return false;
   return (

@@ -47,19 +47,20 @@ export const defaultLatencyMs = 45;
 
 const defaultTiming: EngineTiming = {
   networkLatencyMs: defaultLatencyMs,
-  // Up to both together stay in memory, 4 kB to 300 kB each. A member that was away for longer than the trailing ones
-  // gets the whole database. Always set together: trailing alone would mean a snapshot for each entry.
+  // Up to the sum of both stays in memory, at 4 kB to 300 kB per entry. A member that lags by more than the trailing
+  // entries gets the whole database. Always set both: setting only `snapshotTrailing` would cause a snapshot for every
+  // entry.
   snapshotThreshold: 512,
   snapshotTrailing: 512,
-  lockWaitMs: 11_000, // the helper's own limit for a stop, and a little
+  lockWaitMs: 11_000, // the helper's own stop timeout, plus a margin
 };
 
 const readyTimeoutMs = 30_000; // a large log is replayed before the node is ready
-const stopTimeoutMs = 12_000; // longer than the helper's own limit, so that it can say what was wrong
+const stopTimeoutMs = 12_000; // longer than the helper's own timeout, so that it can report the cause
 const firstRestartMs = 200;
 const maxRestartMs = 10_000;
 const pulseMs = 3_000;
-const healthyMs = 30_000; // a helper that ran this long may be restarted at once again
+const healthyMs = 30_000; // the restart backoff is reset after the helper has run this long
 
 /** The helper process with the dqlite node, kept running until `close`. */
 export interface Engine {
@@ -77,7 +78,7 @@ export interface Engine {
   close(): Promise<void>;
 }
 
-/** Resolves when the node accepts connections. Rejects with the helper's own sentence when it cannot start. */
+/** Resolves when the node accepts connections. Rejects with the helper's error message if it cannot start. */
 export async function startEngine(options: EngineOptions): Promise<Engine> {
   await mkdir(options.directory, { recursive: true, mode: 0o700 });
   const supervisor = new EngineSupervisor(options);
@@ -120,12 +121,12 @@ class EngineSupervisor implements Engine {
   /** Starts the helper and waits for its ready line. */
   async launch(): Promise<void> {
     const { logger, clock, helperPath } = this.#options;
-    // The channel is for connections of other members: nothing else of Node can give one away.
+    // The IPC channel passes other members' connections to the helper. Node has no other way to pass a socket.
     const child = spawn(helperPath, helperArguments(this.#options), {
       stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
-    }) as ChildProcessByStdio<Writable, Readable, Readable>; // which is what three pipes make
+    }) as ChildProcessByStdio<Writable, Readable, Readable>; // guaranteed by the three pipes
     this.#child = child;
-    child.stdin.on('error', () => undefined); // it has ended, and its end is what counts
+    child.stdin.on('error', () => undefined); // the helper has exited, which the close handler deals with
     if (this.#raft !== undefined) sendIdentity(child, this.#raft);
     this.#readyAtMs = undefined;
     let complaint: string | undefined;
@@ -194,7 +195,10 @@ class EngineSupervisor implements Engine {
     });
   }
 
-  /** The helper stops when these do. Otherwise its node would go on leading for a musterd that hangs, and nobody could write. */
+  /**
+   * Sends the heartbeats without which the helper exits. Otherwise its node would stay the leader while musterd hangs, and
+   * block all writes.
+   */
   #pulse(child: ChildProcess): void {
     if (child.stdin?.writable !== true) return;
     const { clock } = this.#options;
@@ -219,7 +223,7 @@ class EngineSupervisor implements Engine {
     try {
       await this.launch();
     } catch {
-      // The helper's complaint is logged and its end has scheduled the next try.
+      // The helper's error has been logged, and its exit has scheduled the next attempt.
     }
   }
 }

@@ -10,7 +10,7 @@ export interface HelperCommand {
   readonly limitMs: number;
 }
 
-/** Runs one command of `muster-dqlite` to its end. */
+/** Runs one `muster-dqlite` command to completion. */
 export async function runHelper({ helperPath, args, doing, limitMs }: HelperCommand): Promise<void> {
   const child = spawn(helperPath, args, {
     stdio: ['pipe', 'ignore', 'pipe'],
@@ -38,7 +38,7 @@ interface SoleVoter {
 
 const rewriteLimitMs = 60_000; // it reads the whole log
 
-/** Makes the log of a database that does not run begin again with one voter. The entries stay. */
+/** Rewrites the Raft configuration of a stopped database so that it has a single voter. The log entries are kept. */
 export async function makeSoleVoter({ helperPath, directory, id }: SoleVoter): Promise<void> {
   const address = `member:${id}`;
   const place = ['--dir', directory, '--id', id, '--address', address];
@@ -50,12 +50,12 @@ export async function makeSoleVoter({ helperPath, directory, id }: SoleVoter): P
   });
 }
 
-/** Longer than a helper whose musterd was killed takes to stop: it closes its segments, and cuts them to size. */
+/** Longer than a helper needs to close and truncate its segments after its musterd was killed. */
 const stopLimitMs = 15_000;
 
 /**
- * Resolves when no helper works on the directory. To be called before its files are copied: a copy of a file that
- * shrinks meanwhile is damaged, and libuv's never ends.
+ * Resolves when no helper is using the directory. Call it before copying the files: the copy of a file that shrinks
+ * meanwhile is corrupt, and libuv's copy never finishes.
  */
 export async function waitUntilUnused(helperPath: string, directory: string): Promise<void> {
   await runHelper({

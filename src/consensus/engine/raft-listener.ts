@@ -11,7 +11,7 @@ export interface RaftIdentity {
   readonly peers: readonly Peer[];
 }
 
-/** Tells the helper who it is. In this order: the list of members is what it waits for. */
+/** Sends the helper its TLS identity, then the member list. The order matters, because the helper waits for the list. */
 export function sendIdentity({ stdin }: ChildProcess, { tls, peers }: RaftIdentity): void {
   const encode = (pem: string): string => Buffer.from(pem).toString('base64');
   stdin?.write(`identity ${encode(tls.certPem)} ${encode(tls.keyPem)}\n${formatMembers(peers)}`);
@@ -21,13 +21,13 @@ export function sendMembers({ stdin }: ChildProcess, peers: readonly Peer[]): vo
   stdin?.write(formatMembers(peers));
 }
 
-/** Gives a connection away: afterwards this process has it no more. */
+/** Passes a socket to the helper. This process can no longer use it afterwards. */
 export function sendConnection(helper: ChildProcess, socket: Socket, hello: Buffer): void {
   if (!helper.connected) {
     socket.destroy();
     return;
   }
-  // Without a helper to take it the connection ends, and the other member dials again.
+  // If the send fails, the connection is closed and the other member reconnects.
   helper.send({ hello: hello.toString('base64') }, socket, {}, () => undefined);
 }
 

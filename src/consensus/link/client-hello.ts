@@ -1,7 +1,7 @@
-/** What the member listener has to know of a connection before it decides who terminates its TLS. */
+/** What the member listener needs from a ClientHello to choose the component that terminates TLS. */
 export type HelloScan =
   | { readonly kind: 'incomplete' }
-  /** Not TLS, or damaged: whoever terminates TLS will say so to the client. */
+  /** Not TLS, or malformed. The component that terminates TLS reports the error to the client. */
   | { readonly kind: 'unreadable' }
   | { readonly kind: 'hello'; readonly protocols: readonly string[] };
 
@@ -10,7 +10,7 @@ const clientHello = 1;
 const alpnExtension = 16;
 const recordHeaderBytes = 5;
 const handshakeHeaderBytes = 4;
-// With post-quantum keys a hello has about 2 kB; each new piece of it is read from the start.
+// A hello with post-quantum keys is about 2 kB. The limit bounds the cost of parsing it again for each new chunk.
 const maxHelloBytes = 16 * 1024;
 
 const unreadable: HelloScan = { kind: 'unreadable' };
@@ -30,7 +30,7 @@ export function scanClientHello(bytes: Buffer): HelloScan {
     const body = handshake.subarray(handshakeHeaderBytes, handshakeHeaderBytes + length);
     return { kind: 'hello', protocols: readProtocols(body) };
   } catch (error) {
-    // Buffer reads past the end throw a RangeError: the lengths inside contradict each other.
+    // A read past the end throws a RangeError, which means that the length fields are inconsistent.
     if (error instanceof RangeError) return unreadable;
     throw error;
   }
@@ -40,7 +40,7 @@ function incompleteOrTooLong(bytes: Buffer): HelloScan {
   return bytes.length > maxHelloBytes ? unreadable : { kind: 'incomplete' };
 }
 
-/** The payloads of the leading handshake records, one after the other; undefined when another type comes first. */
+/** Concatenates the payloads of the leading handshake records. Returns undefined if the first record has another type. */
 function joinHandshakeRecords(bytes: Buffer): Buffer | undefined {
   const payloads: Buffer[] = [];
   let offset = 0;

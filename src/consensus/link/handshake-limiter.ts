@@ -7,12 +7,12 @@ export interface HandshakeLimits {
   readonly timeoutMs: number;
 }
 
-/** Takes a connection in; the answer lets it go on. One that stays too long is destroyed. */
+/** Starts tracking a connection, and returns a function that releases it. One that is not released in time is destroyed. */
 export type HandshakeLimiter = (connection: Duplex) => () => void;
 
 /**
- * Where connections are until they have shown who they are. When it is full the one that waited longest
- * has to go: an honest client is through in milliseconds, and a crowd of silent ones cannot lock it out.
+ * Limits the connections that have not finished their handshake. At the limit, the oldest one is dropped: a legitimate
+ * client needs only milliseconds, so many idle connections cannot lock it out.
  */
 export function createHandshakeLimiter(clock: Clock, limits: HandshakeLimits): HandshakeLimiter {
   const leaves = new Map<Duplex, () => void>();

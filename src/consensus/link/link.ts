@@ -14,16 +14,16 @@ export interface Link {
   close(): Promise<void>;
 }
 
-// What is on its way to a client when the member stops; nobody waits longer for a slow one.
+// How long open connections may drain when the member stops.
 const drainMs = 500;
 
-/** Resolves when the port is open. Rejects when it is taken, or an address is not this host's. */
+/** Resolves when the port is open. Rejects if it is in use, or if the address does not belong to this host. */
 export async function startLink(listen: HostPort, routes: MemberListenerRoutes, clock: Clock): Promise<Link> {
   const sockets = new Set<Socket>();
   const listener = createMemberListener(clock, {
     ...routes,
     raft(socket, hello) {
-      // A socket that was given away is never heard of again.
+      // A socket that is passed to the helper emits no more events here.
       sockets.delete(socket);
       routes.raft(socket, hello);
     },
@@ -41,7 +41,7 @@ export async function startLink(listen: HostPort, routes: MemberListenerRoutes, 
   return {
     port: portOf(listener),
     async close() {
-      // Its own end is not waited for: it would count sockets that were given to the database helper.
+      // Do not wait for the server's close event, which would also wait for sockets passed to the database helper.
       listener.close();
       const drained = Promise.all([...sockets].map((socket) => ended(socket)));
       await Promise.race([drained, clock.sleep(drainMs)]);

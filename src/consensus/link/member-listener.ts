@@ -18,19 +18,19 @@ export interface MemberListenerRoutes {
   readonly raft: (socket: Socket, hello: Buffer) => void;
 }
 
-// A client with a thousand requests at once connects for all of them before it speaks on any, and takes seconds for that. A
-// connection that is silent costs some kilobytes.
+// A client with a thousand concurrent requests opens all its connections before it sends on any, which takes seconds. An
+// idle connection costs only a few kilobytes.
 const hellos = { connections: 4_096, timeoutMs: 30_000 };
 const keepAliveMs = 10_000;
 
-/** The member's one port. It reads only as much as tells who terminates the TLS. */
+/** Creates the member's single listener. It reads only the ClientHello, to choose the component that terminates TLS. */
 export function createMemberListener(clock: Clock, routes: MemberListenerRoutes): Server {
   const waitForHello = createHandshakeLimiter(clock, hellos);
   const listener = createServer(
     { noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs },
     (socket) => {
       const leave = waitForHello(socket);
-      // Errors of a stranger's connection concern nobody else.
+      // An error on an unauthenticated connection only closes that connection.
       const drop = (): void => {
         socket.destroy();
       };
@@ -59,15 +59,15 @@ function readHello(socket: Socket, decide: (protocols: readonly string[], hello:
     const scan = scanClientHello(received);
     if (scan.kind === 'incomplete') return;
     socket.off('readable', read);
-    // What is not TLS goes to the API server too: it answers a plain HTTP request with a sentence.
+    // Non-TLS traffic also goes to the API server, which answers a plain HTTP request with an explanation.
     decide(scan.kind === 'hello' ? scan.protocols : [], received);
   };
   socket.on('readable', read);
 }
 
 /**
- * A connection that cannot be accepted, because the process has too many files open, is an error of the whole server,
- * which ends the process where nobody listens. The next one may be accepted again.
+ * A failed accept, as when the process has too many open files, is emitted as an error of the server and would crash the
+ * process if unhandled. Later accepts may succeed.
  */
 export function ignoreAcceptErrors(server: Server): Server {
   return server.on('error', () => undefined);

@@ -8,17 +8,17 @@ export interface TlsMaterial {
   readonly keyPem: string;
 }
 
-/** Application protocols (ALPN) that members speak with each other on their one port. */
+/** The ALPN protocols that members use with each other on their single port. */
 export const raftProtocol = 'muster-raft/1';
 export const peerProtocol = 'muster-peer/1';
 
-/** SHA-256 of the public key that the other side proved to hold; undefined when it showed no certificate. */
+/** Returns the SHA-256 of the public key that the peer proved to hold, or undefined if it presented no certificate. */
 export function presentedKey(socket: TLSSocket): string | undefined {
   try {
     const certificate = readPeerCertificate(socket);
     return certificate === undefined ? undefined : publicKeySha256(certificate);
   } catch {
-    return undefined; // A stranger's key may be of a kind that cannot be written down: then it is nobody's here.
+    return undefined; // An unknown client's key may be of a type that cannot be exported. No member has such a key.
   }
 }
 

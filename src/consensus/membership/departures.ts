@@ -1,8 +1,8 @@
 import type { Clock } from '../../base/clock.ts';
 
 /**
- * Members that have said that they are stopping, until they are back. Soft state of the leader, as what it heard is:
- * whoever stops tells the next one again.
+ * The members that have announced a stop and have not yet returned. This is the leader's soft state: a stopping member
+ * announces itself again to the next leader.
  */
 export class Departures {
   readonly #clock: Pick<Clock, 'after'>;
@@ -18,7 +18,7 @@ export class Departures {
     return this.#names;
   }
 
-  /** Answers whether nothing is left to be done for the member before it stops; false when that takes longer. */
+  /** Records that the member is stopping. Resolves with true once it is released, or with false after `waitMs`. */
   async announce(name: string, waitMs: number): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     this.#settle(name, false);
@@ -31,7 +31,7 @@ export class Departures {
     return isDone;
   }
 
-  /** Lets those go that wait for it; they are still on their way. */
+  /** Lets these members proceed with their stop. They stay listed as departing. */
   release(names: ReadonlySet<string>): void {
     for (const name of names) this.#settle(name, true);
   }
@@ -45,7 +45,7 @@ export class Departures {
     for (const name of [...this.#names]) this.returned(name);
   }
 
-  /** Calls back when one more is about to stop. The answer unsubscribes. */
+  /** Calls back when a member announces a stop. Returns a function that unsubscribes. */
   subscribe(told: () => void): () => void {
     this.#listeners.add(told);
     return () => this.#listeners.delete(told);

@@ -18,15 +18,15 @@ export interface LeaveOfficeOptions {
   readonly logger: Logger;
 }
 
-// Of a host that is short of everything: it takes half a second otherwise. Who stops with a vote that nobody has taken over
-// may take the majority along, until it is back.
+// Sized for an overloaded host; leaving normally takes half a second. A member that stops before its vote is reassigned can
+// cost the cluster its quorum until it returns.
 const leaveLimitMs = 15_000;
-// A candidate that has just come back has to be connected with first.
+// Includes the time to connect to a candidate that has just come back.
 const replaceLimitMs = 6_000;
 const handOverLimitMs = 3_000;
 const heirSilenceMs = 3_000; // a voter that was silent for longer would not take over
 
-/** What a member does for the others before it stops. None of it ever rejects: it stops all the same. */
+/** Hands over a member's Raft duties before it stops. No method rejects, because the member stops in any case. */
 export class LeaveOffice {
   readonly #options: LeaveOfficeOptions;
 
@@ -34,14 +34,15 @@ export class LeaveOffice {
     this.#options = options;
   }
 
-  /** Gives leadership and, where another can take it, the vote to others. */
+  /** Transfers the leadership, and the vote too if another member can take it. */
   async leave(): Promise<void> {
     const { clock, logger, membership, isLeading, reportLeader } = this.#options;
     if (membership.peers.list().length < 2) return;
     const startedMs = clock.monotonicMs();
     using deadline = createDeadline(clock, leaveLimitMs, 'leaving office');
     try {
-      // Otherwise the next leader would be asked for what this one knows already to be impossible.
+      // If this member leads and found no replacement for its vote, do not ask the next leader, which would find none
+      // either.
       const wasLeading = isLeading();
       const isNewsToNext = !wasLeading || (await this.#replaceSelf(deadline.signal));
       await this.handOver();
@@ -53,19 +54,22 @@ export class LeaveOffice {
     }
   }
 
-  /** Gives leadership to another voter, where this member has it. */
+  /** Transfers the leadership to another voter, if this member is the leader. */
   async handOver(): Promise<void> {
     if (!this.#options.isLeading()) return;
     try {
       await this.#transferToHeir();
     } catch (error) {
-      // The others may be stopping too, or gone: then they elect, or nobody is left to lead.
+      // The other members may be stopping or gone too. Any that remain hold an election.
       const fields = { cause: describeError(error) };
       this.#options.logger.info(fields, 'stopping before leadership was handed over');
     }
   }
 
-  /** A member that leads announces to itself that it goes. Answers whether the next leader has to be told as well. */
+  /**
+   * Announces the leader's stop to itself. Returns whether a voter was added, in which case the next leader must be
+   * notified too.
+   */
   async #replaceSelf(parent: AbortSignal): Promise<boolean> {
     const { clock, membership, announce } = this.#options;
     const doing = 'replacing the vote of this member';
@@ -86,8 +90,8 @@ export class LeaveOffice {
     const voters = nodes
       .filter(({ role, isLeader }) => role === 'voter' && !isLeader)
       .map(({ name }) => name);
-    // Who has followed for longest: a node that has just come back may not have reached the others yet, whose
-    // votes it needs; its first election would fail.
+    // Prefer the longest-connected follower. A node that has just returned may not yet have reached the other voters, and
+    // would lose its first election.
     const heir = followers().find((name) => {
       const isStaying = !membership.departures.names.has(name);
       return isStaying && voters.includes(name) && (heard.get(name) ?? Infinity) < heirSilenceMs;

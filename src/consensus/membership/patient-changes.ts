@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import { type DatabaseConnection, isConfigurationBusy } from '../engine/database.ts';
 
-/** What changes of the Raft configuration are made with. */
+/** The dqlite operations that read and change the Raft configuration. */
 export type ConfigurationChanges = Pick<
   DatabaseConnection,
   'addNode' | 'assignRole' | 'cluster' | 'removeNode' | 'transfer'
@@ -11,7 +11,7 @@ export type ConfigurationChanges = Pick<
 const patienceMs = 5_000; // a voter that is being promoted has to catch up first
 const pauseMs = 50;
 
-/** Raft changes its configuration one step at a time and refuses who comes meanwhile; here they wait for their turn. */
+/** Raft allows one configuration change at a time, and rejects concurrent ones. This wrapper retries them instead. */
 export function makePatient(database: ConfigurationChanges, clock: Clock): ConfigurationChanges {
   const wait = async (doing: string, signal: AbortSignal, change: () => Promise<void>): Promise<void> => {
     const endMs = clock.monotonicMs() + patienceMs;

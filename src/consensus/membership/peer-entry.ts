@@ -6,11 +6,11 @@ export const peersPrefix = '/muster/peers/';
 export const tombstonesPrefix = '/muster/tombstones/';
 export const epochKey = '/muster/epoch';
 
-/** Why an id can never come back. */
+/** Why a Raft id was retired. */
 export type TombstoneReason =
   /** The member was removed from the cluster. */
   | 'removed'
-  /** The member lives on under another id, because its database was lost or has to be filled again. */
+  /** The member continues under another id, because its database was lost or must be replicated again. */
   | 'replaced'
   /** The cluster was restored from a backup on another host. */
   | 'restored';
@@ -46,7 +46,7 @@ export function encodeTombstone(
   return Buffer.from(JSON.stringify(tombstone));
 }
 
-/** Those of earlier releases say no reason: they were all written by a removal. */
+/** Tombstones from earlier releases have no reason. All of those were written by a removal. */
 export function decodeTombstone(value: Uint8Array): Tombstone {
   const tombstone = JSON.parse(Buffer.from(value).toString('utf8')) as Peer & Partial<Tombstone>;
   return { ...tombstone, reason: tombstone.reason ?? 'removed' };
@@ -58,7 +58,6 @@ export function decodeEpoch(value: Uint8Array): Epoch {
 
 export function encodePeer(peer: Peer): Uint8Array {
   const { id, name, formerName, address, publicKeySha256, failureDomain } = peer;
-  // What is undefined is left out.
   return Buffer.from(JSON.stringify({ id, name, formerName, address, publicKeySha256, failureDomain }));
 }
 
@@ -66,7 +65,7 @@ export function decodePeer(value: Uint8Array): Peer {
   return JSON.parse(Buffer.from(value).toString('utf8')) as Peer;
 }
 
-/** 63 random bits: never used twice, also after the cluster was restored from a copy. 0 and 1 have a meaning. */
+/** Returns 63 random bits, so that an id is never reused, even after a restore. The ids 0 and 1 are reserved. */
 export function createNodeId(): string {
   const id = randomBytes(8).readBigUInt64BE() >> 1n;
   return id > 1n ? id.toString() : createNodeId();

@@ -6,7 +6,7 @@ import { systemCodeOf } from '../../base/system-code-of.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import type { Peer, PeerDirectory } from './membership.ts';
 
-/** The mirror of the directory for the time before the store answers; empty when there is none yet. */
+/** Reads the copy of the peer directory that is used until the store is available. Returns an empty list if there is none. */
 export async function readPeersFile(path: string): Promise<readonly Peer[]> {
   try {
     return JSON.parse(await readFile(path, 'utf8')) as readonly Peer[];
@@ -23,7 +23,7 @@ export async function writePeersFile(path: string, peers: readonly Peer[]): Prom
   await rename(draft, path);
 }
 
-/** Keeps the file equal to the directory. The answer stops it and waits for the last write. */
+/** Keeps the file in sync with the peer directory. Returns a function that stops this and waits for the last write. */
 export function mirrorPeers(path: string, directory: PeerDirectory, logger: Logger): () => Promise<void> {
   let written = '';
   let writing = Promise.resolve();

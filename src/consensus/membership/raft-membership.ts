@@ -62,7 +62,8 @@ export class RaftMembership implements Membership {
       role,
       isLeader: id === this.#options.self.id,
     }));
-    // After the loss of the quorum they belong to the cluster, and come into the configuration when they are back.
+    // After a recovery from quorum loss, members remain in the directory but re-enter the Raft configuration only when they
+    // return.
     const isMissing = (peer: Peer): boolean => nodes.every(({ id }) => id !== peer.id);
     const missing = this.peers.list().filter(isMissing);
     return [
@@ -84,7 +85,7 @@ export class RaftMembership implements Membership {
 
   async remove(name: string, signal: AbortSignal, options: RemoveOptions = {}): Promise<void> {
     await this.#change(`removing member ${name}`, signal, async (database) => {
-      // Struck off last: who is not in the directory has been removed, and whoever asks again has not seen it yet.
+      // The directory entry is deleted last, so a missing entry means that the removal is complete and this is a repeat.
       const peer = this.peers.findByName(name);
       if (peer === undefined) return;
       const node = await findNode(database, peer.id, signal);
@@ -106,7 +107,7 @@ export class RaftMembership implements Membership {
       }
       const node = await findNode(database, id, signal);
       if (node !== undefined) {
-        // Its vote goes first: from here on no majority counts on a log that is lost.
+        // Remove its vote first, so that no quorum relies on the lost log.
         await changeRole(database, node, 'spare', signal);
         await database.removeNode(id, signal);
       }
@@ -176,7 +177,10 @@ export class RaftMembership implements Membership {
     });
   }
 
-  /** The caller's signal often ends with this member's term, which is before the transfer is asked for. */
+  /**
+   * Uses its own deadline, because the caller's signal often aborts with this member's term, which ends before the
+   * transfer.
+   */
   async #handOver(name: string, id: string, database: ConfigurationChanges): Promise<void> {
     const { keeper, clock } = this.#options;
     using deadline = createDeadline(clock, transferLimitMs, `transferring leadership to member ${name}`);
@@ -192,7 +196,7 @@ export class RaftMembership implements Membership {
     const silences = this.peers.list().flatMap(({ id, name }): (readonly [string, number])[] => {
       if (id === self.id) return [[name, 0]];
       const lastMs = heard.get(name);
-      // What was heard in an earlier term of this member says nothing about the time in between.
+      // Ignore contacts from before this term: they do not show whether the member was reachable since.
       return lastMs === undefined || lastMs < term.startedMs ? [] : [[name, Math.max(0, nowMs - lastMs)]];
     });
     return new Map(silences);
@@ -211,12 +215,12 @@ export class RaftMembership implements Membership {
     try {
       return await this.#onLeader(doing, signal, run);
     } finally {
-      // What failed may have been done halfway.
+      // Notify on failure too, because the change may have been partly applied.
       for (const changed of [...this.#listeners]) changed();
     }
   }
 
-  /** Uses a connection of its own: a promotion waits for the node to catch up, and commits must not. */
+  /** Uses a separate connection, because a promotion waits for the node to catch up and must not block commits. */
   async #onLeader<T>(
     doing: string,
     signal: AbortSignal,
@@ -271,7 +275,10 @@ export class RaftMembership implements Membership {
     await this.#options.store.commit({ conditions: [], operations }, signal);
   }
 
-  /** A leader that gives up its own vote would stop the cluster; the next leader does the rest. */
+  /**
+   * If `peer` is this leader, transfers the leadership and throws, so that the next leader makes the change. A leader that
+   * gave up its own vote would stop the cluster.
+   */
   async #leaveOffice(peer: Peer, database: ConfigurationChanges, signal: AbortSignal): Promise<void> {
     if (peer.id !== this.#options.self.id) return;
     const voters = (await database.cluster(signal)).filter(({ role }) => role === 'voter');

@@ -25,7 +25,7 @@ export interface Registration {
 const attemptLimitMs = 10_000;
 const pauseMs = 1_000;
 
-/** Brings this member's entry in the directory up to date: its address may have changed since. */
+/** Updates this member's entry in the peer directory, because its address may have changed. */
 export function registerSelf(options: RegisterSelfOptions): Registration {
   const closing = new AbortController();
   const registered = Promise.withResolvers<undefined>();
@@ -45,7 +45,7 @@ async function run(options: RegisterSelfOptions, signal: AbortSignal, done: () =
     while (!(await tryOnce(options, signal))) await clock.sleep(pauseMs, signal);
     done();
   } catch (error) {
-    // Only the end of the wait gets here: what an attempt throws is the reason for the next one.
+    // Only an aborted sleep gets here. Errors of an attempt cause a retry.
     logger.debug({ member: self.name, cause: describeError(error) }, 'stopped registering this member');
   }
 }
@@ -70,7 +70,7 @@ async function attempt(
   const key = peersPrefix + self.id;
   const stored = store.get(key);
   if (stored === undefined && !bootstrap) return false;
-  // The name is the cluster's to say: this member may have been renamed, and not know it yet.
+  // Keep the stored name, because this member may have been renamed without knowing it yet.
   const value = encodePeer(stored === undefined ? self : withNamesOf(decodePeer(stored.value), self));
   if (stored !== undefined && Buffer.compare(stored.value, value) === 0) return true;
   const conditions = [{ key, revision: stored?.revision ?? 0 }];

@@ -3,8 +3,8 @@ import type { Peer, PeerDirectory } from './membership.ts';
 import { decodePeer, peersPrefix } from './peer-entry.ts';
 
 /**
- * The peers as the store has them. Until this member's store holds any, those that it was started
- * with: without them it could not reach the others to fill its store.
+ * The peers in the store. Until this member's store has any, it lists the peers that it was started with, which it needs to
+ * reach the others and fill its store.
  */
 export class StoredPeerDirectory implements PeerDirectory {
   readonly #listeners = new Set<() => void>();
@@ -36,7 +36,7 @@ export class StoredPeerDirectory implements PeerDirectory {
     return () => this.#listeners.delete(changed);
   }
 
-  /** Reads the store from now on, also across snapshots, which end a watch. */
+  /** Follows the store from now on. Restarts the watch when a snapshot ends it. */
   follow(store: StoreReader): void {
     this.#read(store);
     store.watch(
@@ -60,7 +60,10 @@ export class StoredPeerDirectory implements PeerDirectory {
   }
 }
 
-/** The store has the old address until the member has registered the new one, for which it has to be reached. */
+/**
+ * Keeps an address that was edited offline. The store has the old one until that member, which must be reachable for this,
+ * registers the new one.
+ */
 function keepEdited(stored: Peer, edited: Peer | undefined): Peer {
   if (edited === undefined || edited.address === stored.address) return stored;
   return { ...stored, address: edited.address, isEdited: true };

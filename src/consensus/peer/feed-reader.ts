@@ -6,10 +6,10 @@ import type { StoreState } from '../store/state/store-state.ts';
 import type { Frame } from './frame.ts';
 import { decodeEntries, decodeRevisions } from './messages.ts';
 
-/** Applies what the leader pushes. Throws on a gap: the connection ends and the next one fills it. */
+/** Applies the leader's change feed. Throws on a gap, which closes the connection; the next connection fills the gap. */
 export class FeedReader {
   readonly #state: StoreState;
-  /** What was applied, for the members that follow through this one. */
+  /** Republishes the applied revisions, for members that follow through this one. */
   readonly feed = new RevisionFeed();
   #snapshot: KeySpace | undefined;
 
@@ -36,7 +36,7 @@ export class FeedReader {
         this.feed.publish([], this.#state.compactedRevision);
         break;
       default:
-      // A later release may push more; what is not understood here is not needed here.
+      // Ignore unknown topics, which a later release may add.
     }
   }
 

@@ -27,9 +27,9 @@ export class BatchFrames {
 }
 
 /**
- * Brings one follower up to date and then passes on every commit: first what it missed, from the history, and
- * where that does not reach back far enough from a snapshot of its begin, so that the follower serves the same
- * past as every other member; in chunks that wait for it. Then live batches, which do not wait.
+ * Brings a follower up to date, then streams every commit to it. Missed revisions come from the history. If that is too
+ * short, a snapshot at the compaction floor is sent first, so that the follower can serve the same history as every other
+ * member. Catch-up chunks wait for the follower to read them; live batches do not.
  */
 export async function streamToFollower(
   connection: PeerConnection,
@@ -39,7 +39,7 @@ export async function streamToFollower(
   const { term, state, frames } = options;
   let sent = fromRevision;
   if (sent < state.compactedRevision || sent > state.revision) sent = await sendSnapshot(connection, state);
-  // Nothing can be committed between the last look and the subscription: no await lies between them.
+  // No commit can be missed, because there is no await between the last revision check and the subscription.
   while (sent < state.revision && !connection.isClosed) sent = await sendHistory(connection, state, sent);
   if (connection.isClosed) return;
   connection.push(encodeFrame({ kind: 'push', topic: 'floor', compacted: state.compactedRevision }));
@@ -55,7 +55,7 @@ export async function streamToFollower(
 }
 
 async function sendSnapshot(connection: PeerConnection, state: StoreState): Promise<number> {
-  // Held from here on: the snapshot may take longer than compaction leaves its successors.
+  // Copy the history now, because it may be compacted while the snapshot is being sent.
   const { revision, entries } = state.range('', { atRevision: state.compactedRevision });
   const successors = [...state.history.after(revision)];
   connection.push(encodeFrame({ kind: 'push', topic: 'snapshot-start' }));
@@ -112,7 +112,7 @@ function* chunked<T>(items: readonly T[], weigh: (item: T) => number): Generator
   }
 }
 
-/** The first items, at least one, within the limits of one frame. */
+/** Returns as many leading items as fit in one frame, and at least one. */
 function takeChunk<T>(items: Iterable<T>, weigh: (item: T) => number): readonly T[] {
   const chunk: T[] = [];
   let bytes = 0;

@@ -11,12 +11,12 @@ export type Header = Readonly<Record<string, unknown>> & { readonly kind: FrameK
 export type FrameKind = 'cancel' | 'failure' | 'ping' | 'push' | 'request' | 'response';
 
 const prefixBytes = 8;
-// Larger than any batch or chunk we send; what claims more is not one of ours.
+// Larger than any batch or chunk that we send. A frame that claims more is invalid.
 const headerBytesLimit = 8 * 1024 * 1024;
 const payloadBytesLimit = 64 * 1024 * 1024;
 const emptyPayload = new Uint8Array(0);
 
-/** Two lengths, the header, the payload. */
+/** Encodes the header length, the payload length, the header and the payload. */
 export function encodeFrame(header: Header, payload: Uint8Array = emptyPayload): Buffer {
   const text = JSON.stringify(header);
   const headerBytes = Buffer.byteLength(text);
@@ -28,7 +28,7 @@ export function encodeFrame(header: Header, payload: Uint8Array = emptyPayload):
   return frame;
 }
 
-/** Cuts a stream of bytes into frames. Throws when the bytes cannot be frames of ours. */
+/** Splits a byte stream into frames. Throws if the bytes are not valid frames. */
 export class FrameReader {
   #chunks: Buffer[] = [];
   #buffered = 0;
@@ -50,7 +50,7 @@ export class FrameReader {
     return frames;
   }
 
-  // Joined only when a whole frame or a prefix is there, so that a long frame is copied once.
+  // Called only once a whole frame or prefix has arrived, so that a long frame is copied only once.
   #join(): Buffer {
     const bytes = this.#chunks.length === 1 ? (this.#chunks[0] as Buffer) : Buffer.concat(this.#chunks);
     this.#chunks = [bytes];
@@ -78,6 +78,6 @@ function readLengths(bytes: Buffer): readonly [number, number] {
 
 function decodeFrame(bytes: Buffer, headerBytes: number, end: number): Frame {
   const header = JSON.parse(bytes.toString('utf8', prefixBytes, prefixBytes + headerBytes)) as Header;
-  // A view: the store keeps the values, so they are copied out when they are decoded.
+  // The payload is a view. Values that the store keeps are copied out of it when they are decoded.
   return { header, payload: bytes.subarray(prefixBytes + headerBytes, end) };
 }

@@ -39,8 +39,8 @@ const reportMs = 1_000;
 const noPayload = new Uint8Array(0);
 
 /**
- * Serves other members through this one, so that the leader need not keep a connection to each. It passes on
- * the feed from its own state, and requests to the leader as they are: it decides nothing and repeats nothing.
+ * Relays between the leader and other members, so that the leader needs no connection to each. It serves the change feed
+ * from its own state and forwards requests unchanged. It makes no decisions and never retries.
  */
 export class Hub {
   readonly #options: HubOptions;
@@ -51,7 +51,7 @@ export class Hub {
     this.#options = options;
   }
 
-  /** Announces the member to the leader, whose answer tells it where it stands, and starts its stream. */
+  /** Attaches the member at the leader, starts its change feed, and returns the term, the leader and the settled revision. */
   async follow(
     connection: PeerConnection,
     peer: Peer,
@@ -65,7 +65,7 @@ export class Hub {
     const announced = { fields: { member: peer.name, session }, payload: noPayload };
     const { header: answer } = await upstream.connection.request(announced, 'attach', signal);
     const { term, leader, settledRevision } = answer;
-    // A member that is ahead of this one would be thrown back by its stream.
+    // Catch up first, because the feed would roll back a member that is ahead of this hub.
     await state.waitForRevision(Math.max(revision, settledRevision as number), signal);
     if (upstream !== this.#options.upstream() || connection.isClosed) throw notFollowing();
     this.#downstream.set(connection, { member: peer.name, session, upstream });
@@ -80,7 +80,7 @@ export class Hub {
     return { term, leader, settledRevision };
   }
 
-  /** Passes a request of a member that follows here on to the leader that it was told of. */
+  /** Forwards a downstream member's request to the leader that the member was attached to. */
   async forward(
     connection: PeerConnection,
     { header, payload }: Frame,
@@ -110,7 +110,7 @@ export class Hub {
     return upstream;
   }
 
-  /** The leader hears of its members' lives through us only. */
+  /** Reports when each downstream member was last heard. The leader has no other way to know that they are alive. */
   #scheduleReport(): void {
     this.#cancelReport ??= this.#options.clock.after(reportMs, () => {
       this.#cancelReport = undefined;

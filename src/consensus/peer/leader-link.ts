@@ -49,14 +49,15 @@ const shortPauseMs = 60;
 const maxPauseMs = 1_500;
 // An election and the start of a term are over by then.
 const unreachableRounds = 12;
-// All members that lose the leader ask at once: were each to ask all others, the handshakes of fifty members would
-// keep their hosts too busy to elect the next one.
+// All members that lose the leader search at the same time. If each asked all others, the TLS handshakes of fifty members
+// would keep the hosts too busy to elect the next leader.
 const askedARound = 3;
-// Whoever is asked keeps the question until it knows, which costs less than to be asked again and again.
+// A member that is asked for the leader may hold the request this long until it knows one, which is cheaper than polling.
 const patientMs = 1_000;
 const patientRounds = 5;
 const answerLimitMs = 1_000;
-// A new leader fills its caches, and answers late. Unless it is told, it counts this member's vote, and takes that of one who stays.
+// A new leader answers late, because it is filling its caches. If it is not notified, it counts on this member's vote and
+// demotes a voter that is staying.
 const heirLimitMs = 5_000;
 const leavePauseMs = 25;
 
@@ -66,21 +67,21 @@ export class LeaderLink {
   readonly #context: SecureContext;
   readonly #closing = new AbortController();
   #connection: PeerConnection | undefined;
-  /** Who leads the one that is followed. */
+  /** The leader, whether it is followed directly or through a hub. */
   #followed: Peer | undefined;
-  /** Whom the leader named when it was about to hand over. */
+  /** The member that the leader named as its successor before a handover. */
   #successor: string | undefined;
   #upstream: Upstream | undefined;
   #toldReplica = false;
-  /** This member is stopping: it follows on, but nobody counts on it any more. */
+  /** This member is stopping. It keeps following, but the leader no longer counts on it. */
   #isLeaving = false;
   #wake: (() => void) | undefined;
   #running: Promise<void> | undefined;
-  /** Whom another member named in this round. */
+  /** The leader that another member named in this round. */
   #told: string | undefined;
-  /** Who led until now, and does not answer any more: whoever still names it is behind. */
+  /** The previous leader, which no longer answers. A member that still names it is out of date. */
   #lost: string | undefined;
-  /** Who holds a replica, as the last leader said: they hear of the next one first. */
+  /** The members with a replica, according to the last leader. They are the first to learn of a new leader. */
   #replicas: readonly string[] = [];
 
   constructor(options: LeaderLinkOptions) {
@@ -103,15 +104,15 @@ export class LeaderLink {
     this.#running = this.#run().finally(unsubscribe);
   }
 
-  /** The leader is told when it changes; whoever follows again says it with that. */
+  /** Sends a changed disk level to the leader. A new connection includes the level in its `follow` request. */
   reportDiskLevel(): void {
     const level = this.#options.diskLevel();
     this.#upstream?.connection.push(encodeFrame({ kind: 'push', topic: 'disk', level }));
   }
 
   /**
-   * Tells the leader that this member is about to stop; answers whether that one has seen to its vote. Gives up when
-   * nobody answers for a while, and at once when nobody leads, unless somebody is just being elected.
+   * Notifies the leader that this member is about to stop. Returns whether the leader has dealt with its vote. Gives up if
+   * there is no answer for a while, or at once if there is no leader and no election is under way.
    */
   async leave(isElecting: boolean, signal: AbortSignal): Promise<boolean> {
     const { clock } = this.#options;
@@ -120,9 +121,9 @@ export class LeaderLink {
     for (let untilMs = clock.monotonicMs() + firstLimitMs; clock.monotonicMs() < untilMs;) {
       const answer = await this.#askToLeave(signal);
       if (answer?.isDone === true) return true;
-      // Somebody is at it.
+      // The leader is working on it, so extend the wait.
       if (answer !== undefined) untilMs = clock.monotonicMs() + answerLimitMs;
-      // A spare that follows through another has no vote, and no hint either.
+      // A spare that follows through a hub has neither a vote nor a leader hint.
       else if (this.#upstream === undefined && !isElecting && !this.#isLeaderKnown()) return false;
       else await clock.sleep(leavePauseMs, signal);
     }
@@ -160,7 +161,7 @@ export class LeaderLink {
     let pauseMs = shortPauseMs;
     let failedRounds = 0;
     while (!signal.aborted) {
-      // Whoever was asked to lead next is asked first, and without a pause.
+      // Try the named successor first, and without a pause.
       this.#told = this.#successor;
       const hasFollowed = !this.#options.isLeading() && (await this.#tryAll(failedRounds, signal));
       failedRounds = hasFollowed ? 0 : failedRounds + 1;
@@ -171,14 +172,17 @@ export class LeaderLink {
     }
   }
 
-  /** A leader that is cut off, or stands still, keeps its connections; the database hears of the next one sooner. */
+  /**
+   * Disconnects from a deposed leader. A partitioned or stalled leader keeps its connections open, so dqlite notices the
+   * change sooner.
+   */
   #leaveDeposed(): void {
     const hint = this.#options.leaderHint();
     if (hint === undefined || this.#followed === undefined || hint === this.#followed.id) return;
     this.#connection?.close(new Error(`the database follows a different leader than ${this.#followed.name}`));
   }
 
-  /** A spare that got a role may serve others, and the leader sends them here; one that lost it may not. */
+  /** Reports to the leader when this member gains or loses a replica, because only members with one serve as hubs. */
   #reportReplica(): void {
     const hasReplica = this.#options.leaderHint() !== undefined;
     if (this.#upstream === undefined || hasReplica === this.#toldReplica) return;
@@ -186,14 +190,14 @@ export class LeaderLink {
     this.#upstream.connection.push(encodeFrame({ kind: 'push', topic: 'replica', hasReplica }));
   }
 
-  /** While somebody is said to lead it is worth asking often: a new leader is just taking over. */
+  /** While a leader is reported, it is worth retrying quickly, because a new leader is probably just taking over. */
   #isLeaderKnown(): boolean {
     if (this.#options.isLeading()) return false;
     if (this.#options.leaderHint() !== undefined) return true;
     return this.#told !== undefined && this.#told !== this.#lost;
   }
 
-  /** Follows the first candidate that leads, until that ends; false when nobody does. */
+  /** Follows the first candidate that is the leader, until that connection ends. Returns false if none is. */
   async #tryAll(failedRounds: number, signal: AbortSignal): Promise<boolean> {
     const tried = new Set<string>();
     const ask: Ask = failedRounds < patientRounds && !this.#toldReplica ? { isPatient: true } : askLeader;
@@ -202,7 +206,7 @@ export class LeaderLink {
       if (await this.#try(peer, ask, signal)) return true;
       if (signal.aborted || this.#options.isLeading()) return false;
     }
-    // Somebody has been leading for a while whom this member cannot reach; the others may.
+    // There has been a leader for a while that this member cannot reach. Try through other members, which may reach it.
     if (this.#told === undefined || failedRounds < unreachableRounds) return false;
     return await this.#tryHubs([...this.#idsOf(this.#replicas), ...tried], signal);
   }
@@ -233,7 +237,7 @@ export class LeaderLink {
     }
   }
 
-  /** First whom the database names, then whom another member named, then a few others in any order. */
+  /** Order: the named successor, dqlite's leader, the leader that another member named, and then a few random members. */
   #nextCandidate(tried: ReadonlySet<string>): Peer | undefined {
     const { peers, self, leaderHint, random } = this.#options;
     const others = peers.list().filter(({ id }) => id !== self.id && !tried.has(id));
@@ -248,7 +252,9 @@ export class LeaderLink {
     return asked[Math.floor(random() * asked.length)];
   }
 
-  /** False when the peer does not serve; otherwise true after the connection to it, or to a hub, ended. */
+  /**
+   * Returns false if the peer cannot be followed. Otherwise returns true once the connection to it, or to a hub, has ended.
+   */
   async #follow(peer: Peer, ask: Ask, signal: AbortSignal): Promise<boolean> {
     const { clock, timing, state } = this.#options;
     const stream = await connectToPeer(peer, this.#context, clock, signal);
@@ -288,7 +294,7 @@ export class LeaderLink {
         return (await this.#tryHubs(ids, signal)) || (await this.#follow(peer, { isDirect: true }, signal));
       }
       this.#successor = undefined;
-      // Meanwhile this member may have been elected: its own sequencer goes first.
+      // This member may have been elected meanwhile. Its own sequencer takes precedence.
       if (this.#options.isLeading()) return true;
       if (ask.isHub !== true) this.#upstream = { term: place.term, connection, feed: reader.feed };
       await this.#useUntil(closed, place);
@@ -311,7 +317,7 @@ export class LeaderLink {
     targets.set(target);
     logger.info({ leader, term: target.term }, 'following the leader');
     const reason = await closed;
-    // Before anybody hears of it: what is served through this member has lost the leader too.
+    // Clear this before notifying subscribers, because members that follow through this one have lost the leader too.
     this.#upstream = undefined;
     if (isDirect) this.#lost = leader;
     targets.clear(target);
@@ -334,7 +340,7 @@ export class LeaderLink {
       this.#told ??= header['leader'] as string | undefined;
       if (header['term'] === undefined) return undefined;
     }
-    // Only a node that holds a replica hears of a leader.
+    // Only a node that holds a replica knows a leader.
     this.#toldReplica = leaderHint() !== undefined;
     const fields = {
       revision: state.revision,
@@ -365,11 +371,14 @@ export class LeaderLink {
   }
 }
 
-/** What is asked of a peer: to be followed if it leads, in any case directly, or to let its own leader be followed through it. */
+/**
+ * How to follow a peer. By default, only if it is the leader. `isDirect` refuses a redirect to a hub, and `isHub` uses the
+ * peer as one.
+ */
 interface Ask {
   readonly isDirect?: true;
   readonly isHub?: true;
-  /** Who does not know yet is to answer when it does. */
+  /** A peer that does not know the leader yet should hold the request until it does. */
   readonly isPatient?: true;
 }
 

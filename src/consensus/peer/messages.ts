@@ -13,7 +13,7 @@ export interface Encoded {
   readonly payload: Uint8Array;
 }
 
-// The id stands in the text of a statement; it comes from another member, so it is not just believed.
+// The id comes from another member and is inlined in SQL, so it must be validated.
 const transactionIdForm = /^[\w.-]{1,64}$/;
 
 export function encodeRevisions(batch: readonly CommittedRevision[]): Encoded {
@@ -91,12 +91,12 @@ export function encodeFailure(error: unknown): Readonly<Record<string, unknown>>
 }
 
 export function decodeFailure(header: Header): ConsensusError {
-  // The message carries the code in front already, as this side will write it again.
+  // Strip the code prefix from the message, because the constructor adds it again.
   const doing = String(header['message']).replace(/^\[\w+\] /, '');
   return new ConsensusError(header['code'] as ConsensusErrorCode, `${doing} (answered by the leader)`);
 }
 
-// The leader writes into everybody's database what any member asks for: a wrong form ends with this request.
+// The leader replicates what any member sends, so malformed input must be rejected here and fail only this request.
 
 function readParts(header: Header, name: string): readonly (readonly unknown[])[] {
   const parts = header[name];
@@ -144,7 +144,7 @@ class ValueReader {
 
   next(bytes: number): Uint8Array {
     const end = this.#offset + bytes;
-    // Also a length below nothing, which would give out the same bytes again and again.
+    // Also reject a negative length, which would return the same bytes repeatedly.
     if (!(bytes >= 0 && end <= this.#payload.byteLength))
       throw new ConsensusError('Closed', 'reading a truncated frame');
     const value = new Uint8Array(this.#payload.subarray(this.#offset, end));

@@ -25,10 +25,10 @@ export interface PeerTiming {
 
 export const defaultPeerTiming: PeerTiming = { pingMs: 1_000, silenceLimitMs: 2_200 };
 
-// A follower that leaves this much unread is cut off; it comes back and fetches what it missed.
+// A follower that leaves this much unread is disconnected. It then reconnects and catches up.
 const unreadBytesLimit = 64 * 1024 * 1024;
 const requestsLimit = 4_096;
-// Half of that: one side must be able to refuse work before its connection is cut for it.
+// Half of that, so that requests are rejected as overloaded before the connection is closed.
 const unsentBytesLimit = unreadBytesLimit / 2;
 
 export interface PeerConnectionOptions {
@@ -79,8 +79,8 @@ export class PeerConnection {
   }
 
   /**
-   * Rejects with `NotLeader` or `Overloaded` when the request was not sent, with the other side's own error
-   * when it refused, and with `Unknown` when the answer is lost.
+   * Rejects with `NotLeader` or `Overloaded` if the request was not sent, with the peer's own error if the peer refused it,
+   * and with `Unknown` if the response was lost.
    */
   async request(encoded: Encoded, method: string, signal: AbortSignal): Promise<Frame> {
     if (this.#closeReason !== undefined) throw notSent(this.#closeReason);
@@ -109,7 +109,9 @@ export class PeerConnection {
     }
   }
 
-  /** Leaves after what is answered in the same turn, on this connection and on others: somebody waits for that. */
+  /**
+   * Pushes are flushed after the responses of the same event loop turn, on all connections, because callers wait for those.
+   */
   push(frame: Uint8Array): void {
     if (this.#closeReason !== undefined) return;
     if (this.#stream.writableCorked === 0) {
@@ -139,7 +141,7 @@ export class PeerConnection {
     this.#handlers.closed(reason);
   }
 
-  /** A batch has many authors on one connection: one write carries all that one turn says. */
+  /** Coalesces the frames of one tick into one write, because a batch answers many requests on the same connection. */
   #write(bytes: Uint8Array): void {
     if (this.#closeReason !== undefined) return;
     if (!this.#flushesSoon) {
@@ -168,14 +170,14 @@ export class PeerConnection {
         if (!this.isClosed) this.#handle(frame);
       }
     } catch (error) {
-      // Bytes that are not frames, or a gap: nothing after them on this connection can be trusted.
+      // After an invalid frame or a gap in the feed, the rest of the stream cannot be trusted.
       this.close(error instanceof Error ? error : new Error(String(error)));
     }
   }
 
   #handle(frame: Frame): void {
     const { header } = frame;
-    // It is written into the answer: what is no number could be anything, and of any depth.
+    // The id is echoed in the response, so make sure that it is a number and not arbitrary, deeply nested JSON.
     const readId = (): number => readCount(header['id']);
     switch (header.kind) {
       case 'request':
@@ -229,7 +231,7 @@ export class PeerConnection {
     this.#cancelPing = this.#clock.after(ms, () => {
       const nowMs = this.#clock.monotonicMs();
       const silentMs = nowMs - this.#heardMs;
-      // After a pause of this process what the other side sent is still unread: it was not silent.
+      // If this process was paused, the peer's data is still unread, so the silence is not the peer's fault.
       const isLate = nowMs - dueMs > this.#timing.pingMs / 2;
       if (silentMs > this.#timing.silenceLimitMs && !isLate) {
         this.close(new Error(`the other member was silent for ${Math.round(silentMs)} ms`));
@@ -243,9 +245,9 @@ export class PeerConnection {
 }
 
 const ping: Header = { kind: 'ping' };
-// Pings of both sides drift against one another; they are never this far apart.
+// In ping intervals. The two sides' timers drift, but consecutive pings are never this far apart.
 const quietPings = 1.2;
-// A little more than that: the first look after a ping that did not come finds the other side quiet.
+// Slightly above `quietPings`, so that the first check after a missed ping reports the peer as quiet.
 const answererPings = 1.3;
 
 function notSent(cause: Error): ConsensusError {

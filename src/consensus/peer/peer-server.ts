@@ -61,14 +61,14 @@ interface Follower {
 type Fields = Readonly<Record<string, unknown>>;
 
 const handshakeLimitMs = 5_000;
-// A follower's own deadline is nearer; this one is for followers that vanish.
+// A follower's own deadline is shorter. This one covers followers that disappear.
 const requestLimitMs = 30_000;
-// A transfer takes a few milliseconds; a look takes 25 while nobody leads.
+// A leadership transfer takes a few milliseconds, and each check takes 25 ms while there is no leader.
 const successorLooks = 12;
 const longestWaitMs = 2_000;
 const waitStepMs = 25;
 
-/** Serves the other members: who leads, and, while this one does, commits, read points and the feed. */
+/** Serves other members: leader lookups and, on the leader, commits, read points and the change feed. */
 export function createPeerServer(options: PeerServerOptions): PeerServer {
   return new ServerOfPeers(options);
 }
@@ -79,7 +79,7 @@ class ServerOfPeers implements PeerServer {
   readonly #secureContext: SecureContext;
   readonly #connections = new Map<PeerConnection, Peer>();
   readonly #followers = new Map<PeerConnection, Follower>();
-  /** How each member follows now, directly or not: what comes from an earlier time must not be committed. */
+  /** Each member's current session, direct or through a hub. Writes from an earlier session must not be committed. */
   readonly #sessions = new Map<string, string>();
   readonly #hub: Hub;
   readonly #sockets = new Set<Socket>();
@@ -122,7 +122,7 @@ class ServerOfPeers implements PeerServer {
   #handshake(stream: TLSSocket): void {
     const { clock, peers, logger } = this.#options;
     const cancel = clock.after(handshakeLimitMs, () => stream.destroy());
-    // Errors before there is a connection concern nobody; afterwards the connection listens too.
+    // An error during the handshake only closes the socket. After it, `PeerConnection` handles errors too.
     stream.on('error', () => stream.destroy());
     stream.once('close', cancel);
     stream.once('secure', () => {
@@ -165,7 +165,7 @@ class ServerOfPeers implements PeerServer {
     using deadline = createDeadline(this.#options.clock, requestLimitMs, 'answering a member', parent);
     switch (header['method']) {
       case 'leader':
-        // Who asks has lost its leader; this member may have been elected and not know it yet.
+        // The caller has lost its leader. This member may have been elected without having noticed yet.
         await this.#waitForTerm(header['isSuccessor'] === true ? successorLooks : 1);
         await this.#waitForLeader(header, deadline.signal);
         return { leader: this.#options.leader(), term: this.#options.term()?.term };
@@ -198,7 +198,7 @@ class ServerOfPeers implements PeerServer {
     }
   }
 
-  /** A member that knows of no leader, or of one that is gone, is not helped by hearing that others know no more. */
+  /** Holds the request until this member knows a leader other than the lost one, because no other answer helps the caller. */
   async #waitForLeader({ waitMs, lost }: Header, signal: AbortSignal): Promise<void> {
     if (typeof waitMs !== 'number') return;
     const { clock, leader, term } = this.#options;
@@ -218,7 +218,7 @@ class ServerOfPeers implements PeerServer {
     const hasReplica = header['hasReplica'] !== false;
     this.#followers.set(connection, { name: peer.name, hasReplica, diskLevel });
     if (diskLevel !== 'ok') this.#options.onDiskLevels();
-    // Started after the answer is on its way: the follower needs to know the term first.
+    // Start the feed after the response has been sent, because the follower must know the term first.
     setImmediate(() => {
       streamToFollower(connection, { term, state, frames: this.#frames }, revision).catch(
         (error: unknown) => {
@@ -230,7 +230,7 @@ class ServerOfPeers implements PeerServer {
     return answer;
   }
 
-  /** Answers whether the member may stop now. When it stops waiting, the controller of roles still goes on. */
+  /** Returns whether the member may stop now. The role controller continues even if the member stops waiting. */
   async #seeOff({ name }: Peer, { waitMs }: Header): Promise<Fields> {
     this.#leadingTerm();
     const limitMs = Math.min(Number(waitMs), longestWaitMs);
@@ -244,14 +244,14 @@ class ServerOfPeers implements PeerServer {
     this.#sessions.set(member, String(session));
     if (isLeaving !== true) this.#options.departures.returned(member);
     this.#closeOthersOf(member, connection);
-    // What its former connection had in flight must be decided before it is told where it stands.
+    // Writes in flight from the member's previous connection must be decided before it gets the settled revision.
     await term.settle();
     return { term: term.term, leader: term.leader, settledRevision: this.#options.state.revision };
   }
 
   /**
-   * Whom a member may follow in place of this one; empty when it is served here. Replicas are held where the
-   * cluster wants its control plane, so those members are the hubs in that mode too.
+   * Returns the hubs that a member should follow instead, or an empty list if the leader serves it directly. Hubs are the
+   * members with a replica, which are also the control plane members if the cluster has designated any.
    */
   #hubsFor({ hasReplica, direct }: Header): readonly string[] {
     if (hasReplica !== false || direct === true) return [];
@@ -261,7 +261,7 @@ class ServerOfPeers implements PeerServer {
     return followers.filter((follower) => follower.hasReplica).map(({ name }) => name);
   }
 
-  /** A write that lingered at a hub while its author moved on, and was told that it is not written. */
+  /** Rejects a write that was delayed at a hub. Its sender has reconnected, and has concluded that it was not committed. */
   #refuseFormerSession(header: Header): void {
     const member = header['member'] as string | undefined;
     if (member === undefined || this.#sessions.get(member) === header['session']) return;
@@ -283,7 +283,7 @@ class ServerOfPeers implements PeerServer {
     const { clock, peers } = this.#options;
     const nowMs = clock.monotonicMs();
     for (const [name, ms] of silentMs as readonly (readonly [string, number])[]) {
-      // Whoever was heard of in the future would never be missed.
+      // Ignore negative values: a member last heard in the future would never be reported as missing.
       if (!(ms >= 0) || peers.findByName(name) === undefined) continue;
       this.heardMs.set(name, Math.max(this.heardMs.get(name) ?? 0, nowMs - ms));
     }
@@ -298,25 +298,25 @@ class ServerOfPeers implements PeerServer {
     );
   }
 
-  /** A member follows once: an older connection of it is a dead one that was not noticed yet. */
+  /** A member follows over one connection only, so any older one is dead and has not timed out yet. */
   #closeOthersOf(name: string, kept: PeerConnection): void {
     for (const [connection, owner] of [...this.#connections]) {
       if (owner.name === name && connection !== kept) connection.close(new Error('the member reconnected'));
     }
   }
 
-  /** A removed member is not served any longer, also on a connection that it opened before. */
+  /** Closes the connections of removed members, including those opened before the removal. */
   #dropNonMembers(): void {
     for (const [connection, { name, publicKeySha256 }] of [...this.#connections]) {
       const current = this.#options.peers.findByPublicKey(publicKeySha256);
       if (current === undefined) connection.close(new Error('removed'));
-      // Until it has started again under its new name, it was heard of under the old one.
+      // Until a renamed member restarts, its connection is tracked under the old name.
       else if (current.name !== name) this.heardMs.set(current.name, this.heardMs.get(name) ?? 0);
     }
   }
 }
 
-/** A member of an earlier release does not say how its disk is. */
+/** Members of earlier releases do not report a disk level. */
 function readDiskLevel(value: unknown): DiskLevel {
   return value === 'full' || value === 'low' ? value : 'ok';
 }

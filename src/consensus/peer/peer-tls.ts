@@ -12,7 +12,7 @@ export function createMemberContext({ certPem, keyPem }: TlsMaterial): SecureCon
   return createSecureContext({ cert: certPem, key: keyPem, minVersion: 'TLSv1.3' });
 }
 
-/** Opens the channel to another member, and to nobody else: its key must be the one in the directory. */
+/** Connects to another member, and verifies that its key is the one in the peer directory. */
 export async function connectToPeer(
   peer: Peer,
   secureContext: SecureContext,
@@ -22,7 +22,7 @@ export async function connectToPeer(
   using deadline = createDeadline(clock, connectLimitMs, `connecting to member ${peer.name}`, parent);
   const { host, port } = splitAddress(peer.address);
   const { promise, resolve, reject } = Promise.withResolvers<TLSSocket>();
-  // The name is not checked and the date does not matter: the pinned key says who it is.
+  // Host name and validity dates are not checked, because the pinned key identifies the member.
   const socket = connect({
     ...pinnedTlsOptions,
     ...{ host, port, secureContext, ALPNProtocols: [peerProtocol] },

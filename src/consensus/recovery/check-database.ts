@@ -6,10 +6,10 @@ import { checkClosedSegment, checkOpenSegment } from './check-segment.ts';
 import { findSnapshotDataProblem, findSnapshotMetaProblem } from './check-snapshot.ts';
 
 export type DatabaseCheck =
-  /** No log at all: a member that was never given a role, or one that has lost everything. */
+  /** There is no log: the member never had a role, or has lost all its files. */
   | { readonly kind: 'empty' }
   | { readonly kind: 'sound' }
-  /** The file and what is wrong with it, as one sentence. */
+  /** `problem` names the file and its damage in one sentence. */
   | { readonly kind: 'damaged'; readonly problem: string };
 
 const closedName = /^(?<first>\d{16})-(?<last>\d{16})$/;
@@ -19,9 +19,8 @@ const metadataNames = ['metadata1', 'metadata2'];
 const metadataBytes = 32;
 
 /**
- * Reads everything that Raft keeps in the directory, as far as its format lets one tell. libdqlite itself starts on
- * damaged files, hangs, or ends later. What cannot be told: that whole files at the end of the log are missing, and
- * a changed vote in the metadata, which has no checksum.
+ * Verifies Raft's files as far as their format allows, because libdqlite would start on damaged files and then hang or
+ * exit. It cannot detect missing files at the end of the log, or a changed vote in the metadata, which has no checksum.
  */
 export async function checkDatabase(directory: string): Promise<DatabaseCheck> {
   const names = ((await readdir(directory).catch(ignoreCodes('ENOENT'))) ?? []).toSorted();
@@ -49,7 +48,7 @@ class Damage extends Error {}
 
 type ReadFile = (name: string) => Promise<Buffer>;
 
-/** Two copies, written in turn; one that is cut off is what a power failure leaves. */
+/** Returns the newest term. Raft writes the two copies alternately, so a truncated one is normal after a power failure. */
 async function checkMetadata(names: readonly string[], read: ReadFile): Promise<number> {
   const terms: number[] = [];
   for (const name of metadataNames.filter((one) => names.includes(one))) {
@@ -63,11 +62,11 @@ async function checkMetadata(names: readonly string[], read: ReadFile): Promise<
   return Math.max(...terms);
 }
 
-/** The index up to which the newest whole snapshot reaches; 0 without one. */
+/** Returns the last index in the newest complete snapshot, or 0 if there is none. */
 async function checkNewestSnapshot(names: readonly string[], read: ReadFile): Promise<number> {
   const snapshots = names.flatMap((name) => {
     const groups = snapshotName.exec(name)?.groups;
-    // Raft itself ignores one whose description is missing: it was not finished.
+    // Raft ignores a snapshot without a .meta file, because it is incomplete.
     if (groups === undefined || !names.includes(`${name}.meta`)) return [];
     return [{ name, term: Number(groups['term']), index: Number(groups['index']) }];
   });

@@ -32,7 +32,7 @@ const countBytes = 8;
 const entryBytes = 16;
 const knownFormat = 1n;
 const alignmentBytes = 8;
-// Far more than dqlite writes at once: a greater number is no header but garbage.
+// Far more than dqlite writes in one batch. A larger count means that the header is garbage.
 const maxBatchEntries = 65_536;
 
 /** A segment that Raft has closed is complete: its name says which entries it holds. */
@@ -46,8 +46,8 @@ export function checkClosedSegment(content: Buffer, expectedCount: number): Segm
 }
 
 /**
- * The segment that is being written may end in a batch that was cut off: Raft drops that, since it was never
- * acknowledged. Whole batches behind a broken one are another matter: what is broken was once good.
+ * An open segment may end in a truncated batch, which Raft drops because it was never acknowledged. A valid batch after a
+ * broken one means corruption, because the broken batch must once have been complete.
  */
 export function checkOpenSegment(content: Buffer): SegmentContent {
   if (isZero(content)) return { entryCount: 0, newestTerm: 0 };
@@ -91,7 +91,7 @@ function readBatches(content: Buffer): Batches {
   return { entryCount, newestTerm, endOffset };
 }
 
-/** Undefined when no whole batch with good checksums begins there. */
+/** Returns undefined unless a complete batch with valid checksums starts at `offset`. */
 function readBatch(content: Buffer, offset: number): Batches | undefined {
   const start = offset + checksumBytes;
   if (start + countBytes > content.length) return undefined;
@@ -120,7 +120,7 @@ export interface LogEntry {
   readonly content: Buffer;
 }
 
-/** The entries of a segment, as far as they are whole. */
+/** Yields a segment's entries, up to the first invalid batch. */
 export function* readEntries(content: Buffer): Generator<LogEntry, void> {
   let offset = formatBytes;
   for (let batch = readBatch(content, offset); batch !== undefined; batch = readBatch(content, offset)) {
@@ -145,6 +145,6 @@ function hasBatchAfter(content: Buffer, offset: number): boolean {
 }
 
 function isZero(bytes: Buffer): boolean {
-  // Much faster than looking at each byte from here.
+  // Much faster than a loop over the bytes in JavaScript.
   return bytes.equals(Buffer.alloc(bytes.length));
 }

@@ -8,7 +8,7 @@ const headerBytes = 32;
 const checkedFrom = 16;
 const knownFormat = 1n;
 
-/** What is wrong with the description of a snapshot; undefined when nothing is. */
+/** Returns what is wrong with a snapshot's .meta file, or undefined. */
 export function findSnapshotMetaProblem(content: Buffer): string | undefined {
   if (content.length < headerBytes) return `it has ${content.length} bytes, fewer than its header`;
   const format = content.readBigUInt64LE(0);
@@ -24,7 +24,7 @@ const lz4Magic = 0x184d2204;
 const uncompressedBit = 0x8000_0000;
 const flags = { blockChecksum: 0x10, contentSize: 0x08, contentChecksum: 0x04, dictionary: 0x01 };
 
-/** Walks the frame block by block: what is cut off or overwritten at a block's head is found without unpacking. */
+/** Walks the LZ4 frame block by block, which detects truncation and damaged block headers without decompressing. */
 export function findSnapshotDataProblem(content: Buffer): string | undefined {
   if (content.length === 0) return 'it is empty';
   if (content.length < 7 || content.readUInt32LE(0) !== lz4Magic) return undefined; // not compressed

@@ -3,14 +3,14 @@ import { join } from 'node:path';
 
 import { ignoreCodes } from '../../base/system-code-of.ts';
 
-/** Lies in the database directory and goes when that goes. */
+/** A marker inside the database directory, which is lost together with it. */
 const insideName = 'muster.id';
-/** Lies beside it and stays, so that the loss is noticed. */
+/** A marker next to the database directory, which survives and so reveals the loss. */
 const outsideName = 'database.id';
 
 /**
- * Whether this member once had the database that now is missing. A voter that begins again with an empty log could
- * give its vote a second time; a member that has never had one may begin with none.
+ * Whether this member had a database that is now missing. A voter that restarts with an empty log could vote twice, whereas
+ * a member that never had a database may start without one.
  */
 export async function isDatabaseLost(dataDir: string, directory: string, id: string): Promise<boolean> {
   const [inside, outside] = await Promise.all([
@@ -20,7 +20,7 @@ export async function isDatabaseLost(dataDir: string, directory: string, id: str
   return outside === id && inside !== id;
 }
 
-/** To be written before the database is first started under this id. */
+/** Must be called before the database is first started under this id. */
 export async function markDatabase(dataDir: string, directory: string, id: string): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   await writeText(join(directory, insideName), id);

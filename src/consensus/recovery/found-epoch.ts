@@ -25,8 +25,8 @@ export interface NewEpoch {
 }
 
 /**
- * The transaction with which a cluster is founded again from one copy: all ids of before are buried, so that whoever
- * still uses one is told. The number of the epoch is the time, and so above that of any other line of the cluster.
+ * Builds the transaction that recreates a cluster from one copy. All previous ids get tombstones, so that a member that
+ * still uses one finds out. The epoch number is the current time, so it exceeds that of any other fork of the cluster.
  */
 export function planEpoch(
   stored: StoredKeys,

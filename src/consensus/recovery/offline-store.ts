@@ -36,14 +36,14 @@ export interface OfflineStore {
 const electionLimitMs = 30_000;
 const lookAgainMs = 20;
 const statementLimitMs = 60_000;
-/** More writes than the lost part of any log can have had. */
+/** More revisions than the lost part of any log can have had. */
 const revisionGap = 1_000_000_000;
-// A statement of dqlite 1.11 takes 255 parameters, two a row, and an entry of Raft should stay below its segment.
+// A dqlite 1.11 statement takes 255 parameters, two per row, and a Raft entry should be smaller than a segment.
 const rowsAtOnce = 100;
 const bytesAtOnce = 1024 * 1024;
 const removedAtOnce = 1_000;
 
-/** Opens a database that no member runs, with nobody else to vote, for as long as `run` takes. */
+/** Opens a stopped member's database, as its only voter, for the duration of `run`. */
 export async function withOfflineStore<T>(
   options: OfflineOptions,
   run: (store: OfflineStore) => Promise<T>,
@@ -96,7 +96,7 @@ function createStore(
     },
     async beginNewHistory(operations) {
       let revision = Math.max(state.revision, await readNewest(database, clock)) + revisionGap;
-      // Each member takes three of them. Nobody reads before the last one is written.
+      // There are three operations per member, so they may need several batches. Nothing reads until all are written.
       for (let start = 0; start < operations.length; start += rowsAtOnce) {
         revision += 1;
         const rows = operations.slice(start, start + rowsAtOnce);
@@ -115,7 +115,7 @@ interface LoadedRevision {
   readonly operations: readonly WriteOperation[];
 }
 
-/** Keys of one revision stay together: their rows follow one another. */
+/** Keeps the keys of one revision in one batch, because their rows must be consecutive. */
 function* cutIntoBatches(entries: readonly StoredEntry[]): Generator<LoadedRevision[]> {
   let batch: LoadedRevision[] = [];
   let rows = 0;
@@ -156,8 +156,8 @@ async function readNewest(database: DatabaseConnection, clock: Clock): Promise<n
 const superseded = 'position NOT IN (SELECT max(position) FROM log GROUP BY key)';
 
 /**
- * What no history names any more would otherwise stay for ever. A deletion goes after what it deleted, which would
- * come back without it.
+ * Removes rows that no history refers to, which would otherwise stay forever. Deletion rows go last, or the rows that they
+ * deleted would reappear.
  */
 async function removeSuperseded(database: DatabaseConnection, clock: Clock): Promise<void> {
   for (const gone of [superseded, 'operation = 0']) {

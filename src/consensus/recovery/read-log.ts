@@ -16,14 +16,14 @@ const metaName = /^snapshot-(?<term>\d+)-(?<index>\d+)-\d+\.meta$/;
 const configurationType = 3;
 const metaHeaderBytes = 32;
 
-/** What a database that does not run holds, read from its files; the files must be sound. */
+/** Reads the Raft configuration and the last term and index from a stopped database. The files must be undamaged. */
 export async function readLogSummary(directory: string): Promise<LogSummary> {
   const names = await readdir(directory);
   let summary = await readSnapshot(directory, names);
   for (const { name, first } of listSegments(names)) {
     let index = first ?? summary.lastIndex + 1;
     for (const { term, type, content } of readEntries(await readFile(join(directory, name)))) {
-      // Entries from before the snapshot are kept for followers; they say nothing new.
+      // Skip entries that the snapshot covers. Raft keeps them only for lagging followers.
       if (index > summary.lastIndex) {
         const changed = type === configurationType ? decodeConfiguration(content) : undefined;
         summary = { configuration: changed ?? summary.configuration, lastTerm: term, lastIndex: index };
@@ -48,7 +48,7 @@ async function readSnapshot(directory: string, names: readonly string[]): Promis
   return { configuration, lastTerm: newest.term, lastIndex: newest.index };
 }
 
-/** Closed ones in their order, then the open ones, which go on where those end. */
+/** Returns the closed segments in order, followed by the open ones, which continue them. */
 function listSegments(
   names: readonly string[],
 ): readonly { readonly name: string; readonly first?: number }[] {

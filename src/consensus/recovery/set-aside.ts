@@ -6,8 +6,8 @@ import { systemCodeOf } from '../../base/system-code-of.ts';
 const keptCount = 3;
 
 /**
- * Moves a directory out of the way under a name with the time in it, and says which. Of earlier ones only the newest
- * few are kept, so that a disk that fails again and again is not filled with what it spoiled.
+ * Renames a directory to a timestamped name and returns that, or undefined if it does not exist. Keeps only the newest few,
+ * so that a repeatedly failing disk does not fill up with damaged copies.
  */
 export async function setAside(directory: string, nowMs: number): Promise<string | undefined> {
   const parent = dirname(directory);

@@ -15,9 +15,9 @@ export interface Admission {
 }
 
 /**
- * How much the cluster can take. A majority with room is enough: a follower that runs full stops by itself and
- * comes back when it has room, and must not stop the others. The leader writes before anybody else, so it gives
- * its office away while it still can.
+ * Determines which writes the cluster accepts. A majority with free space is enough: a follower whose disk fills stops by
+ * itself, recovers when space is freed, and must not block the others. The leader writes first, so it hands over the
+ * leadership while it still can.
  */
 export function evaluateAdmission(leader: VoterSpace, others: readonly VoterSpace[]): Admission {
   const own = leader.level ?? 'ok';

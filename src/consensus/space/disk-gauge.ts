@@ -12,21 +12,21 @@ export interface DiskGaugeOptions {
   readonly logger: Logger;
 }
 
-// Nearer to the end it is worth looking often: a busy cluster writes some 20 MB a second, and others tenfold.
+// Poll often when space is short: a busy cluster writes about 20 MB/s, and other processes can write ten times that.
 const nearLookMs = 250;
-/** With so many times as much room as the database needs. */
+/** Slower intervals, for when the free space exceeds `factor` times what the database needs. */
 const lookRules = [
   { factor: 120, everyMs: 30_000 },
   { factor: 40, everyMs: 10_000 },
   { factor: 8, everyMs: 2_000 },
 ] as const;
 
-/** Keeps looking at how much room this member's database has left. */
+/** Monitors the free disk space of this member's database. */
 export class DiskGauge {
   readonly #options: DiskGaugeOptions;
   readonly #listeners = new Set<() => void>();
   readonly #closing = new AbortController();
-  // Until the first look: nothing is refused for what nobody has seen.
+  // Starts as `ok`, so that no write is rejected before the first measurement.
   #report: DiskReport = { level: 'ok', freeBytes: 0, snapshotBytes: 0, reserveBytes: 0, neededBytes: 0 };
   #running: Promise<void> | undefined;
   #wake: (() => void) | undefined;
@@ -52,7 +52,7 @@ export class DiskGauge {
     this.#running = this.#run();
   }
 
-  /** Something found the disk full: the next look may be too late. */
+  /** Measures now. Called when a write found the disk full, because the next poll may be too late. */
   lookNow(): void {
     this.#wake?.();
   }
@@ -76,7 +76,7 @@ export class DiskGauge {
     const { freeBytes, neededBytes } = this.#report;
     const rule = lookRules.find(({ factor }) => freeBytes > neededBytes * factor);
     const { promise, resolve } = Promise.withResolvers<undefined>();
-    // It ended while the disk was looked at.
+    // The gauge may have been closed during the measurement.
     if (this.#closing.signal.aborted) return;
     const { clock } = this.#options;
     const cancel = clock.after(inStep(clock, rule?.everyMs ?? nearLookMs), () => resolve(undefined));
@@ -93,7 +93,7 @@ export class DiskGauge {
       this.#report = evaluateDisk(await measure(), before);
       this.#hasComplained = false;
       if (this.#report.level !== before) this.#announce();
-      // Not waited for: a disk that is slow has to be looked at all the same.
+      // Not awaited, so that a slow disk does not delay the next measurement.
       this.#keeping ??= reserve.keep(this.#report).finally(() => (this.#keeping = undefined));
     } catch (error) {
       if (!this.#hasComplained) {

@@ -1,6 +1,6 @@
 import { mebibyte } from '../../base/sizes.ts';
 
-/** What a member's disk still allows: `low` refuses growth, `full` everything but what makes room. */
+/** `low` rejects writes that grow the store. `full` rejects all writes except those that free space. */
 export type DiskLevel = 'full' | 'low' | 'ok';
 
 export interface DiskMeasure {
@@ -19,11 +19,11 @@ export interface DiskReport extends DiskMeasure {
 }
 
 export const segmentBytes = 8 * mebibyte;
-// libraft sets aside up to three segments before it writes to them.
+// libraft preallocates up to three segments.
 export const segmentsBytes = 3 * segmentBytes;
-// What may be written between two looks, and the deletions that make room afterwards.
+// Covers the writes between two measurements, and the deletions that free space afterwards.
 const marginBytes = 40 * mebibyte;
-// More has to be free again than was when the level began, or each deletion would end and begin it.
+// Hysteresis: leaving a level takes this factor more free space than entering it, or every deletion would toggle the level.
 export const recovery = 1.25;
 
 const ranks: Record<DiskLevel, number> = { ok: 0, low: 1, full: 2 };
@@ -42,7 +42,7 @@ export function evaluateDisk(measure: DiskMeasure, before: DiskLevel): DiskRepor
   return { ...measure, level, neededBytes };
 }
 
-/** For people: why something is refused, or what will be. */
+/** Describes the free space, for messages about rejected writes. */
 export function describeDisk({ freeBytes, neededBytes, reserveBytes, level }: DiskReport): string {
   const inMebibytes = (bytes: number): string => `${Math.floor(bytes / mebibyte)} MiB`;
   const left = `${inMebibytes(freeBytes)} left where the database needs ${inMebibytes(neededBytes)}`;

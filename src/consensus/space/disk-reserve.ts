@@ -10,12 +10,12 @@ export interface DiskReserveOptions {
   readonly logger: Logger;
 }
 
-// A file system that cannot do it will not learn to; a disk that was full for a moment may have room.
+// Retry slowly: a file system that cannot preallocate never will, but a full disk may have space again later.
 const retryMs = 60_000;
 
 /**
- * Room for deletions, set aside while there is plenty. The helper gives it up within the very call that finds the
- * disk full; here it is only filled up again.
+ * Reserves space for deletions while the disk has plenty. The helper releases it within the very write that finds the disk
+ * full. This class only refills it.
  */
 export class DiskReserve {
   readonly #options: DiskReserveOptions;
@@ -43,12 +43,12 @@ export class DiskReserve {
 }
 
 /**
- * How much should be set aside: what the log sets aside before it writes, and one snapshot, after which it can drop
- * what is old. Only from what is left over, or the reserve itself would make the disk `low`.
+ * Returns the size to reserve: the log's preallocated segments plus one snapshot, after which old segments can be dropped.
+ * Uses only surplus space, or the reserve itself would make the disk `low`.
  */
 export function planReserve(report: DiskReport): number {
   const { level, freeBytes, neededBytes, snapshotBytes, reserveBytes } = report;
-  // In whole segments: a database that grows is not a reason to do it again each time.
+  // Round to whole segments, so that the reserve is not resized every time the database grows.
   const inSegments = (bytes: number): number => Math.floor(bytes / segmentBytes) * segmentBytes;
   const wantedBytes = inSegments(segmentsBytes + snapshotBytes) + segmentBytes;
   const spareBytes = freeBytes - neededBytes * recovery;

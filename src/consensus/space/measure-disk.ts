@@ -5,7 +5,7 @@ import type { DiskMeasure } from './disk-level.ts';
 
 const snapshotName = /^snapshot-\d+-\d+-\d+$/;
 
-/** Looks at the disk of the database directory, and at what is set aside there. */
+/** Measures the free space of the database directory, its largest snapshot and the reserve file. */
 export async function measureDisk(directory: string, reserve: string): Promise<DiskMeasure> {
   const [freeBytes, snapshotBytes, reserveBytes] = await Promise.all([
     measureFree(directory),
@@ -18,8 +18,8 @@ export async function measureDisk(directory: string, reserve: string): Promise<D
 const extMagic = 0xef53;
 
 /**
- * ext4 keeps some blocks for root, 5 % unless told otherwise. Root of a container is another user, so that no instance
- * takes them: they are the room of the database. Other file systems mean something else by the difference.
+ * ext4 reserves blocks for root, 5 % by default. They count as free for the database, because root in a container is
+ * another user and no instance can take them. On other file systems, `bfree` minus `bavail` means something else.
  */
 async function measureFree(directory: string): Promise<number> {
   const { bavail, bfree, bsize, type } = await statfs(directory);
@@ -32,7 +32,7 @@ async function biggestSnapshot(directory: string): Promise<number> {
   return Math.max(0, ...sizes);
 }
 
-/** libraft removes snapshots while we look, and nothing may be set aside yet. */
+/** Returns 0 for a missing file: libraft may remove a snapshot at any time, and the reserve may not exist yet. */
 async function sizeOf(file: string): Promise<number> {
   try {
     return (await stat(file)).size;

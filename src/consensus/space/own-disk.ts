@@ -16,7 +16,7 @@ export interface OwnDiskOptions {
 
 const reserveLimitMs = 10_000;
 
-/** Gauges the disk of the database, and sets room aside on it. */
+/** Creates the gauge for the database's disk, which also maintains the reserve file. */
 export function gaugeOwnDisk(options: OwnDiskOptions): DiskGauge {
   const { databaseDir, reserveFile, helperPath, clock, logger } = options;
   const reserve = new DiskReserve({

@@ -26,15 +26,15 @@ export interface SpaceGuardOptions {
 }
 
 const roomy: Admission = { level: 'ok', short: [], heirs: [] };
-// Voters come, go and change without a word to this guard.
+// Polls, because this guard is not notified when the voters change.
 const lookMs = 2_000;
 const lookLimitMs = 2_000;
 const handOverLimitMs = 5_000;
 const handOverPauseMs = 5_000;
-// By then the other voters have said how their disks are, which a new leader has not heard yet.
+// How long a new leader uses its predecessor's disk level. By then the other voters have reported theirs.
 const inheritedMs = 2_000;
 
-/** Refuses on the leader what the disks of the voters have no room for. */
+/** Runs on the leader, and rejects writes for which the voters' disks have no space. */
 export class SpaceGuard {
   readonly #options: SpaceGuardOptions;
   readonly #closing = new AbortController();
@@ -52,19 +52,19 @@ export class SpaceGuard {
   }
 
   get level(): DiskLevel {
-    // The own disk counts at once: the look at the others may wait for an answer.
+    // This member's own level applies at once, because evaluating the other voters may have to wait for the database.
     const own = this.#options.gauge.report.level;
     const { level } = this.#admission;
     if (own === 'full') return own;
     return this.#isInheriting() && isWorse(this.#inherited, level) ? this.#inherited : level;
   }
 
-  /** What the leader that this member follows says. */
+  /** Records the level that the current leader announces, for use if this member leads next. */
   inherit(level: DiskLevel): void {
     this.#inherited = level;
   }
 
-  /** Why this transaction is not taken now; undefined when it is. */
+  /** Returns the error with which the transaction is rejected, or undefined if it is accepted. */
   findRefusal(
     transaction: Transaction,
     read: (key: string) => StoredEntry | undefined,
@@ -75,7 +75,7 @@ export class SpaceGuard {
     return oversized && new ConsensusError('NoSpace', `writing ${oversized.key}: ${this.#describe()}`);
   }
 
-  /** Some disk has changed, or a member has come or gone. */
+  /** Re-evaluates the level. Call it when a disk level or the set of members changes. */
   look(): void {
     this.#cancelLook?.();
     this.#cancelLook = undefined;
@@ -99,7 +99,7 @@ export class SpaceGuard {
     return this.#options.leadingSinceMs() !== undefined;
   }
 
-  /** A new leader has not heard the others yet, and goes by what its predecessor knew. */
+  /** A new leader has no reports from the other voters yet, so it uses its predecessor's level. */
   #isInheriting(): boolean {
     const { clock, leadingSinceMs } = this.#options;
     return this.#inherited !== 'ok' && clock.monotonicMs() - (leadingSinceMs() ?? -Infinity) < inheritedMs;
@@ -119,7 +119,7 @@ export class SpaceGuard {
     if (this.#isLeading() && !this.#isInheriting()) announce(level);
     if (level !== before && level === 'ok') logger.info({}, 'writes of any size are accepted again');
     else if (level !== before) logger.warn({ level, short }, 'writes rejected: not enough free disk space');
-    // The node of a member whose disk was full until now may not be up yet: the next time it is another's turn.
+    // Avoid the previous choice, because the node of a member whose disk was recently full may not be running yet.
     const heir = heirs.find((name) => name !== this.#lastHeir) ?? heirs[0];
     if (heir !== undefined) await this.#handOver(heir);
   }

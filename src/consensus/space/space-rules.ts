@@ -9,10 +9,10 @@ export interface KeptPrefixes {
   readonly telling: readonly string[];
 }
 
-/** Whoever writes what it was told of its object makes it a little bigger at times: a condition, an address. */
+/** Allows the small growth of routine updates, such as an added condition or address. */
 const smallGrowthBytes = 1_024;
 
-/** The first operation for which there is no room at this level. */
+/** Returns the first operation that this disk level does not allow. */
 export function findOversized(
   { operations, isRemoval }: Transaction,
   level: DiskLevel,
@@ -29,7 +29,7 @@ export function findOversized(
     const stored = read(operation.key);
     if (stored === undefined) return true;
     const growthBytes = operation.value.byteLength - stored.value.byteLength;
-    // On a full disk even the same size once more is a log entry that a deletion may need.
+    // On a full disk, reject same-size updates too: each takes log space that a deletion may need.
     return level === 'full' ? growthBytes >= 0 : growthBytes > smallGrowthBytes;
   });
 }

@@ -16,7 +16,7 @@ export interface CommitTarget {
   readPoint(signal: AbortSignal): Promise<number>;
 }
 
-/** Holds the present target and lets those who need one wait for it. */
+/** Holds the current commit target, and lets callers wait for one. */
 export class TargetHolder {
   readonly #clock: Clock;
   readonly #listeners = new Set<() => void>();
@@ -34,12 +34,12 @@ export class TargetHolder {
     return this.#current;
   }
 
-  /** How long nobody has led, as far as this member knows; since its start at most. */
+  /** How long this member has known no leader, at most since it started. */
   get leaderlessMs(): number {
     return this.#current === undefined ? this.#clock.monotonicMs() - this.#lostMs : 0;
   }
 
-  /** Whether anybody has led since this member started. */
+  /** Whether this member has known a leader since it started. */
   get hasLed(): boolean {
     return this.#hasLed;
   }
@@ -51,7 +51,7 @@ export class TargetHolder {
     this.#announce();
   }
 
-  /** Takes `target` away unless another has taken its place already. */
+  /** Clears `target`, unless it has already been replaced. */
   clear(target: CommitTarget): void {
     if (this.#current === target) this.set(undefined);
   }
@@ -66,7 +66,7 @@ export class TargetHolder {
     return () => this.#listeners.delete(changed);
   }
 
-  /** The present target if it suits, or the next that does, within `patienceMs`. */
+  /** Returns the current or next target that `suits` accepts, waiting up to `patienceMs`. */
   async wait(
     suits: (target: CommitTarget) => boolean,
     patienceMs: number,
@@ -96,13 +96,13 @@ export class TargetHolder {
   }
 }
 
-/** Elections take well under the patience: when it runs out, no majority can elect. */
+/** An election takes much less than the patience, so running out of it means that there is no quorum. */
 function noLeader(signal: AbortSignal, cause: unknown): ConsensusError {
   if (signal.aborted) return new ConsensusError('Timeout', 'waiting for a leader', { cause });
   return new ConsensusError('NoQuorum', 'waiting for a leader: the voters have no quorum', { cause });
 }
 
-/** Who leads follows from where writes go: nothing else can get out of step with it. */
+/** Derives the leader from the commit target, so that the two cannot disagree. */
 export function createLeadershipView(targets: TargetHolder): LeadershipView {
   return {
     get leadingTerm() {

@@ -31,16 +31,16 @@ export interface ReplicatedStoreOptions {
   readonly leaderPatienceMs: number;
 }
 
-// For callers that set no nearer deadline.
+// The timeout for callers that set no earlier deadline.
 const commitLimitMs = 30_000;
 const barrierLimitMs = 10_000;
-// Of the patience. kubectl asks five times, one after the other, before it says that it was refused.
+// Fractions of the patience. They are small because kubectl makes five attempts in a row before it reports an error.
 const startPart = 2 / 3;
 const hopelessPart = 1 / 30;
-// Callers that wait for a leader hold their values in memory.
+// Bounds memory, because writes that wait for a leader keep their values in it.
 const pendingLimit = 8_192;
 
-/** The store of one member: reads from its own memory, writes through whoever leads. */
+/** One member's store. Reads come from its own memory, and writes go through the leader. */
 export class ReplicatedStore implements WritableStore {
   readonly leadership: LeadershipView;
   readonly #options: ReplicatedStoreOptions;
@@ -149,8 +149,8 @@ export class ReplicatedStore implements WritableStore {
   }
 
   /**
-   * Milliseconds that a caller still waits for a leader. What it spent on one that fell silent counts, so that
-   * all of it ends soon; but an election that has just begun gets a fair time.
+   * Returns a function that gives the remaining wait for a leader, in milliseconds. Time spent on an unresponsive leader
+   * counts, to bound the total, but an election that has just begun always gets half the patience.
    */
   #startPatience(): () => number {
     const { clock, leaderPatienceMs } = this.#options;
@@ -167,8 +167,8 @@ export class ReplicatedStore implements WritableStore {
   }
 
   /**
-   * Once nobody has led for long, the next caller need not find out again that nobody is elected. On a member that has
-   * just started, that time began for everybody with the start: most likely it was not the only one that stopped.
+   * Shortens the wait when there has been no leader for long, so that later callers fail fast. On a member that has just
+   * started, all callers share one wait from its start, because other members have probably stopped too.
    */
   #limitPatience(waitMs: number): number {
     const { targets, leaderPatienceMs } = this.#options;
@@ -188,12 +188,12 @@ export class ReplicatedStore implements WritableStore {
     try {
       return await this.#waitForTarget(isNewer, patience, signal);
     } catch (cause) {
-      // Without a leader an unknown outcome stays unknown; a write that was not sent is just refused.
+      // Without a leader, an unknown outcome stays unknown. A write that was never sent fails with the error of the wait.
       throw error.code === 'Unknown' ? error : cause;
     }
   }
 
-  /** The revision at which the transaction was written; undefined when it certainly was not. */
+  /** Returns the revision at which the transaction was committed, or undefined if it certainly was not. */
   async #findOutcome(
     target: CommitTarget,
     transactionId: string,
@@ -215,7 +215,7 @@ export class ReplicatedStore implements WritableStore {
       await this.#state.waitForRevision(target.settledRevision, signal);
       return this.#state;
     } catch {
-      // The deadline passed before the outcome could be found, which the first error says better.
+      // The deadline passed before the outcome was found, and the original `Unknown` error describes that better.
       throw unknown;
     }
   }
@@ -228,7 +228,8 @@ export class ReplicatedStore implements WritableStore {
       await this.#state.waitForRevision(result.revision, deadline.signal);
     } catch (error) {
       if (!isConsensusError(error, 'Timeout')) throw error;
-      // Cut off just after the answer: it is written, which is worth more to the caller than a full cache.
+      // This member was partitioned just after the response. The write is committed, so report that despite the stale
+      // cache.
     }
     return result;
   }

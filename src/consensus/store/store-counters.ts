@@ -1,4 +1,4 @@
-/** Upper bounds of the batch sizes that are told apart; the last one is the limit of a batch. */
+/** The upper bounds of the batch size histogram. The last one is the maximum batch size. */
 export const batchSizeBounds = [1, 2, 4, 8, 16, 32, 64, 120] as const;
 
 export interface CounterValues {
@@ -24,7 +24,7 @@ export interface CounterValues {
   readonly failovers: number;
 }
 
-/** What this process counted since it started, whichever terms it led in. */
+/** This process's counters since it started, across all terms. */
 export class StoreCounters {
   commits = 0;
   conflicts = 0;
@@ -46,7 +46,7 @@ export class StoreCounters {
     this.writeMs += writeMs;
   }
 
-  /** Called with whoever leads each time that may have changed. */
+  /** Call with the current leader whenever it may have changed. */
   noteLeader(leader: string | undefined): void {
     if (leader === undefined || leader === this.#lastLeader) return;
     if (this.#lastLeader !== undefined) this.#failovers += 1;

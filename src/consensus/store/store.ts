@@ -51,7 +51,7 @@ export interface StoreReader {
 
   get(key: string): StoredEntry | undefined;
 
-  /** Entries whose key starts with `prefix`, in key order. `atRevision` older than the ring: `Compacted`. */
+  /** Returns the entries whose key starts with `prefix`, in key order. Throws `Compacted` if `atRevision` is too old. */
   range(prefix: string, options?: RangeOptions): RangeResult;
 
   /**

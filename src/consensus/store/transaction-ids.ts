@@ -5,7 +5,7 @@ export interface TransactionIds {
   next(): string;
 }
 
-/** A random part for the process and a counter: base64url, a dot, base 36. */
+/** An ID is a random per-process prefix in base64url, a dot, and a counter in base 36. */
 export function createTransactionIds(): TransactionIds {
   const run = randomBytes(9).toString('base64url');
   let count = 0;

@@ -2,10 +2,13 @@ import assert from 'node:assert/strict';
 
 import type { Transaction } from './store.ts';
 
-/** The most that one transaction may write: it has to fit into one statement, which takes two parameters a row and 255 at most. */
+/**
+ * The maximum number of operations in a transaction. It must fit in one statement, which takes two parameters per row and
+ * at most 255.
+ */
 export const operationLimit = 120;
 
-/** Callers are layers of our own: a malformed transaction is a bug there, and is refused before it goes anywhere. */
+/** All callers are Muster's own code, so a malformed transaction is a bug. It is rejected before it is sent anywhere. */
 export function assertWellFormed({ operations }: Pick<Transaction, 'operations'>): void {
   const count = operations.length;
   assert(count <= operationLimit, `a transaction of ${count} operations; the limit is ${operationLimit}`);

@@ -151,9 +151,9 @@ class WireConnection implements DatabaseConnection {
     new MessageReader(await this.#request(request, signal), responseType.empty);
   }
 
-  /** At the first statement, because most connections on members that do not lead never need the database. */
+  /** Opens the database on the first statement, because most connections on followers never need it. */
   async #open(signal: AbortSignal): Promise<number> {
-    // Shared by statements that come at the same time: dqlite refuses to open twice on one connection.
+    // Concurrent statements share one request, because dqlite refuses to open twice on one connection.
     this.#opening ??= this.#requestOpen(signal);
     try {
       return await this.#opening;

@@ -4,7 +4,7 @@ import { DatabaseError, raftRoles, type RaftNode, type RaftRole } from '../datab
 import { valueType } from './encode.ts';
 import { alignToWord, responseType, wordBytes, type Message } from './message.ts';
 
-// Instead of a row header: all rows were sent, or more follow in the next message.
+// Markers in place of a row header: all rows were sent, or more follow in the next message.
 const rowsDone = 0xff;
 const rowsContinue = 0xee;
 
@@ -21,7 +21,7 @@ export class MessageReader {
   readonly #body: Buffer;
   #offset = 0;
 
-  /** Throws a `DatabaseError` when the answer is a failure, and an assertion when it is of another type. */
+  /** Throws a `DatabaseError` for a failure response, and an assertion error for any other unexpected type. */
   constructor(message: Message, expected: number) {
     this.#body = message.body;
     if (message.type === responseType.failure) {
@@ -90,7 +90,7 @@ export class MessageReader {
     }
   }
 
-  /** A row begins with one half byte per column that tells its type, padded to a word. */
+  /** A row begins with a 4-bit type code per column, padded to a word. */
   #row(columnCount: number): Cell[] {
     const header = this.#offset;
     this.#offset += alignToWord(Math.ceil(columnCount / 2));

@@ -10,7 +10,7 @@ const firstCapacity = 512;
 
 /** Builds one request. Fields are appended in order; `finish` fills in the header, for which the first word is kept. */
 export class RequestWriter {
-  // Zeros to begin with, so that padding is only skipped.
+  // Zero-filled, so padding can be skipped instead of written.
   #bytes = Buffer.alloc(firstCapacity);
   #length = wordBytes;
 
@@ -71,7 +71,7 @@ export class RequestWriter {
     this.#bytes.set(value, at);
   }
 
-  /** Makes room for a batch at once: growing step by step would copy its values several times. */
+  /** Allocates space for all values at once, because growing step by step would copy them several times. */
   #reserve(values: readonly SqlValue[]): void {
     let bytes = 2 * wordBytes + values.length;
     for (const value of values) {

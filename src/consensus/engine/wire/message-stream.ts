@@ -2,10 +2,10 @@ import type { Readable } from 'node:stream';
 
 import { wordBytes, type Message } from './message.ts';
 
-// A list of 100,000 objects of 2 kB is far below; a length beyond this is a broken stream.
+// Far more than a list of 100,000 objects of 2 kB. A greater length means that the stream is corrupt.
 const maxMessageBytes = 1024 * 1024 * 1024;
 
-/** Cuts the bytes of a socket into messages. */
+/** Splits a socket's byte stream into messages. */
 export function readMessages(
   socket: Readable,
   deliver: (message: Message) => void,
@@ -17,7 +17,7 @@ export function readMessages(
   socket.on('data', (chunk: Buffer) => {
     chunks.push(chunk);
     available += chunk.length;
-    // Joining only when a whole message is there keeps a large answer from being copied once a chunk.
+    // Concatenate only once a whole message has arrived, so that a large response is not copied again for every chunk.
     while (available >= wanted) {
       const [first] = chunks;
       const joined = chunks.length === 1 && first !== undefined ? first : Buffer.concat(chunks, available);

@@ -13,14 +13,14 @@ interface Pending extends QueuedRequest {
   readonly reject: (error: unknown) => void;
 }
 
-/** One request at a time, in order: dqlite answers nothing else on one connection. */
+/** Sends requests one at a time and in order, because dqlite handles only one per connection. */
 export class RequestQueue {
   readonly #broken: (reason: Error) => void;
   readonly #waiting: Pending[] = [];
   #current: Pending | undefined;
   #failure: Error | undefined;
 
-  /** `broken` is called when a request in flight was given up, or its answer made no sense. */
+  /** `broken` is called when a request in flight is aborted, or a response cannot be parsed. */
   constructor(broken: (reason: Error) => void) {
     this.#broken = broken;
   }
@@ -53,7 +53,7 @@ export class RequestQueue {
       current.resolve();
     } catch (error) {
       current.reject(error);
-      // A refusal ends this request only. Anything else was not understood, and so is what follows it.
+      // A `DatabaseError` fails only this request. After any other error, the rest of the stream cannot be trusted.
       if (!(error instanceof DatabaseError)) {
         this.#broken(asError(error));
         return;

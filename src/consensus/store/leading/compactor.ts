@@ -27,15 +27,16 @@ export const defaultCompactionLimits: CompactionLimits = {
   intervalMs: 2_000,
   ageMs: 5 * 60_000,
   minRevisions: 1_000,
-  // In memory on every member, objects that the API decoded from the values included: about 8 kB a revision.
+  // Every member keeps the history in memory: about 8 kB per revision, including the objects that the API decoded.
   maxRevisions: 10_000,
   maxBytes: 32 * 1024 * 1024,
-  // Enough for runs of many rows; dqlite holds them in memory on every member with a replica.
+  // Large enough to delete long runs of rows at once. Until then, dqlite keeps them in memory on every member with a
+  // replica.
   sweepRows: 4_096,
   sweepBytes: 8 * 1024 * 1024,
 };
 
-// Of objects of a megabyte: enough to find the outcome of a write whose answer was lost a moment ago.
+// The revisions kept even above `maxBytes`, as with 1 MB objects. Enough to look up a write whose response was just lost.
 const heavyRevisions = 32;
 
 export interface CompactorOptions {
@@ -65,7 +66,7 @@ export async function runCompactor(options: CompactorOptions, signal: AbortSigna
       await sweep(options, signal);
       superseded.forget(counted, clock.monotonicMs());
     } catch (error) {
-      // The sequencer reports a lost term by itself, and the next leader goes on from the same floor.
+      // The sequencer reports a lost term itself, and the next leader continues from the same floor.
       if (!signal.aborted) logger.debug({ cause: describeError(error) }, 'compaction stopped');
       return;
     }
@@ -90,7 +91,10 @@ interface Amount {
   readonly bytes: number;
 }
 
-/** How much of the database no revision needs any more. A new term does not know what the one before has left. */
+/**
+ * Counts the rows that no revision needs any more. A new term does not know the count of the previous one, so it sweeps
+ * once.
+ */
 export class Superseded {
   readonly #limits: CompactionLimits;
   #rows = 0;
@@ -102,7 +106,7 @@ export class Superseded {
     this.#limits = limits;
   }
 
-  /** What the history above its floor and up to `target` superseded. A deletion is of no use then either. */
+  /** Adds the rows superseded between the floor and `target`. Deletion rows in that range count as superseded too. */
   count(history: History, target: number, nowMs: number): void {
     for (const record of history.after(history.floor)) {
       if (record.revision > target) break;
@@ -124,7 +128,7 @@ export class Superseded {
     return { rows: this.#rows, bytes: this.#bytes };
   }
 
-  /** After a sweep that began when there was this much. */
+  /** Subtracts the amount that was counted when the finished sweep began. */
   forget({ rows, bytes }: Amount, nowMs: number): void {
     this.#rows -= rows;
     this.#bytes -= bytes;
@@ -133,7 +137,7 @@ export class Superseded {
   }
 }
 
-/** The highest floor that the limits allow; the present one when nothing may go. */
+/** Returns the highest compaction floor that the limits allow, which is the current floor if nothing can be dropped. */
 export function planFloor(
   history: History,
   revision: number,

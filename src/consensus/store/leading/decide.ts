@@ -21,8 +21,8 @@ export function startDraft(revision: number): Draft {
 }
 
 /**
- * Decides one transaction against the state and what was decided before it in the same batch, and
- * notes its effect in the draft. The answer holds only once the batch is committed.
+ * Decides a transaction against the state plus the earlier transactions of its batch, and records its effect in the draft.
+ * The result is valid only once the batch is committed.
  */
 export function decide(
   transaction: Transaction,
@@ -35,7 +35,7 @@ export function decide(
     const held = revisionOf(key);
     if (held !== revision) return { result: { kind: 'conflict', key, revision: held } };
   }
-  // Deleting what is not there changes nothing, and a revision without a change would leave no row.
+  // Drop deletions of missing keys: they change nothing, and a revision without a change would have no row.
   const operations = transaction.operations.filter(
     ({ kind, key }) => kind === 'put' || revisionOf(key) !== 0,
   );

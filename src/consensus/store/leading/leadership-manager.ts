@@ -31,16 +31,16 @@ export interface LeadershipManagerOptions {
   readonly isSpare: () => boolean;
 }
 
-// Nearly all changes are noticed otherwise: a write fails, a connection ends or falls silent.
+// Polling is a fallback. Nearly all changes show first as a failed write, or as a closed or silent connection.
 const pollMs = { leading: 1_000, following: 5_000 };
-// A hint often comes before the election that it announces.
+// Poll faster for a while after a hint, because the hint often precedes the election.
 const afterHint = { pollMs: 100, forMs: 1_500 };
-// While nobody leads, each poll that comes sooner ends the outage sooner.
+// Poll fast while there is no leader, because the interval adds to the outage.
 const leaderlessPollMs = 25;
-// An election that lasts this long waits for members to come back, which nobody can hurry.
+// Poll more slowly after this long. Such an election is waiting for members to return, and fast polling cannot help.
 const hurryMs = 5_000;
 const idleLeaderlessPollMs = 250;
-// The node answers from memory; a second means that it is gone or stuck.
+// The node answers from memory, so no answer within a second means that it is gone or stuck.
 const pollLimitMs = 1_000;
 // A leader that no other member could replace keeps its term while the node is merely slow, as on a starved host. It asks more
 // than once, because after a pause of this process the timer fires before the answer is read.
@@ -51,8 +51,8 @@ const recountVotersMs = 10_000;
 const stopLimitMs = 5_000;
 
 /**
- * Watches whether the database node of this member leads, and runs the sequencer while it does.
- * A lost term is noticed by the failing write first; the poll finds out who leads instead.
+ * Watches whether this member's dqlite node is the leader, and runs the sequencer while it is. A lost term usually shows
+ * first as a failed write; the poll then finds the new leader.
  */
 export class LeadershipManager {
   readonly #options: LeadershipManagerOptions;
@@ -82,7 +82,7 @@ export class LeadershipManager {
     return this.#term;
   }
 
-  /** Raft id of the leader as the local node knows it: a hint where to ask first. */
+  /** The Raft id of the leader according to the local node. Used as a hint for which member to ask first. */
   get databaseLeaderId(): string | undefined {
     return this.#databaseLeaderId;
   }
@@ -94,14 +94,14 @@ export class LeadershipManager {
     this.#running = this.#run().finally(unsubscribe);
   }
 
-  /** Asks the database who leads without waiting for the next poll: something hints at a change. */
+  /** Polls the database for the leader now, because there is a sign that it has changed. */
   lookNow(): void {
     this.#isLookWanted = true;
     this.#hintedMs = this.#options.clock.monotonicMs();
     this.#wake?.();
   }
 
-  /** Resolves when a look that began after the call is done, and with it the start of a term if there is one. */
+  /** Resolves when a poll that started after this call has finished, including the start of a term if this member leads. */
   async look(): Promise<void> {
     if (this.#closing.signal.aborted) return;
     const { promise, resolve } = Promise.withResolvers<undefined>();
@@ -116,7 +116,7 @@ export class LeadershipManager {
     return () => this.#listeners.delete(changed);
   }
 
-  /** Ends the term in good order, runs `transfer` to the heir, and stays out of office until it is done. */
+  /** Ends the term cleanly and runs `transfer`. Starts no new term until the transfer has finished. */
   async handOver(heir: string, transfer: () => Promise<void>): Promise<void> {
     const term = this.#term;
     if (term === undefined) throw new ConsensusError('NotLeader', 'handing over leadership');
@@ -184,7 +184,7 @@ export class LeadershipManager {
 
   async #pause(clock: Clock, signal: AbortSignal): Promise<void> {
     const isLeaderless = this.#options.targets.current === undefined;
-    // Without a leader looks follow one another fast enough; asked for more often they would only spin.
+    // Without a leader, polls are already frequent, and polling on every request would only spin.
     if (signal.aborted || (this.#isLookWanted && !isLeaderless)) return;
     const { promise, resolve } = Promise.withResolvers<undefined>();
     const wake = (): void => {
@@ -302,7 +302,7 @@ export class LeadershipManager {
       'this member is no longer the store leader',
     );
     this.#announce();
-    // What is in flight ends by its own limit; the next term must not wait for that.
+    // Bound the wait. Writes in flight have their own timeout, and must not delay the next term.
     const ended = term.end(reason, { release });
     using deadline = createDeadline(clock, stopLimitMs, 'ending a term');
     await Promise.race([ended, aborted(deadline.signal)]);

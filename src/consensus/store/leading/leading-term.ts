@@ -34,7 +34,7 @@ const connectLimitMs = 2_000;
 // the followers look for the next leader only when this term has ended.
 const inFlightGraceMs = 300;
 
-/** Everything that lives exactly as long as this member leads: its connection, sequencer, feed, compactor. */
+/** Owns everything that exists only while this member leads: the connection, sequencer, feed and compactor. */
 export class LeadingTerm implements CommitTarget {
   readonly leader: string;
   readonly isLocal = true;
@@ -78,8 +78,8 @@ export class LeadingTerm implements CommitTarget {
     using deadline = createDeadline(options.clock, connectLimitMs, 'connecting to the database');
     const database = await options.database.connect(deadline.signal);
     try {
-      // As it is built by some, SQLite writes zeros over what is deleted: each page that compaction frees would
-      // go through Raft once more, a thousand rows in 1.2 MB.
+      // Some SQLite builds overwrite deleted content with zeros. Every page that compaction frees would then go through
+      // Raft again, at about 1.2 MB per thousand rows.
       await database.query('PRAGMA secure_delete = OFF', [], deadline.signal);
       const { term, provenAtMs } = await takeOver(database, options.state, options);
       return new LeadingTerm(options, database, provenAtMs, term);
@@ -111,8 +111,8 @@ export class LeadingTerm implements CommitTarget {
   }
 
   /**
-   * Stops in good order: nothing new, then what is in flight, then the connection and the followers. With
-   * `release` the next term is told that it need not wait for the lease of this one.
+   * Ends the term cleanly: stops accepting writes, finishes those in flight, then closes the connection and the feed. With
+   * `release`, records that the next term need not wait for this one's lease.
    */
   async end(reason: ConsensusError, { release }: { readonly release: boolean }): Promise<void> {
     this.#ending.abort();
@@ -129,7 +129,7 @@ export class LeadingTerm implements CommitTarget {
     try {
       await this.#log.release();
     } catch (error) {
-      // Then the next term waits: it costs a tenth of a second.
+      // The next term then waits for the lease, which takes about 100 ms.
       this.#logger.debug({ cause: describeError(error) }, 'the end of the term could not be written');
     }
   }

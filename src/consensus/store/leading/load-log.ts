@@ -5,7 +5,7 @@ import { firstPosition, revisionOf } from './log-table.ts';
 import type { CommittedRevision, StateContent } from '../state/store-state.ts';
 import type { WriteOperation } from '../store.ts';
 
-// Values may be big: a page of the answer has to fit into memory many times over.
+// Values can be large, and several copies of a page must fit in memory.
 const pageRows = 256;
 
 interface LogRow {
@@ -78,7 +78,7 @@ function readOperation(key: string, operation: unknown, value: unknown): WriteOp
   return operation === 1 ? { kind: 'put', key, value: copy(value) } : { kind: 'delete', key };
 }
 
-/** The value is a view into a whole page of the answer, which would stay in memory as long as it. */
+/** Copies the value, because a view would keep the whole response in memory. */
 function copy(value: unknown): Uint8Array {
   return new Uint8Array(value as Uint8Array);
 }

@@ -1,7 +1,7 @@
 import type { DatabaseConnection } from '../../engine/database.ts';
 import { ConsensusError } from '../../consensus-error.ts';
 
-/** Version of the tables below; a member refuses to lead on tables of a later one. */
+/** The version of the tables below. A member refuses to lead if the database has a later one. */
 const schemaVersion = 1;
 
 /**
@@ -18,13 +18,13 @@ const statements = [
      VALUES ('schema', ${schemaVersion}), ('term', 0), ('owner', ''), ('released', 0), ('compacted', 0), ('proof', 0)`,
 ];
 
-/** Creates what is missing; on an existing database it reads only, whatever release made it. */
+/** Creates the tables in a new database. Only reads an existing one, whichever release created it. */
 export async function ensureSchema(database: DatabaseConnection, signal: AbortSignal): Promise<void> {
   const found = await database.query(`SELECT name FROM sqlite_master WHERE name = 'meta'`, [], signal);
   if (found.rows.length === 0) for (const sql of statements) await database.exec(sql, [], signal);
 }
 
-/** Throws unless this release knows the tables. */
+/** Throws unless this release supports the schema version. */
 export function assertSchema(meta: Meta): void {
   const version = Number(meta.get('schema'));
   if (version === schemaVersion) return;
@@ -35,7 +35,7 @@ export function assertSchema(meta: Meta): void {
 export type MetaName = 'compacted' | 'owner' | 'released' | 'schema' | 'term';
 export type Meta = ReadonlyMap<string, unknown> & { get(name: MetaName): unknown };
 
-/** All of it at once: what a take-over needs takes one round trip. */
+/** Reads the whole `meta` table, so that a takeover needs only one round trip. */
 export async function readMeta(database: DatabaseConnection, signal: AbortSignal): Promise<Meta> {
   const { rows } = await database.query('SELECT name, value FROM meta', [], signal);
   return new Map(rows.map(([name, value]) => [String(name), value]));

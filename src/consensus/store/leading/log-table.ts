@@ -15,13 +15,13 @@ export interface LoggedKey {
 /** Positions of the first and the last row, both inclusive. */
 export type Run = readonly [first: number, last: number];
 
-// Above the most operations that one revision may have (`operationLimit`).
+// The positions per revision. Must exceed `operationLimit`, the maximum number of operations in one.
 const stride = 128;
 // Without a quorum dqlite fails a statement when the leader steps down, well before this.
 const statementLimitMs = 5_000;
-// Where no other member could take over, a timeout only makes a starved host load its log again.
+// If no other member could take over, a short timeout would only make an overloaded host reload its log.
 const irreplaceableLimitMs = 60_000;
-// Its only use is to spare the next term a tenth of a second.
+// Short, because the release only saves the next term about 100 ms.
 const releaseLimitMs = 300;
 
 export function firstPosition(revision: number): number {
@@ -32,7 +32,7 @@ export function revisionOf(position: number): number {
   return Math.floor(position / stride);
 }
 
-/** Writes the log for one term. Every statement carries the term, so that a later one shuts it out. */
+/** Writes the log for one term. Every statement is conditional on the term, so a later term fences this one. */
 export class LogTable implements TermLog {
   readonly term: number;
   readonly #database: DatabaseConnection;
@@ -58,7 +58,7 @@ export class LogTable implements TermLog {
       for (const [index, operation] of operations.entries()) {
         const isPut = operation.kind === 'put';
         const id = index === 0 ? `'${transactionId}'` : 'NULL';
-        // Numbers and our own ids stand in the text: a statement takes 255 parameters only.
+        // Numbers and our own ids are inlined, because a statement takes only 255 parameters.
         rows.push(`(${firstPosition(revision) + index}, ?, ${isPut ? 1 : 0}, ?, ${id})`);
         params.push(operation.key, isPut ? operation.value : null);
       }
@@ -75,20 +75,20 @@ export class LogTable implements TermLog {
     if (rowsAffected !== 1) throw this.#fenced();
   }
 
-  /** Says that no read is answered in this term any more, so that the next one need not wait for its lease. */
+  /** Records that this term serves no more reads, so that the next one need not wait for its lease. */
   async release(limitMs = releaseLimitMs): Promise<void> {
     const sql = `UPDATE meta SET value = ${this.term} WHERE name = 'released' AND ${this.#ifTerm}`;
     await this.#exec(sql, [], 'ending a term', limitMs);
   }
 
-  /** Says that nothing below this revision can be read any more. Rows that only older revisions saw may stay. */
+  /** Records the compaction floor, below which nothing can be read. Superseded rows stay until they are swept. */
   async moveFloor(floor: number): Promise<void> {
     const sql = `UPDATE meta SET value = ${floor} WHERE name = 'compacted' AND ${this.#ifTerm}`;
     const { rowsAffected } = await this.#exec(sql, [], 'compacting');
     if (rowsAffected !== 1) throw this.#fenced();
   }
 
-  /** The first `limit` rows from a position on, up to a revision, in order. */
+  /** Returns up to `limit` rows in order, from position `from` through `lastRevision`. */
   async look(from: number, lastRevision: number, limit: number): Promise<readonly LoggedKey[]> {
     using deadline = createDeadline(this.#clock, this.#limitMs, 'looking for superseded rows');
     const sql = `SELECT position, key, operation FROM log
@@ -104,8 +104,8 @@ export class LogTable implements TermLog {
   }
 
   /**
-   * Removes all rows of the runs, each of which has to hold one, in one transaction, one round trip and one Raft
-   * entry. The count of the last run tells whether the term stands.
+   * Deletes the runs in one transaction, round trip and Raft entry. Each run must contain a row, because the last run's row
+   * count shows whether the term is still valid.
    */
   async remove(runs: readonly Run[]): Promise<void> {
     const removals = runs.map(

@@ -56,11 +56,12 @@ interface Maintenance {
   readonly reject: (error: unknown) => void;
 }
 
-// A batch is one statement; bigger ones would only make the next one wait.
+// A batch is one statement. Larger batches would only delay the next one.
 const batchOperationLimit = operationLimit;
-// Each batch stays in dqlite's memory as a Raft entry until a snapshot has passed it; one big value is let through.
+// dqlite keeps each batch in memory as a Raft entry until a snapshot covers it. A single larger transaction is still
+// accepted.
 const batchBytesLimit = 256 * 1024;
-// From so many authors on, those who were just answered are worth waiting for with the next batch.
+// With at least this many concurrent writers, it pays to delay the next batch for those that were just answered.
 const crowd = 8;
 const gatherShare = 0.9;
 const gatherLimitMs = 4;
@@ -69,9 +70,9 @@ const readersLimit = 16_384;
 const queueBytesLimit = 64 * 1024 * 1024;
 
 /**
- * Puts the transactions of one term in order. It decides compare-and-set against the state in memory,
- * gives out revisions, and commits in groups: what queued while one batch was written is the next one.
- * After any failed write it is over: what was in flight is `Unknown`, what was queued was never sent.
+ * Orders the transactions of one term. It decides compare-and-set against the in-memory state, assigns revisions, and uses
+ * group commit: whatever queues while one batch is written forms the next. Any failed write ends the sequencer.
+ * Transactions in flight then fail with `Unknown`, and queued ones fail as not sent.
  */
 export class Sequencer {
   readonly #options: SequencerOptions;
@@ -80,7 +81,7 @@ export class Sequencer {
   #readers: Reader[] = [];
   #maintenance: Maintenance[] = [];
   #provenAtMs: number;
-  /** How many seem to write at the same time, and how long the last batch took. */
+  /** The estimated number of concurrent writers, and the duration of the last batch. */
   #authors = 0;
   #batchMs = 0;
   #gathered: (() => void) | undefined;
@@ -124,9 +125,9 @@ export class Sequencer {
   }
 
   /**
-   * A revision that covers everything committed before the call, by a member proven to lead. Under the lease
-   * the answer is right for the moment at which the clock was read, however long this process stands still
-   * between that and the caller's use of it: the moment lies between the call and its answer.
+   * Returns a revision that covers every commit before the call, with proof that this member leads. Under the lease, the
+   * result is correct for the moment when the clock was read. That moment lies within the call, so a later pause of this
+   * process does not break linearizability.
    */
   readPoint(): Promise<number> {
     if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
@@ -158,7 +159,7 @@ export class Sequencer {
     });
   }
 
-  /** Takes nothing more, fails what is queued as not sent, and resolves when nothing is in flight. */
+  /** Stops accepting work, fails queued work as not sent, and resolves when nothing is in flight. */
   async stop(reason: ConsensusError): Promise<void> {
     this.#stopped ??= reason;
     for (const waiting of [...this.#queue, ...this.#readers, ...this.#maintenance]) waiting.reject(reason);
@@ -174,7 +175,7 @@ export class Sequencer {
     if (this.#stopped !== undefined) throw this.#stopped;
     if (transaction.term !== undefined && transaction.term !== this.term) {
       const doing = `committing for term ${transaction.term} while term ${this.term} leads`;
-      // A later term than ours means that we are deposed and have not heard of it: its leader has to decide.
+      // A later term means that we were deposed without noticing. The leader of that term must decide the transaction.
       throw new ConsensusError(transaction.term > this.term ? 'NotLeader' : 'Fenced', doing);
     }
     if (signal.aborted) throw timedOut(signal);
@@ -190,7 +191,7 @@ export class Sequencer {
 
   async #run(): Promise<void> {
     try {
-      // What the callers of one turn submit goes into one batch.
+      // Yield once, so that all transactions submitted in this tick share a batch.
       await Promise.resolve();
       while (this.#queue.length + this.#readers.length + this.#maintenance.length > 0) {
         if (!this.#hasGathered()) await this.#gather();
@@ -199,14 +200,14 @@ export class Sequencer {
         if (task !== undefined) await this.#maintain(task);
       }
     } finally {
-      // In the same step as the last look: what is submitted after that would wait for somebody who has left.
+      // Clear this synchronously after the last queue check, or work submitted in between would never be processed.
       this.#running = undefined;
     }
   }
 
   /**
-   * Authors that wait for their answer before they write again come back together, a moment after a batch.
-   * The first of them must not get a batch of its own: all others would wait for it, every second time.
+   * Writers that wait for each response return together, just after a batch. The first of them must not get its own batch,
+   * or all the others would have to wait for it on every second round.
    */
   #hasGathered(): boolean {
     const isCrowd = this.#authors >= crowd && this.#readers.length === 0 && this.#queue.length > 0;
@@ -270,7 +271,7 @@ export class Sequencer {
     const decided = new Map<string, Decision>();
     for (const { transaction, transactionId } of batch) {
       if (decided.has(transactionId)) continue;
-      // An author that lost the answer may ask again: the first outcome stands, also that of an earlier term.
+      // A writer that lost the response may retry. The first outcome stands, even if it is from an earlier term.
       const revision = state.history.find(0, transactionId);
       const decision: Decision =
         revision === undefined
@@ -292,8 +293,8 @@ export class Sequencer {
   }
 
   /**
-   * Answers whether a Raft round was made. Batches without a write need a proof of leadership too,
-   * because a deposed leader decides on an old state.
+   * Returns whether a Raft round was run. A batch without writes also needs proof of leadership, because a deposed leader
+   * would decide on stale state.
    */
   async #write(writes: readonly CommittedRevision[]): Promise<boolean> {
     if (writes.length > 0) await this.#options.log.append(writes);
@@ -331,7 +332,7 @@ export class Sequencer {
     return batch;
   }
 
-  /** What was committed before is answered so, and not refused. */
+  /** Never rejects the retry of a committed transaction, which must get its original result. */
   #findRefusal({ transaction, transactionId }: Waiting): ConsensusError | undefined {
     const { state, findRefusal } = this.#options;
     const refusal = findRefusal(transaction, (key) => state.get(key));
@@ -340,7 +341,7 @@ export class Sequencer {
 
   #lose(cause: unknown): void {
     if (this.#stopped !== undefined) return;
-    // Not awaited: it waits for the very batch that is failing now.
+    // Not awaited, because `stop` waits for the batch that is failing now.
     void this.stop(lost(this.term, cause));
     this.#options.onLost(cause);
   }

@@ -14,8 +14,8 @@ export interface NodeSight {
 }
 
 /**
- * Tells when a node will not come back by itself. libraft stops for good after a failed write, as on a full
- * disk, and answers on as if it only waited for a leader; a leader may be left with a lock that nobody holds.
+ * Detects a dqlite node that will not recover by itself. libraft stops permanently after a failed write, as on a full disk,
+ * yet keeps answering as if it were waiting for a leader. A leader can also be left with an orphaned lock.
  */
 export class StuckNode {
   readonly #clock: Clock;
@@ -27,14 +27,14 @@ export class StuckNode {
     this.#clock = clock;
   }
 
-  /** Answers why the node has to be restarted; undefined when it need not. */
+  /** Returns why the node must be restarted, or undefined. */
   look(sight: NodeSight): string | undefined {
     const nowMs = this.#clock.monotonicMs();
     const { leaderId, isFollowing, hasFailed, isDiskFull, isSpare } = sight;
     if (leaderId !== undefined) this.#hasHeardLeader = true;
     if (isDiskFull) this.#hasRunFull = true;
     else if (leaderId !== undefined) this.#hasRunFull = false;
-    // A spare hears of no leader at any time: it never has, or it had another role once.
+    // A spare never knows a leader, so it is not stuck if it knew one only in an earlier role.
     if (leaderId === undefined && this.#hasHeardLeader && isSpare()) this.#hasHeardLeader = false;
     const isDeaf = leaderId === undefined && this.#hasHeardLeader;
     const spells = {
@@ -52,7 +52,7 @@ export class StuckNode {
   }
 }
 
-/** How long something has lasted without a break. */
+/** Measures how long a condition has held without interruption. */
 class Spell {
   #sinceMs: number | undefined;
 
@@ -72,8 +72,9 @@ const limits: readonly (readonly [keyof Spells, number, string])[] = [
   // Longer than any election, and than a slow disk takes to write the next term.
   ['failing', 10_000, 'it reports that it is the leader, but accepts no writes'],
   ['deaf', 15_000, 'it knows of no leader, although this member follows one'],
-  // A few elections: a node that could not write says so to nobody.
+  // The length of a few elections. A node that failed to write does not report it.
   ['afterFull', 5_000, 'its disk was full, and it has found no leader since space was freed'],
-  // Where most nodes have stopped there is no leader to follow. Once, since most often it is the others that are gone.
+  // If most nodes have stopped, there is no leader to follow. Restart only once, because usually the other members are
+  // down.
   ['forlorn', 60_000, 'it has had no leader for too long'],
 ];

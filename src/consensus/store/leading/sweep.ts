@@ -3,16 +3,16 @@ import assert from 'node:assert/strict';
 import type { StoreState } from '../state/store-state.ts';
 import { revisionOf, type LoggedKey, type LogTable, type Run } from './log-table.ts';
 
-// Writers wait for one step: about 5 ms of work and a Raft round.
+// Writers are blocked for one step, which is about 5 ms of work plus a Raft round.
 const rowsAtOnce = 512;
 
 /**
- * Removes the rows that no revision at or above the floor can see, from the oldest on. What is superseded at about the
- * same time stands side by side, so whole runs of rows go at once: one by one, as each is superseded, a row costs
- * ten to forty times as much, and its page goes through Raft again for each of its rows.
+ * Removes the rows that no revision at or above the floor can see, oldest first. Rows superseded at about the same time are
+ * adjacent, so they are deleted in runs. Deleting each row as it is superseded costs ten to forty times as much, because
+ * its page goes through Raft once per row.
  *
- * All of one sweep is decided by the floor at its begin. So a deletion goes in the same sweep as what it deleted or a
- * later one, and never before it: without it, the row that it deleted would be back after the next start.
+ * A sweep uses the floor from its start throughout. So a deletion row is never removed before the row that it deleted,
+ * which would otherwise reappear at the next start.
  */
 export class Sweep {
   readonly #log: LogTable;
@@ -30,8 +30,8 @@ export class Sweep {
   }
 
   /**
-   * One look at the table, and one removal when it shows anything. Nothing may be committed meanwhile, and nothing
-   * compacted between two steps.
+   * Scans the next rows, and deletes those that are superseded. No commit may run during a step, and no compaction between
+   * steps.
    */
   async step(): Promise<void> {
     const rows = await this.#log.look(this.#next, this.#view.floor, rowsAtOnce);
@@ -43,11 +43,11 @@ export class Sweep {
   }
 }
 
-/** Which row of each key a reader at the floor needs, while the state goes on. */
+/** Tracks which row of each key a reader at the floor needs, while new revisions are committed. */
 class FloorView {
   readonly floor: number;
   readonly #state: StoreState;
-  /** Of each key that changed after the floor: the revision that wrote what it held there; 0 when it did not exist. */
+  /** For each key changed after the floor: the revision of its value at the floor, or 0 if it did not exist. */
   readonly #held = new Map<string, number>();
   #followed: number;
 
@@ -57,7 +57,7 @@ class FloorView {
     this.#followed = this.floor;
   }
 
-  /** Takes note of what was committed since the last call. */
+  /** Processes the revisions committed since the last call. */
   follow(): void {
     const { history } = this.#state;
     assert(history.floor <= this.#followed, 'history that a sweep needs was dropped');
@@ -69,14 +69,14 @@ class FloorView {
     }
   }
 
-  /** Of rows at or below the floor. A key without a row is one that does not exist, so no deletion is needed. */
+  /** For rows at or below the floor. Deletion rows are never needed, because a key without a row does not exist. */
   isNeeded({ position, key, isDeletion }: LoggedKey): boolean {
     const held = this.#held.get(key) ?? this.#state.get(key)?.revision;
     return !isDeletion && held === revisionOf(position);
   }
 }
 
-/** Rows of which `isGone` holds, as runs that no other row interrupts. */
+/** Groups the rows for which `isGone` is true into consecutive runs. */
 function findRuns(rows: readonly LoggedKey[], isGone: (row: LoggedKey) => boolean): readonly Run[] {
   const runs: [number, number][] = [];
   let open: [number, number] | undefined;

@@ -20,17 +20,16 @@ export interface TakenTerm {
 }
 
 const statementLimitMs = 5_000;
-// The wait of a successor is longer than the lease by this, so that clocks may run a quarter apart.
+// A new leader waits this factor longer than the lease, which tolerates clock rates that differ by 25 %.
 const leaseMargin = 1.25;
 // A cold start reads the whole log: about 100,000 rows a second.
 const loadLimitMs = 120_000;
 const applyAtOnce = 1_024;
 
 /**
- * Starts a term on the member where dqlite leads: writes the next term, which shuts out every earlier
- * sequencer, waits until no earlier one can answer reads under its lease, then brings the state up to what
- * is committed. Nothing of an earlier term can be committed after that, so what is not in the state by then
- * was never written.
+ * Starts a term on the member whose dqlite node leads. Writes the next term number, which fences all earlier sequencers,
+ * waits for their read lease to expire, then loads all committed revisions. No earlier term can commit after that, so a
+ * write that is missing from the state was never committed.
  */
 export async function takeOver(
   database: DatabaseConnection,
@@ -38,14 +37,14 @@ export async function takeOver(
   { clock, leaseMs }: { readonly clock: Clock; readonly leaseMs: number },
 ): Promise<TakenTerm> {
   const taken = await writeTerm(database, clock);
-  // ADR 7: a lease of an earlier term began before this term was written. Nothing new may be seen before it ends.
+  // ADR 7: any earlier lease began before this term was written. No new write may become visible until it expires.
   if (!taken.isReleased) await sleepUntil(clock, taken.provenAtMs + leaseMs * leaseMargin);
   using deadline = createDeadline(clock, loadLimitMs, 'loading the log');
   const { floor } = taken;
   const newest = await readNewestRevision(database, deadline.signal);
   const isGapless = state.compactedRevision <= floor && floor <= state.revision;
   if (!isGapless || newest < state.revision) {
-    // This member lacks some of the history that is kept, and as the leader has to serve and compact it.
+    // This member lacks part of the retained history, which the leader must serve and compact, so reload everything.
     const seenMs = clock.monotonicMs();
     state.install(await loadContent(database, { floor, seenMs, signal: deadline.signal }));
     return taken;
@@ -89,7 +88,7 @@ async function writeTerm(database: DatabaseConnection, clock: Clock): Promise<Ta
   await database.exec(sql, [], signal);
   const meta = await readMeta(database, signal);
   const term = Number(meta.get('term'));
-  // Read after the write, so that a term that another member wrote in between is not taken for ours.
+  // Check the owner after the write, so that a term that another member wrote in between is not mistaken for ours.
   if (meta.get('owner') !== owner) {
     throw new ConsensusError('Fenced', `starting term ${term}, which another member owns`);
   }

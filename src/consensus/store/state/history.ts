@@ -45,8 +45,8 @@ export class History {
   }
 
   /**
-   * Exchanges the entries that `record` superseded for copies. What readers tied to the objects themselves, such
-   * as decoded values, is of use while an entry is current, and would live as long as the history and weigh more.
+   * Replaces the entries that `record` superseded with copies. Readers cache data by entry object, such as decoded values,
+   * which would otherwise stay in memory as long as the history and outweigh it.
    */
   retire(record: RevisionRecord): void {
     for (const [index, change] of record.changes.entries()) {
@@ -75,7 +75,7 @@ export class History {
     }
   }
 
-  /** The revision above `after` that this transaction was committed at. */
+  /** Returns the revision at which the transaction was committed, if that is above `after`. */
   find(after: number, transactionId: string): number | undefined {
     const revision = this.#revisions.get(transactionId);
     return revision !== undefined && revision > after ? revision : undefined;
@@ -88,7 +88,8 @@ export class History {
       if (this.#revisions.get(dropped.transactionId) === dropped.revision) {
         this.#revisions.delete(dropped.transactionId);
       }
-      // Its place stays until the array is trimmed. Its values must not: they would double what the history weighs.
+      // The slot stays until the array is trimmed, but the record is released now, or the history's memory use could
+      // double.
       this.#records[this.#head] = undefined;
       this.#head += 1;
       this.#floor += 1;

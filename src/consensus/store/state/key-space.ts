@@ -23,7 +23,7 @@ export class KeySpace {
     this.#entries.set(entry.key, entry);
   }
 
-  /** Does the operation and says what it changed. */
+  /** Applies the operation and returns the change. */
   apply(operation: WriteOperation, revision: number): Change {
     const { key } = operation;
     const previous = this.#entries.get(key);
@@ -37,10 +37,7 @@ export class KeySpace {
     return { key, entry, ...before, revision };
   }
 
-  /**
-   * Entries with `prefix` after `after`, as the overlay says they were: its keys hold what it says,
-   * all others what they hold now.
-   */
+  /** Returns the entries with `prefix` that follow `after`. Values in `overlay` take precedence over the current ones. */
   range(
     prefix: string,
     overlay: Overlay,
@@ -82,7 +79,7 @@ function startOf(prefix: string, after: string | undefined): string {
   return `${after}\u0000`;
 }
 
-/** Both are in order; a key that is in both comes once. */
+/** Merges two sorted lists of keys, without duplicates. */
 function* mergeKeys(current: Iterable<string>, overlaid: readonly string[]): Generator<string, void> {
   let index = 0;
   for (const key of current) {

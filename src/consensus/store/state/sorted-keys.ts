@@ -39,7 +39,7 @@ export class SortedKeys {
     if (chunk.length === 0) this.#chunks.splice(at, 1);
   }
 
-  /** Keys at or after `from`, in order. The set must not change while somebody iterates. */
+  /** Yields the keys at or after `from`, in order. The set must not change during the iteration. */
   *from(from: string): Generator<string, void> {
     for (let at = this.#chunkFor(from); at < this.#chunks.length; at += 1) {
       const chunk = this.#chunks[at] ?? [];

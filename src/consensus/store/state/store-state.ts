@@ -83,7 +83,7 @@ export class StoreState implements StoreReader {
     const overlay = new Map<string, StoredEntry | undefined>();
     for (const { changes } of this.#history.after(revision)) {
       for (const { key, previous } of changes) {
-        // The first change after the revision tells what it held then.
+        // The first change after the revision has the key's value at that revision.
         if (key.startsWith(prefix) && !overlay.has(key)) overlay.set(key, previous);
       }
     }
@@ -115,7 +115,7 @@ export class StoreState implements StoreReader {
     }
   }
 
-  /** Takes over committed revisions, which must follow on the newest one without a gap. */
+  /** Applies committed revisions, which must follow the current one without a gap. */
   apply(committed: readonly CommittedRevision[]): void {
     const records: RevisionRecord[] = [];
     const seenMs = this.#nowMs();
@@ -131,14 +131,14 @@ export class StoreState implements StoreReader {
     for (const record of records) this.#history.retire(record);
   }
 
-  /** Replaces everything by what was read from the log or sent by the leader. */
+  /** Replaces the whole state with one that was read from the log or sent by the leader. */
   install(content: StateContent): void {
     const before = this.#revision;
     this.#keys = content.keys;
     this.#history = content.history;
     this.#revision = content.revision;
     const { floor } = content.history;
-    // Whoever resumes at a member that has just started may be ahead of it, and has missed nothing then.
+    // A watch that resumed on a newly started member may be ahead of it. Such a watch has missed nothing, and stays open.
     if (before < floor || before > content.revision) {
       const doing = `following changes after revision ${before}, of which this member missed some`;
       const lost = before > content.revision ? Infinity : floor;

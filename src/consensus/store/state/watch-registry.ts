@@ -24,7 +24,7 @@ export class WatchRegistry {
     return size;
   }
 
-  /** Registers; the caller delivers what is already history with `catchUp`. */
+  /** Registers a watcher, and delivers the revisions that it `missed` before returning. */
   open(
     options: Pick<Watcher, 'deliver' | 'ended' | 'fromRevision' | 'prefix'>,
     missed: readonly RevisionRecord[],
@@ -37,16 +37,16 @@ export class WatchRegistry {
     return { close: () => this.#close(watcher) };
   }
 
-  /** Delivers `records`, the newest of which has `revision`, to everybody. */
+  /** Delivers `records`, the newest of which has `revision`, to all watchers. */
   publish(records: readonly RevisionRecord[], revision: number): void {
-    // Copies, because a callback may open and close watches; one opened now has caught up by itself.
+    // Iterate over copies, because a callback may open or close watches. One opened now has already caught up.
     for (const [prefix, group] of [...this.#byPrefix]) {
       const selected = select(prefix, records);
       for (const watcher of [...group]) this.#deliver(watcher, selected, revision);
     }
   }
 
-  /** Ends the watches that began below this revision: their next one cannot be delivered any more. */
+  /** Ends the watches that started below `revision`, because the changes that they need are no longer available. */
   endBelow(revision: number, error: ConsensusError): void {
     const watchers = [...this.#byPrefix.values()].flatMap((group) => [...group]);
     for (const watcher of watchers) {
@@ -67,7 +67,7 @@ export class WatchRegistry {
       }
       if (delivered < revision && this.#isOpen(watcher)) watcher.deliver(revision, []);
     } catch (cause) {
-      // A watcher that throws has lost its place; the others must still get theirs.
+      // A watcher that throws has lost its position, so end it. The other watchers must still get their changes.
       this.#close(watcher);
       watcher.ended(new ConsensusError('Closed', 'delivering changes to a watcher', { cause }));
     }
