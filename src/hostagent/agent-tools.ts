@@ -31,7 +31,7 @@ export interface Reconcilable extends KubernetesObject {
 
 const fieldManager = 'muster-agent';
 
-/** Sends what changed in the draft, and answers the object as it is then. */
+/** Writes the changes in the draft, and returns the updated object. */
 export async function commitDraft<T extends Reconcilable>(
   { clusterApi }: Pick<AgentTools, 'clusterApi'>,
   resource: Resource<T>,
@@ -59,7 +59,7 @@ export async function commitStatus<T extends Reconcilable>(
   );
 }
 
-/** Writes one condition of ours into the draft. */
+/** Sets one of the agent's conditions in the draft. */
 export function say(
   draft: Reconcilable,
   status: NonNullable<Reconcilable['status']>,
@@ -70,7 +70,7 @@ export function say(
   reportCondition(draft.metadata, status, type, saying, nowMs);
 }
 
-/** Every member writes its own entry of such a list and leaves the others alone. Kept in the order of names. */
+/** Replaces this member's entry in a per-member list, and keeps the other entries. The result is sorted by name. */
 export function withPart<Part extends { readonly name: string }>(
   parts: readonly Part[] | undefined,
   own: Part,
@@ -85,7 +85,7 @@ export function withoutPart<Part extends { readonly name: string }>(
   return (parts ?? []).filter((part) => part.name !== name);
 }
 
-/** Every object that the API answers has one. */
+/** Every object that the API returns has a UID. */
 export function uidOf({ metadata: { uid } }: Pick<KubernetesObject, 'metadata'>): string {
   assert(uid !== undefined, 'an object without a uid');
   return uid;

@@ -15,20 +15,20 @@ import type { HostAgentDeps } from './host-agent-deps.ts';
 import { createLoops } from './loops/create-loops.ts';
 import { addInstance, addUnknown } from './loops/instance-loop.ts';
 
-// Each of them keeps a disk or a CPU busy.
+// The limit of concurrent jobs. Each job keeps a disk or a CPU busy.
 const longJobs = 4;
 const leftoversRetryMs = 10_000;
 
 /**
- * Makes this host match the objects that are assigned to it, until the signal aborts and the last look has ended. What runs
- * on the host is taken over as it is, nothing is touched before the API has answered, and instances run on afterwards.
+ * Reconciles the objects that are assigned to this host, until the signal aborts and the last reconcile has ended. The agent
+ * adopts whatever already runs, changes nothing before the API has responded, and leaves instances running on exit.
  */
 export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Promise<void> {
   const { host, logger, memberName } = deps;
   const informers = createInformers(deps.createInformer, memberName);
   for (const informer of Object.values(informers)) informer.start(signal);
   deps.sharePools?.(informers.pools);
-  // Not the other caches: while the cluster is led by an earlier release it does not know their kinds, or moves.
+  // The other informers are not awaited: a leader on an earlier release may not know their kinds, or moves.
   const { clusters, images, instances, members, networks, pools, profiles } = informers;
   const needed = [clusters, images, instances, members, networks, pools, profiles];
   await orAborted(Promise.all(needed.map(({ synced }) => synced)), signal).catch(() => undefined);
@@ -52,7 +52,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   });
   signal.addEventListener('abort', () => unsubscribe?.(), { once: true });
   logger.info({ member: memberName }, 'the host agent started');
-  // Only the instances' passes wait for it: run leases, for one, must be renewed at once.
+  // Only the instance loop waits for this. Other work, such as renewing run leases, must start at once.
   const verified = correctStaleReports(
     { ...deps, driver: host.instances },
     informers.instances.list(),
@@ -66,13 +66,13 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
     }),
   ]);
   await Promise.all([jobs.ended(), importJobs.ended(), arrivals.ended(), fetches.ended()]);
-  // Another member may have the address at once, and not only when this one has been silent for long enough.
+  // Lets another member take over the virtual address at once, instead of after a timeout.
   await host.virtualAddress.describeNotReady();
 }
 
 /**
- * Everything that is on the host is looked at once, also what no object names: each kind then asks the API. Disks
- * without an instance are told by their pools.
+ * Queues everything that exists on the host once, even if no object refers to it; each reconciler then checks
+ * the API. Disks without an instance are reported by their pools.
  */
 async function addLeftovers(
   { clock, host, logger }: HostAgentDeps,

@@ -16,7 +16,7 @@ type Tools = Pick<AgentTools, 'clock' | 'memberName'>;
 
 const quietMs = 50;
 
-/** The keys of this member's instances that use a changed object, and of those that may be waiting for anything. */
+/** Emits the keys of this member's instances that use a changed object, or that have not settled and may be waiting for it. */
 export function followReferences(informers: AgentInformers, { clock, memberName }: Tools): KeyStream {
   const { clusterVolumes, images, instances, networks, pools, profiles, volumes } = informers;
   const servesThis = concernsInstancesOn(memberName);
@@ -50,7 +50,7 @@ export function followReferences(informers: AgentInformers, { clock, memberName 
   );
 }
 
-/** The keys of the networks that a changed instance has or had a NIC on, and of those whose deletion may be waiting for it. */
+/** Emits the keys of the networks on which a changed instance has or had a NIC, and of networks that are being deleted. */
 export function followNics({ instances, networks, profiles }: AgentInformers, { clock }: Tools): KeyStream {
   const toKeys = (change: InformerChange<Instance>): readonly string[] => {
     if (!concernsNetworks(change)) return [];
@@ -65,7 +65,7 @@ export function followNics({ instances, networks, profiles }: AgentInformers, { 
   return relatedKeys(instances, toKeys, { quietMs, clock });
 }
 
-/** Undefined while a profile is missing, because it may have had any device. */
+/** Returns undefined while a profile is missing, because that profile could define any device. */
 function listDevices(instance: Instance, profiles: AgentInformers['profiles']): InstanceDevice[] | undefined {
   const expansion = expandInstance(instance, (name) => profiles.get(keyBeside(instance, name)));
   return expansion.kind === 'expanded' ? [...expansion.instance.devices.values()] : undefined;

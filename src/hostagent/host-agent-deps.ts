@@ -23,7 +23,7 @@ export interface HostAgentDeps extends AgentTools {
   readonly isReady: (signal: AbortSignal) => Promise<boolean>;
   /** Absent if there is no database to monitor. */
   readonly databaseDisk?: DatabaseDisk;
-  /** Called once every instance that is reported as running on this host does run. */
+  /** Called once the status of this host's instances has been verified: all that are reported as running do run. */
   readonly onStatusVerified?: () => void;
   /** Receives the agent's view of the pools, which stays available without quorum. */
   readonly sharePools?: (pools: AgentInformers['pools']) => void;

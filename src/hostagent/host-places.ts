@@ -29,14 +29,14 @@ export function describePlaces(dataDir: string) {
 }
 
 const { imports: _peoples, ...own } = describePlaces('');
-/** Names of what the agent itself makes there, for who clears the data directory or takes one over. */
+/** The entries that the agent itself creates in the data directory, for code that clears or takes over that directory. */
 export const hostDirectories: readonly string[] = Object.values(own);
 
 export async function makePlaces(dataDir: string): Promise<HostPlaces> {
   const places = describePlaces(dataDir);
   await mkdir(dataDir, { recursive: true, mode: 0o711 });
-  // Containers pass on the way to their root file systems and dnsmasq, which gives up root, on the way to its
-  // files. Nobody may list the directory, and what is secret in it has its own mode.
+  // Containers must traverse the directory to reach their root file systems, and dnsmasq, which drops root, to
+  // reach its files. Other users cannot list it, and secrets in it have their own restrictive modes.
   await chmod(dataDir, ((await stat(dataDir)).mode & 0o777) | 0o011);
   const ownPlaces = [
     places.images,

@@ -52,7 +52,7 @@ import { ZoneServer } from './zone/zone-server.ts';
 import { BgpSpeaker } from './bgp/bgp-speaker.ts';
 import { createObstacleFinder, type FindObstacles } from './network/foreign/foreign-firewalls.ts';
 
-/** `real` drives this host. `sim` keeps up appearances: for tests of scale, never a default. */
+/** `real` manages this host. `sim` only simulates it, for scale tests, and is never the default. */
 export type DriverFamily = 'real' | 'sim';
 
 export interface HostDeps {
@@ -62,7 +62,7 @@ export interface HostDeps {
   readonly lxcfsDirectory?: string;
 }
 
-/** What the agent drives on this host. Tests pass other drivers. */
+/** The drivers through which the agent manages this host. Tests pass other drivers. */
 export interface Host {
   readonly commands: CommandRunner;
   readonly storage: StorageDrivers;
@@ -94,14 +94,14 @@ export interface Host {
   readonly ids?: Pick<IdBook, 'hold' | 'release' | 'share'>;
 }
 
-/** The real host, for production. Fails where the host lacks what containers need, with a sentence about it. */
+/** Creates the production host. Throws a descriptive error if the host lacks a prerequisite for containers. */
 export async function createHost(deps: HostDeps): Promise<Host> {
   const { commands, clock, dataDir, lxcfsDirectory = findLxcfsDirectory() } = deps;
   const lxcHost = await readInstanceHost();
   const places = await makePlaces(dataDir);
   const imageStore = createImageStore({ commands, directory: places.images });
   await imageStore.removeLeftovers();
-  // One that stays does no harm, and is no reason to go without a host.
+  // Errors are ignored: a leftover temporary file is harmless, and must not prevent the agent from starting.
   await Promise.allSettled([places.networks, places.ports, places.records].map(removeDrafts));
   const pulls = await listDirectory(places.pulls);
   await Promise.allSettled(pulls.map((name) => removeWorkshop(commands, join(places.pulls, name))));

@@ -7,14 +7,14 @@ export interface IdMap {
   readonly count: number;
 }
 
-// The kernel's own users of an ordinary distribution: ids up to 65534 (nobody).
+// An ordinary distribution uses IDs up to 65534 (the user `nobody`).
 export const fewestIds = 65_536;
 /** The maximum of `security.idmap.size`. */
 export const mostIds = 256 * fewestIds;
 
 /**
- * The range that belongs to root in both files. Users and groups get the same map, so that one number says who
- * a container's root is.
+ * Returns the range that both files assign to root. Users and groups get the same map, so that one number
+ * identifies a container's root.
  */
 export function parseIdMap(subuid: string, subgid: string): IdMap {
   const users = parseRanges(subuid);
@@ -33,9 +33,10 @@ export function parseIdMap(subuid: string, subgid: string): IdMap {
 }
 
 /**
- * A part of the range for one volume alone, another than those that begin at `taken`. The first part is never given:
- * an owner of that number has the whole range, as volumes of earlier releases have it. When all are taken, two share.
- * The lower half is used up first, and then the upper half from its start, so that large maps find consecutive parts there.
+ * Chooses a slice of the range for one volume, avoiding the slices whose bases are in `taken`. If all are taken,
+ * two volumes share one. The first slice is never chosen, because that owner marks a volume that has the whole
+ * range, as volumes of earlier releases do. The lower half is used first, and then the upper half from its
+ * start, so that large maps find consecutive slices there.
  */
 export function chooseIds(all: IdMap, seed: string, taken: ReadonlySet<number>): IdMap {
   const parts = Math.floor(all.count / fewestIds) - 1;
@@ -50,8 +51,8 @@ export function chooseIds(all: IdMap, seed: string, taken: ReadonlySet<number>):
 }
 
 /**
- * Consecutive free parts for at least `count` ids. They come from the upper half of the range, so that large maps cannot take
- * so many that two ordinary containers have to share.
+ * Chooses consecutive free slices for at least `count` IDs. They come from the upper half of the range, so that
+ * large maps cannot take so many that two ordinary containers have to share a slice.
  */
 export function chooseManyIds(all: IdMap, count: number, taken: ReadonlySet<number>): IdMap {
   const wanted = roundIdCount(count) / fewestIds;
@@ -68,12 +69,12 @@ export function chooseManyIds(all: IdMap, count: number, taken: ReadonlySet<numb
   );
 }
 
-/** How many ids a volume gets whose container needs this many. */
+/** Rounds a container's ID count up to whole slices. */
 export function roundIdCount(count = fewestIds): number {
   return Math.max(1, Math.ceil(count / fewestIds)) * fewestIds;
 }
 
-/** The group of a volume's directory is the first id of its last part, and so records how many ids the volume has. */
+/** Returns the group owner for a volume's directory: the first ID of its last slice, which encodes the volume's ID count. */
 export function groupOfIds({ base, count }: IdMap): number {
   return count > mostIds ? base : base + (Math.floor(count / fewestIds) - 1) * fewestIds;
 }
@@ -84,7 +85,7 @@ export function countIds(owner: number, group: number): number {
   return count > fewestIds && count <= mostIds && count % fewestIds === 0 ? count : fewestIds;
 }
 
-/** The ids of a volume whose directory belongs to this user: `count` of them, from the part that the user is in. */
+/** Returns the ID map of a volume whose directory has this owner: `count` IDs from the start of the owner's slice. */
 export function idsOfOwner(all: IdMap, owner: number, count = fewestIds): IdMap {
   const part = Math.floor((owner - all.base) / fewestIds);
   const isPart = part > 0 && part * fewestIds + count <= all.count;

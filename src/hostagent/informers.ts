@@ -33,7 +33,7 @@ import { listConcernedNetworks } from './instance/spec/network-ports.ts';
 import { concernsPartOf } from './member-part-agent.ts';
 import { concernsHost } from './member/member-agent.ts';
 
-/** A new informer each time; the agent starts it. */
+/** Creates a new informer on each call. The agent starts it. */
 export type InformerFactory = <T extends KubernetesObject>(
   resource: Resource<T>,
   scope?: NonNullable<InformerOptions['scope']>,
@@ -71,7 +71,7 @@ export function createInformers(createInformer: InformerFactory, memberName: str
   };
 }
 
-/** What an instance refers to, and which interfaces a network serves, changes with other objects than their own. */
+/** Builds the key streams that requeue an instance, volume, network or the Member when a related object changes. */
 export function followRelations(informers: AgentInformers, { clock, memberName }: AgentTools) {
   const { arriving, arrivingVolumes, leaving, clusters, instances, networks, ports } = informers;
   const { members, namespaces, snapshots, volumes } = informers;
@@ -84,7 +84,7 @@ export function followRelations(informers: AgentInformers, { clock, memberName }
     relatedKeys(changed, (change) => (matters(change) ? own.list().map(keyOf) : []), { quietMs, clock });
   return {
     instanceKeys: mergeKeys(
-      // Who begins with a snapshot, or goes back to one, may have waited for it.
+      // An instance that is created from a snapshot, or restored to one, may be waiting for it.
       relatedKeys(snapshots, ({ after }) =>
         after?.status?.takenAt === undefined
           ? []
@@ -107,16 +107,16 @@ export function followRelations(informers: AgentInformers, { clock, memberName }
         instances,
         ({ before, after }) => readReplicaState(before).since !== readReplicaState(after).since,
       ),
-      // Somebody may have said what becomes of them.
+      // A user may have asked to discard stray instances.
       relatedKeys(members, ({ before, after }) =>
         hasOtherDiscards(before, after) ? (after?.status?.strays ?? []).map(formatKey) : [],
       ),
-      // The word of this host counts again.
+      // The member is no longer considered unreachable, so its status reports count again.
       relatedKeys(members, ({ before, after }) =>
         isUnheard(before) && !isUnheard(after) ? instances.list().map(keyOf) : [],
       ),
     ),
-    // Who begins with a snapshot, or goes back to one, may have waited for it.
+    // A volume that is created from a snapshot, or restored to one, may be waiting for it.
     volumeKeys: mergeKeys(
       ownKeys(volumes),
       ownKeys(arrivingVolumes),
@@ -137,7 +137,7 @@ export function followRelations(informers: AgentInformers, { clock, memberName }
       ),
       relatedKeys(ports, (change) => listConcernedNetworks(change, memberName), { quietMs, clock }),
     ),
-    // A bridge that is just being made looks like one of the host's own.
+    // The Member is requeued with networks, because a bridge that is still being created looks like one of the host's own.
     memberKeys: mergeKeys(
       ownKeys(members, concernsHost),
       relatedKeys(networks, (change) => (concernsThis(change) ? [memberName] : []), { quietMs, clock }),

@@ -1,6 +1,6 @@
 import type { Clock } from '../base/clock.ts';
 
-/** Says how far a job is, in a few words for people. */
+/** Reports a job's progress as a short, human-readable text. */
 export type ReportProgress = (progress: string) => void;
 
 export interface JobRequest {
@@ -52,7 +52,7 @@ export interface JobsOptions {
 
 interface Job {
   readonly doing: string;
-  /** By what each wants to do: whoever asks again is told once. */
+  /** Keyed by the waiter's `doing`, so that a caller that asks repeatedly is woken only once. */
   readonly wakers: Map<string, () => void>;
   readonly controller: AbortController;
   progress: string;
@@ -78,7 +78,7 @@ export function createJobs({ mostAtOnce, clock, signal: stop }: JobsOptions): Jo
       }, signal);
       jobs.delete(on);
     } catch (error) {
-      // What is given up has failed for nobody.
+      // A cancelled job does not count as failed.
       if (signal.aborted) jobs.delete(on);
       else job.failure = { error };
     }
@@ -147,7 +147,7 @@ export function createTurns(most: number): TakeTurn {
   const turn: Disposable = {
     [Symbol.dispose]() {
       const [next] = waiting;
-      // Whoever has waited longest takes it over.
+      // The longest waiter takes over the slot.
       if (next === undefined) taken.count -= 1;
       else next();
     },

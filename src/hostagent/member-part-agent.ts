@@ -28,7 +28,7 @@ export interface Parted<Part> extends Reconcilable {
   status?: (NonNullable<Reconcilable['status']> & { members?: Part[] | undefined }) | undefined;
 }
 
-/** What a host has written down of a part, and of which object. */
+/** The host's record of its part, with the UID of the object that it was created for. */
 interface Recorded {
   readonly uid: string;
 }
@@ -52,7 +52,7 @@ export interface PartKind<T extends Parted<Part>, Part extends MemberPart, Rec e
 
 const resyncMs = 60_000;
 const unavailableRecheckMs = 5_000;
-// Fifty members that write into one object at the same time are through after two or three rounds.
+// The retry window after a conflict. Fifty members that write one object at once finish within two or three rounds.
 const crowdedMs = 1_000;
 
 export function createMemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec extends Recorded>(
@@ -99,7 +99,7 @@ class MemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec exten
     }
   }
 
-  /** Throws the error on, so that it is tried again, unless it is one that only waits for something to come back. */
+  /** Reports the failure and rethrows it for a retry. A conflict or an unavailable resource only schedules a recheck. */
   async #describeFailed(
     stored: T,
     state: MemberPart['state'],
@@ -107,10 +107,10 @@ class MemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec exten
     signal: AbortSignal,
   ): Promise<WorkResult> {
     signal.throwIfAborted();
-    // Somebody else wrote in the meantime: nothing is wrong here, and to wait longer each time would not help.
+    // A concurrent write is not a local failure, and exponential backoff would not help.
     if (isApiError(error, 'Conflict'))
       return { recheckMs: Math.ceil((0.1 + this.#tools.random()) * crowdedMs) };
-    // The part is as it was: it is the API that has failed.
+    // The API failed, not the part, so the part's state is not changed.
     if (isApiError(error)) throw error;
     const message = describeError(error);
     const told = stored.status?.members?.find((part) => part.name === this.#tools.memberName);
@@ -124,7 +124,7 @@ class MemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec exten
   async #remove(stored: T, record: Rec | undefined, signal: AbortSignal): Promise<WorkResult | undefined> {
     try {
       if (record !== undefined) {
-        // Their profile may name another one by now, which takes effect at their next start.
+        // Running instances may still use it although their profile names another: that takes effect at their next start.
         if ((await this.#kind.isCarrying?.(record, signal)) === true) throw carrying();
         await this.#tearDown(stored.metadata.name, record, signal);
       }
@@ -135,7 +135,7 @@ class MemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec exten
     }
   }
 
-  /** One of before has the name here, and goes first. It stays while anything is on it: then people have to know. */
+  /** Removes the part of an earlier object with the same name first. If that part is still in use, it reports an error. */
   async #replace(stored: T, record: Rec | undefined, signal: AbortSignal): Promise<WorkResult | undefined> {
     const { name } = stored.metadata;
     try {
@@ -150,7 +150,7 @@ class MemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec exten
     }
   }
 
-  /** The cache may lag: only the API itself may say that an object is gone. */
+  /** Removes a part whose object is gone. The cache may lag, so the API must confirm that first. */
   async #removeUnknown(
     name: string,
     record: Rec | undefined,
@@ -159,7 +159,7 @@ class MemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec exten
     if (record === undefined) return undefined;
     const current = await this.#tools.clusterApi.get(this.#kind.resource, { name }, signal);
     if (current?.metadata.uid === record.uid) return undefined;
-    // As after a recovery of the database: what the API does not know is kept while anybody needs it.
+    // A part that the API does not know, as after a database recovery, is kept while it is in use.
     if ((await this.#kind.isCarrying?.(record, signal)) === true) {
       if (current === undefined) return { recheckMs: resyncMs };
       throw carrying();
@@ -189,21 +189,21 @@ class MemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec exten
   }
 }
 
-/** Without the record nobody knows where the part is, or whether it was made: only a person can see that its disk is there. */
+/** Without the record, the part's location and existence are unknown, so an operator must check that its disks are mounted. */
 function unreadable({ kind, metadata: { name } }: Reconcilable, cause: unknown): HostError {
   const advice = 'with all its disks mounted, remove that file: it is rewritten, and existing data is kept';
   return new HostError('NotSupported', `looking for ${kind} ${name} on this host: ${advice}`, { cause });
 }
 
 /**
- * Whether a change means anything to this member. Of fifty members each writes its own part into the object, and
- * the controller counts them: were all to look each time, they would do nothing else.
+ * Returns a filter for the changes that concern this member. Every member writes its own entry into the object,
+ * so with fifty members, reconciling on every write would leave time for nothing else.
  */
 export function concernsPartOf(memberName: string) {
   return differsIn((object: Parted<{ readonly name: string }>) => whatMatters(object, memberName));
 }
 
-/** Whether a change means anything to the instances of this member, of which there may be a thousand. */
+/** Returns a filter for the changes that concern this member's instances, of which there may be a thousand. */
 export function concernsInstancesOn(memberName: string) {
   return differsIn((object: Parted<{ readonly name: string }>) => whatServes(object, memberName));
 }
@@ -213,14 +213,14 @@ function whatMatters(object: Parted<{ readonly name: string }>, memberName: stri
   return {
     ...whatServes(object, memberName),
     deletionTimestamp: metadata.deletionTimestamp,
-    // Of a shared pool, one member waits for all others to go first.
+    // For a shared pool, one member waits until all the others have removed their parts.
     isLast: metadata.deletionTimestamp !== undefined && status?.members?.length === 1,
-    // Not the message: it names users, which come and go all over the cluster.
+    // Only the reason is compared: the message lists users, which change all over the cluster.
     use: status?.conditions?.find(({ type }) => type === 'InUse')?.reason,
   };
 }
 
-/** Everything but the parts of others, and the conditions that tell of them; people's wishes raise the generation. */
+/** Omits the other members' parts and the conditions that summarize them. The generation covers changes of the spec. */
 function whatServes({ metadata, status = {} }: Parted<{ readonly name: string }>, memberName: string) {
   const { members = [], conditions: _conditions, ...own } = status;
   const { uid, generation } = metadata;

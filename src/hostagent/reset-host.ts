@@ -20,7 +20,7 @@ export interface ResetOptions {
   readonly logger: Logger;
 }
 
-/** Removes what the host agent has made on this host, and nothing else. Can be repeated after it was cut short. */
+/** Removes everything that the host agent created on this host, and nothing else. Safe to repeat after an interruption. */
 export async function resetHost(options: ResetOptions, signal: AbortSignal): Promise<void> {
   const { host, logger } = options;
   const pools = createRecordStore<PoolRecord>(join(host.places.records, 'pools'));
@@ -40,7 +40,7 @@ export async function resetHost(options: ResetOptions, signal: AbortSignal): Pro
     await pools.remove(name);
     logger.info({ pool: name }, 'removed a pool from this host');
   }
-  // Its disks keep what they hold: the cluster that it has left may still miss that.
+  // Ceph's disks are not erased, because the cluster that this host has left may still need their data.
   await host.ceph?.remove({ erasesDisks: false }, signal);
   await host.virtualAddress.remove(signal);
   await host.bgp.remove(signal);

@@ -19,7 +19,7 @@ export interface BgpAgentDeps {
 
 const lookMs = 5_000;
 
-/** Keeps this member's speaker as the networks want it, and knows how its sessions stand. */
+/** Reconciles this member's BGP speaker with the networks, and tracks the state of its sessions. */
 export class BgpAgent {
   readonly #deps: BgpAgentDeps;
   #sessions: ReadonlyMap<string, Sessions> = new Map();
@@ -63,7 +63,7 @@ export class BgpAgent {
     return new Set();
   }
 
-  /** A cluster that does not answer ends no session. */
+  /** Falls back to the last passwords read, so that an API outage does not end any session. */
   async #readPasswords(signal: AbortSignal): Promise<Readonly<Record<string, string>>> {
     try {
       this.#passwords = await this.#deps.readPasswords(signal);

@@ -19,13 +19,13 @@ import { Vty } from './vty.ts';
 interface BgpSpeakerDeps {
   readonly commands: CommandRunner;
   readonly clock: Clock;
-  /** Is given to the user that bgpd runs as. */
+  /** Owned by the user that bgpd runs as. */
   readonly directory: string;
-  /** Outside of that. */
+  /** Lies outside `directory`. */
   readonly recordPath: string;
 }
 
-/** What a process has been told. It is written down before, as unsure, so that a change that was cut off is finished. */
+/** The settings sent to a bgpd process. A change is first recorded as unconfirmed, so that an interrupted one is completed. */
 interface Told {
   readonly process: ProcessIdentity;
   readonly asn: number;
@@ -36,8 +36,8 @@ const bgpdProgram = '/usr/lib/frr/bgpd';
 const answerMs = 30_000;
 
 /**
- * One bgpd of the member's own, which lives on when musterd ends. It has no zebra and listens nowhere: it changes no route of the
- * host, and is not in the way of an FRR that the host runs.
+ * Manages the member's own bgpd, which outlives musterd. It runs without zebra and listens on no port, so it
+ * changes none of the host's routes and does not conflict with an FRR that the host runs.
  */
 export class BgpSpeaker {
   readonly #deps: BgpSpeakerDeps;
@@ -49,7 +49,7 @@ export class BgpSpeaker {
     this.#service = { program: 'bgpd', pidFile, mark: `--pid_file=${pidFile}` };
   }
 
-  /** Answers the addresses of the peers with which it has a session. */
+  /** Applies the spec, and returns the addresses of the peers that have an established session. */
   async keep(spec: SpeakerSpec, parent: AbortSignal): Promise<ReadonlySet<string>> {
     using deadline = createDeadline(this.#deps.clock, answerMs, 'talking to bgpd', parent);
     try {
@@ -59,7 +59,7 @@ export class BgpSpeaker {
       await this.#report(vty, told, renderSpeaker(spec));
       return parseEstablished(await vty.ask('show bgp summary json'));
     } catch (error) {
-      // One that hangs or has lost its socket would go on saying what is no longer so.
+      // A bgpd that hangs or has lost its socket is stopped, because it would keep announcing stale routes.
       if (!parent.aborted && !isHostError(error, 'CommandFailed', 'NotSupported')) await this.remove(parent);
       throw error;
     }
@@ -110,7 +110,7 @@ export class BgpSpeaker {
     const mark = (all: readonly Omit<Setting, 'put'>[], isSure: boolean) =>
       all.map(({ digest, take }) => ({ digest, take, isSure }));
     await note([...kept, ...mark([...stale, ...missing], false)]);
-    // It may be gone already.
+    // Errors are ignored, because the setting may already be gone.
     for (const { take } of stale.toReversed()) await configure(vty, take, (line) => vty.try(line));
     for (const { put } of missing) await configure(vty, put, (line) => vty.ask(line));
     await note(mark(wanted, true));
@@ -128,7 +128,7 @@ async function configure(
 }
 
 function parseTold(text: string): Told | undefined {
-  // If it is damaged, nobody knows what a running one says, and it is restarted.
+  // If the record is corrupt, the configuration of a running bgpd is unknown, so bgpd is restarted.
   return parseJson(text) as Told | undefined; // written above
 }
 

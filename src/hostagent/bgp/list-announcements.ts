@@ -22,8 +22,9 @@ export interface BgpWorld {
 }
 
 /**
- * What this member tells the peers of a network: its own, and that of the OVN networks whose uplink it is. An evacuated member draws
- * no traffic that another could take; what leads to an instance goes when that does.
+ * Lists the prefixes that this member announces to a network's peers: those of the network, and of the OVN
+ * networks that use it as their uplink. An evacuated member withdraws the prefixes that another member can
+ * serve. A route to an instance is withdrawn when the instance leaves.
  */
 export function listAnnouncements(network: Network, world: BgpWorld): readonly Announcement[] {
   const { ipv4NextHop, ipv6NextHop } =
@@ -87,7 +88,7 @@ function listSubnets(network: Network, { memberName }: BgpWorld) {
     .filter(({ isUnrouted }) => isUnrouted !== true);
 }
 
-/** Tenants write them: an address counts for as long as the member translates it. */
+/** Tenants create forwards, so a listen address is announced only while the member actually forwards it. */
 function listForwards(network: Network, { forwards }: BgpWorld): readonly NetworkForward[] {
   return forwards.filter((forward) => isServed(forward, network));
 }

@@ -33,7 +33,10 @@ export function listPeers({ spec }: Network, memberName: string) {
   return (spec.bgp?.peers ?? []).filter(({ members }) => members?.includes(memberName) ?? true);
 }
 
-/** A member is one speaker with one session for each address. Where networks disagree the older one wins: nothing that works is broken. */
+/**
+ * Plans the member's single speaker, with one session per peer address. If networks conflict, the older one
+ * wins, so that a working session is never broken.
+ */
 export function planSpeaker(
   speaking: readonly Network[],
   world: BgpWorld,

@@ -11,7 +11,10 @@ export interface Setting {
 
 type Family = 'ipv4' | 'ipv6';
 
-/** Prefixes of one network with one next hop. They carry its tag, by which each peer gets those of its own networks alone. */
+/**
+ * The prefixes of one network with one next hop. They carry the group's tag, so that a peer gets only its
+ * networks' prefixes.
+ */
 interface Group {
   readonly network: string;
   readonly family: Family;
@@ -19,7 +22,7 @@ interface Group {
   readonly tag: number;
 }
 
-/** In the order in which they can be put. A prefix that comes or goes changes no session. */
+/** Returns the settings in the order in which they can be applied. Adding or removing a prefix changes no session. */
 export function renderSpeaker({ asn, memberName, peers, announcements }: SpeakerSpec): readonly Setting[] {
   const router = `router bgp ${asn}`;
   const groups = [
@@ -37,7 +40,7 @@ export function renderSpeaker({ asn, memberName, peers, announcements }: Speaker
     ),
     ...peers.flatMap(({ address, networks, ...session }) => {
       const map = `to-${address}`;
-      // The member's end of the session is no next hop for the other family.
+      // The session's local address cannot be the next hop for the other address family.
       const own = groups.filter(
         ({ network, family, nextHop }) =>
           networks.includes(network) && (nextHop !== undefined || family === familyOf(address)),

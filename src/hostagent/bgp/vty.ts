@@ -3,10 +3,13 @@ import { addAbortSignal } from 'node:stream';
 import { HostError } from '../exec/host-error.ts';
 
 const mostBytes = 4 * 1024 ** 2;
-// An answer ends with three zeros and its status.
+// A response ends with three zero bytes and a status byte.
 const endBytes = 4;
 
-/** The command line of an FRR daemon, at the socket that vtysh uses. Starting vtysh for each look costs far more, and shows passwords. */
+/**
+ * A client for the command line of an FRR daemon, on the socket that vtysh uses. Starting vtysh for each poll
+ * would cost far more, and would expose passwords.
+ */
 export class Vty implements Disposable {
   readonly #socket: Socket;
   readonly #chunks: AsyncIterator<Buffer, undefined>;

@@ -29,13 +29,13 @@ export interface CephAgentDeps extends AgentTools {
 interface Pass extends CephAgentDeps {
   readonly cluster: CephCluster;
   readonly member: Member;
-  /** Filled step by step, so that what was reached before a failure is told. */
+  /** Filled in step by step, so that the progress made before a failure is still reported. */
   readonly report: MemberStatusCeph;
 }
 
 const lookEveryMs = 5_000;
 
-/** Runs this member's daemons of the CephCluster, and says in the Member how they stand. */
+/** Runs this member's daemons of the CephCluster, and reports their state in the Member. */
 export function createCephAgent(deps: CephAgentDeps): Reconcile {
   const { ceph, cephClusters, cephDisks, memberName, members } = deps;
   const readVersion = createVersionReader(ceph.tools.commands);
@@ -44,7 +44,7 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
   async function keep(pass: Pass, signal: AbortSignal): Promise<void> {
     const { cluster, report } = pass;
     const own = cephDisks.list().filter(({ spec }) => spec.member === memberName);
-    // A disk that was never touched can be deleted whatever else is wrong here.
+    // This comes first, so that a disk that was never prepared can be deleted even if a later step fails.
     const held = await ceph.listOsds();
     const released = own.filter(
       (disk) => disk.metadata.deletionTimestamp !== undefined && !held.includes(uidOf(disk)),
@@ -70,7 +70,7 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
 
   return async (_key, signal) => {
     const [cluster, member] = [cephClusters.get(cephName), members.get(memberName)];
-    // What the API does not know is left as it is.
+    // Ceph is left untouched while the API does not know the cluster or the member.
     if (cluster === undefined || member === undefined) return undefined;
     await cephDisks.synced;
     const pass: Pass = { ...deps, cluster, member, report: {} };
@@ -89,7 +89,7 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
   };
 }
 
-/** Answers what daemons have to be restarted for. */
+/** Writes Ceph's configuration. Returns a revision string, which changes when the daemons need a restart. */
 async function configure(pass: Pass, signal: AbortSignal): Promise<string> {
   const { ceph, cluster, member, memberName, report } = pass;
   const { publicNetwork, clusterNetwork, config: options = {} } = cluster.spec;
@@ -131,7 +131,8 @@ async function reconcileSeat(
   const { monitors = [], founded = false, report: seen } = cluster.status ?? {};
   const seat = monitors.find(({ member }) => member === memberName);
   const had = report.monitor;
-  // While a member is renamed its seat has the former name for a moment. And Ceph has to have let the monitor go.
+  // The monitor is matched by name, because during a member's rename its entry briefly has the old member name.
+  // It is also kept until Ceph has removed it from the monitor map.
   const isKept =
     monitors.some(({ name }) => name === had) || (founded && seen?.monitors?.includes(had ?? '') !== false);
   if (had !== undefined && !isKept) {

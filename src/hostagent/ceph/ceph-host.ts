@@ -11,7 +11,7 @@ import { eraseOsd } from './osds.ts';
 
 export type CephKeys = Readonly<Record<'admin' | 'mon', string>>;
 
-/** The files and daemons that this host has of the Ceph that the members run. */
+/** This host's files and daemons of the Ceph cluster that the members run. */
 export class CephHost {
   readonly tools: CephTools;
   readonly daemons: Daemons;
@@ -21,12 +21,12 @@ export class CephHost {
     this.daemons = new Daemons(tools);
   }
 
-  /** Empty where it has nothing of any. */
+  /** Returns an empty string if the host belongs to no Ceph cluster. */
   readFsid(): Promise<string> {
     return readText(placeOf(this.tools, 'fsid'));
   }
 
-  /** `name` is taken once: to Ceph a host with another name would be another host, to which data has to move. */
+  /** `name` is used only the first time: Ceph would treat a renamed host as a new one, and move data to it. */
   async configure(
     config: Omit<CephConfig, 'directory' | 'host'>,
     name: string,
@@ -55,7 +55,7 @@ export class CephHost {
       await writeFileAtomic(configFileOf(directory), text);
   }
 
-  /** Keys and a configuration alone are nobody's loss. */
+  /** Whether the host has a monitor or an OSD. Keys and configuration alone can safely be replaced. */
   async #holdsData(): Promise<boolean> {
     return (await this.findMonitor()) !== undefined || (await this.listOsds()).length > 0;
   }
@@ -64,7 +64,7 @@ export class CephHost {
     return (await listDirectory(placeOf(this.tools, 'mon')))[0];
   }
 
-  /** With its manager and its metadata server. */
+  /** Also removes the manager and the metadata server. */
   async removeMonitor(name: string, signal: AbortSignal): Promise<void> {
     for (const kind of ['mds', 'mgr', 'mon']) {
       await this.daemons.stop(`${kind}.${name}`, signal);
@@ -72,12 +72,12 @@ export class CephHost {
     }
   }
 
-  /** Uids of the disks of which it has a directory. */
+  /** Returns the UIDs of the CephDisks that have an OSD directory on this host. */
   async listOsds(): Promise<readonly string[]> {
     return (await listDirectory(placeOf(this.tools, 'osd'))).filter((name) => !name.includes('.'));
   }
 
-  /** While the network is still there: an OSD that says goodbye to its monitor holds nobody up. */
+  /** Call this while the network is still up: an OSD that notifies its monitor of the shutdown does not stall clients. */
   async stop(signal: AbortSignal): Promise<void> {
     const all = await this.daemons.list();
     for (const isMonitor of [false, true]) {

@@ -14,7 +14,7 @@ const connectSeconds = 15;
 const answerMs = 60_000;
 const formatMs = 5 * 60_000;
 
-/** Gives the monitors a command, as their administrator. */
+/** Runs a `ceph` command as the administrator, and returns its output. */
 export function askCeph(
   { commands, directory }: CephTools,
   words: readonly string[],
@@ -31,10 +31,10 @@ export async function askCephJson<Answer>(
   words: readonly string[],
   signal: AbortSignal,
 ): Promise<Answer> {
-  return JSON.parse(await askCeph(tools, [...words, '--format=json'], signal)) as Answer; // Ceph keeps these forms from release to release
+  return JSON.parse(await askCeph(tools, [...words, '--format=json'], signal)) as Answer; // Ceph keeps these formats stable across releases
 }
 
-/** One of Ceph's programs that works on this host's files alone. */
+/** Runs a Ceph program that works only on this host's files, without contacting the monitors. */
 export async function runLocally(
   { commands, directory }: CephTools,
   program: string,

@@ -27,9 +27,9 @@ export interface Upkeep {
   readonly mayRestart: (name: string) => Promise<boolean>;
 }
 
-/** By then Ceph has noticed that it was away, and it has ended if it is going to. */
+/** After this time, Ceph has noticed the restart, and a daemon that cannot start has exited. */
 const startMs = 20_000;
-/** One that ends sooner after its start has failed. */
+/** A daemon that exits sooner than this after its start counts as failed. */
 const shortLifeMs = 120_000;
 const logBytes = 20 * 2 ** 20;
 
@@ -65,7 +65,7 @@ export class Daemons {
     return this.#describeStarting(name);
   }
 
-  /** Those that were started, and not stopped since. */
+  /** Returns the names of the daemons that were started and have not been stopped since. */
   async list(): Promise<readonly string[]> {
     const files = await listDirectory(placeOf(this.#tools, 'run'));
     return files.filter((file) => file.endsWith('.pid')).map((file) => file.slice(0, -'.pid'.length));
@@ -83,7 +83,7 @@ export class Daemons {
     return message === undefined ? { name, state: 'Starting' } : { name, state: 'Failed', message };
   }
 
-  /** Left to itself, a daemon goes into the background only when the monitors have answered. */
+  /** Uses start-stop-daemon, because a Ceph daemon detaches by itself only after the monitors have responded. */
   async #start(
     { kind, id, data, args = [], environment = [] }: Daemon,
     name: string,
@@ -119,7 +119,7 @@ export class Daemons {
     const lines = (await sizeOf(output)) > logBytes ? [] : (await readText(output)).trim().split('\n');
     const said =
       lines.find((line) => /FAILED ceph_assert|ceph_abort_msg|Caught signal/.test(line)) ?? lines.at(-1);
-    // Without the time and the thread, it is the same after the next try.
+    // The timestamp and thread ID are removed, so that the message stays the same across retries.
     const words = plainLine((said ?? '').replace(/^\S+T\S+ [0-9a-f]+ +-?\d+ /, '')).slice(0, 200);
     return `it exited${words === '' ? '' : ` with "${words}"`}; its log is ${this.#fileOf(name, 'log')}`;
   }

@@ -44,16 +44,16 @@ export function formatConfig(config: CephConfig): string {
   const global = {
     auth_allow_insecure_global_id_reclaim: 'false',
     mon_allow_pool_delete: 'true',
-    // The condition Redundant tells of it, and does not drown out what else is wrong.
+    // The Redundant condition reports single-copy pools, so Ceph's warning would only hide other problems.
     mon_allow_pool_size_one: 'true',
     mon_warn_on_pool_no_redundancy: 'false',
-    // BlueStore's checksums tell which copy is right.
+    // BlueStore's checksums identify the correct copy.
     osd_scrub_auto_repair: 'true',
     mon_cluster_log_to_file: 'false',
-    // Percent of a disk that the monitor shares with the whole host; Ceph's 30 are meant for one of its own.
+    // In percent. The monitor shares its disk with the host, and Ceph's default of 30 assumes a dedicated disk.
     mon_data_avail_warn: '10',
     mgr_initial_modules: 'iostat',
-    // Each manager loads all that are not named here, used or not, at a second and 10 MB for each.
+    // A manager loads every module that is not listed here, even if unused, at a cost of a second and 10 MB each.
     mgr_disabled_modules: unusedModules.join(),
     ms_bind_ipv4: String(!isV6),
     ms_bind_ipv6: String(isV6),
@@ -65,7 +65,7 @@ export function formatConfig(config: CephConfig): string {
   };
   const sections = {
     global,
-    // Not for clients: a mistake in them would reach all pools at once, and not one daemon.
+    // The options do not apply to clients, where a mistake would affect all pools at once instead of one daemon.
     mon: options,
     mgr: { ...options, public_addr: publicAddress },
     mds: { ...options, public_addr: publicAddress },

@@ -29,13 +29,15 @@ export interface KeeperDeps extends AgentTools {
   readonly cephDisks: Informer<CephDisk>;
 }
 
-// Each look starts Python.
+// The polling interval when idle. It is long because each poll starts Python.
 const restingMs = 20_000;
 const busyMs = 4_000;
-/** What a second look does not fix is for a person. */
+/** The minimum time between scrubs of one placement group. Damage that a repeated scrub does not fix needs an operator. */
 const scrubAgainMs = 3_600_000;
 
-/** On the one member that the controller has chosen: looks at Ceph as a whole, gives it its orders, and reports. */
+/**
+ * Runs on the one member that the controller chose as the keeper: reads Ceph's state, sends commands and reports the result.
+ */
 export function createKeeperAgent(deps: KeeperDeps): Reconcile {
   const { cephClusters, cephDisks, memberName, tools } = deps;
   const scrubbedMs = new Map<string, number>();
@@ -81,7 +83,7 @@ async function look(
   }
   const report = { by, ...summarize(state), ...readLayout(cluster) };
   try {
-    // First, so that a pool that is made gets the layout that is reported.
+    // This comes first, so that a pool that is created below gets the reported layout.
     Object.assign(report, await reconcileLayout(deps, cluster, state, signal));
     await carryOut(deps, planUpkeep(cluster, deps.cephDisks.list(), state), signal);
     await purgeEmptied(deps, state, signal);
@@ -106,12 +108,12 @@ async function reconcileLayout(
   const rule = planRule(layout, state);
   await carryOut(deps, rule, signal);
   await carryOut(deps, planDefaults(layout, rule.length === 0 ? state : await lookAgain()), signal);
-  // Somebody may have made a pool meanwhile.
+  // The state is read again, because a pool may have been created in the meantime.
   await carryOut(deps, planPools(layout, await lookAgain(), before), signal);
   return layout;
 }
 
-/** Its member stops it first: one that still runs would enter itself into the map again. */
+/** Purges emptied OSDs once their members have stopped them. A running OSD would add itself to the map again. */
 async function purgeEmptied(deps: KeeperDeps, state: CephState, signal: AbortSignal): Promise<void> {
   for (const osd of listLeaving(deps.cephDisks.list(), state.osdmap)) {
     if (osd.isUp || !(await isEmptied(deps.tools, osd, signal))) continue;

@@ -18,8 +18,8 @@ const rights = {
   mds: ['mon', 'allow profile mds', 'mgr', 'allow profile mds', 'osd', 'allow *', 'mds', 'allow *'],
 };
 
-// With Debian 13's bcrypt no module of the manager loads, and without the autoscaler each pool stays in one placement group.
-// Only Ceph's dashboard, which Muster does not run, has passwords to hash.
+// A stub for bcrypt. With Debian 13's bcrypt, no manager module loads, and without the autoscaler each pool
+// stays at one placement group. Only Ceph's dashboard, which Muster does not run, hashes passwords.
 const withoutBcrypt =
   '# Written by Muster: the real one cannot be loaded by more than one module of the manager.\n';
 
@@ -33,7 +33,7 @@ export function describeMonitor(
   const prepare = async (): Promise<void> => {
     if (!(await isThere(data))) await makeStore(tools, seat, founding, signal);
   };
-  // One that is not in the map yet has to be told where to listen.
+  // A monitor that is not in the monitor map yet needs an explicit listen address.
   return {
     kind: 'mon',
     id: seat.name,
@@ -43,7 +43,7 @@ export function describeMonitor(
   };
 }
 
-/** A manager or a metadata server. Neither has more on its host than a key. */
+/** Describes a manager or a metadata server. The only local state of either is its key. */
 export function describeHelper(
   tools: CephTools,
   kind: keyof typeof rights,
@@ -62,7 +62,7 @@ export function describeHelper(
   return { kind, id, data, environment: [`PYTHONPATH=${data}`], prepare };
 }
 
-/** It gets its name when it is whole. */
+/** Builds the monitor's store under a temporary name, and renames it when it is complete. */
 async function makeStore(
   tools: CephTools,
   { name, address }: CephClusterStatusMonitor,

@@ -16,10 +16,10 @@ import { formatKeyring } from './format-config.ts';
 import type { LeavingOsd } from './plan.ts';
 import type { OsdMap } from './read-report.ts';
 
-/** Holds the number of the OSD, and is written when all else is there. */
+/** Contains the OSD's ID, and is written as the last step of the preparation. */
 const preparedFile = 'prepared';
 
-/** Undefined while this host has not prepared it. */
+/** Returns undefined if this host has not prepared the OSD yet. */
 export async function describeOsd(
   tools: CephTools,
   uid: string,
@@ -38,7 +38,7 @@ export function readOsdMap(tools: CephTools, signal: AbortSignal): Promise<OsdMa
   return askCephJson(tools, ['osd', 'dump'], signal);
 }
 
-/** Whether Ceph can do without it, by its own word of this moment. */
+/** Whether Ceph currently reports that the OSD can be destroyed without losing data. */
 export async function isEmptied(
   tools: CephTools,
   { id, isIn, mayHoldData }: LeavingOsd,
@@ -55,7 +55,7 @@ export async function isEmptied(
   }
 }
 
-/** A disk is formatted only for an OSD of which neither Ceph nor the cluster says that it has ever run. */
+/** Formats the disk only if neither Ceph nor the CephDisk's status shows that the OSD has ever run. */
 export async function prepareOsd(tools: CephTools, disk: CephDisk, signal: AbortSignal): Promise<void> {
   const uid = uidOf(disk);
   const data = placeOf(tools, 'osd', uid);
@@ -68,7 +68,7 @@ export async function prepareOsd(tools: CephTools, disk: CephDisk, signal: Abort
   await writeFileAtomic(join(data, preparedFile), id);
 }
 
-/** The disk has all that its directory held. */
+/** Rebuilds the OSD's directory from the metadata on its disk. */
 async function takeUp(tools: CephTools, disk: CephDisk, data: string, signal: AbortSignal): Promise<void> {
   const device = await requireDisk(tools, uidOf(disk), disk.spec.path, signal);
   await mkdir(data, { recursive: true });
@@ -80,7 +80,7 @@ async function format(tools: CephTools, disk: CephDisk, data: string, signal: Ab
   const { commands } = tools;
   const [uid, { path }] = [uidOf(disk), disk.spec];
   if (await isBusy(path)) throw new HostError('InUse', `${path} is in use`);
-  // An earlier try was cut short.
+  // The disk has this OSD's label if an earlier attempt was interrupted.
   if ((await readOsdLabel(commands, path, signal)) === uid) await wipeDisk(commands, path, signal);
   const content = await findContent(createPoolFiles(commands), path, signal);
   if (content !== undefined) {
@@ -90,7 +90,7 @@ async function format(tools: CephTools, disk: CephDisk, data: string, signal: Ab
       `${path} contains ${content}, and only an empty disk is formatted; ${advice}`,
     );
   }
-  // Ceph takes the same OSD a second time only with the same key.
+  // The key is saved for retries, because Ceph accepts the same OSD a second time only with the same key.
   const keyFile = `${data}.key`;
   await mkdir(placeOf(tools, 'osd'), { recursive: true });
   const key = (await readText(keyFile)) || encodeCephKey(randomBytes(16));
@@ -106,7 +106,7 @@ async function format(tools: CephTools, disk: CephDisk, data: string, signal: Ab
   return id;
 }
 
-/** Its daemon has to be stopped. No other disk is touched than one that bears its uid. */
+/** The daemon must be stopped first. Only a disk that is labelled with this UID is erased. */
 export async function eraseOsd(tools: CephTools, uid: string, signal: AbortSignal): Promise<void> {
   const data = placeOf(tools, 'osd', uid);
   const device = await findDisk(tools, uid, await readLink(data), signal);
@@ -130,7 +130,7 @@ async function requireDisk(
   );
 }
 
-/** After a reboot it may have another name. */
+/** Finds the device by its OSD label, because its path may change after a reboot. */
 async function findDisk(
   { commands }: CephTools,
   uid: string,

@@ -4,7 +4,7 @@ import { isGivenUp } from '../../api/healing/is-given-up.ts';
 import { defaultCopies, findLackOfPlaces, isMajority } from '../../api/storage/ceph.ts';
 import { fileSystemName, summarize, type CephState, type OsdMap } from './read-report.ts';
 
-/** The words of one command of `ceph`. */
+/** The arguments of one `ceph` command. */
 export type Order = readonly string[];
 
 export interface Layout {
@@ -13,7 +13,7 @@ export interface Layout {
 }
 
 const rules = { Disk: 'muster_by_disk', Member: 'replicated_rule' };
-/** What a new Ceph has. */
+/** The defaults of a new Ceph cluster. */
 const firstLayout: Layout = { copies: 3, failureDomain: 'Member' };
 const replicated = 1;
 
@@ -22,7 +22,7 @@ export function readLayout({ status }: CephCluster): Layout | undefined {
   return copies === undefined || failureDomain === undefined ? undefined : { copies, failureDomain };
 }
 
-/** As safe as the disks that work allow, and never less so than it was, unless a person asks for fewer copies. */
+/** Returns the most redundant layout that the working disks allow. Redundancy drops only if the spec asks for fewer copies. */
 export function chooseLayout(
   cluster: CephCluster,
   disks: readonly CephDisk[],
@@ -41,7 +41,7 @@ export function chooseLayout(
   return { copies, failureDomain: wasByMember || (hosts > 1 && hosts >= copies) ? 'Member' : 'Disk' };
 }
 
-/** For the pools that are made from now on. */
+/** Sets the defaults for pools that are created later. */
 export function planDefaults({ copies, failureDomain }: Layout, state: CephState): readonly Order[] {
   const rule = state.crushmap.rules.find(({ rule_name: name }) => name === rules[failureDomain]);
   if (rule === undefined) return [];
@@ -59,7 +59,7 @@ export function planRule({ failureDomain }: Layout, { crushmap }: CephState): re
   ];
 }
 
-/** A pool that somebody has given another size or rule keeps that. */
+/** Applies the layout to existing pools. A pool keeps a size or rule that an operator has changed. */
 export function planPools(
   layout: Layout,
   { crushmap, osdmap }: CephState,
@@ -81,13 +81,13 @@ export function planPools(
     });
 }
 
-/** All that needs no second look at Ceph. */
+/** Returns the commands that can be sent without reading Ceph's state again. */
 export function planUpkeep(
   cluster: CephCluster,
   disks: readonly CephDisk[],
   state: CephState,
 ): readonly Order[] {
-  // Data that is sent away and has nowhere to go has a copy too few, or none that answers.
+  // Marking an OSD out while its data has nowhere to go would leave that data degraded or unavailable.
   const hasPlaces = findLackOfPlaces(cluster, disks) === undefined;
   const outs = listLeaving(disks, state.osdmap).flatMap(({ id, isIn, mayHoldData }) =>
     isIn && (hasPlaces || !mayHoldData)
@@ -107,7 +107,7 @@ export interface LeavingOsd {
   readonly mayHoldData: boolean;
 }
 
-/** The OSDs of the disks that are deleted. */
+/** Returns the OSDs whose CephDisks are being deleted. */
 export function listLeaving(disks: readonly CephDisk[], { osds }: OsdMap): readonly LeavingOsd[] {
   const deleted = disks.filter(({ metadata }) => metadata.deletionTimestamp !== undefined);
   return deleted.flatMap(({ metadata }) => {
@@ -128,7 +128,7 @@ function planMonitors({ status }: CephCluster, state: CephState): readonly Order
   const { monitors, quorum } = summarize(state);
   const seated = new Set(status?.monitors?.map(({ name }) => name));
   const unwanted = monitors.filter((name) => !seated.has(name));
-  // The seats may be those of a backup.
+  // A monitor is removed only if a quorum remains, because the list in the status may come from a backup.
   const isSafe = (name: string): boolean =>
     isMajority(quorum.filter((one) => one !== name).length, monitors.length - 1);
   const name = unwanted.find(isSafe);
@@ -142,7 +142,7 @@ function planFileSystem(cluster: CephCluster, { fsmap }: CephState): readonly Or
   return [...pools.map((pool) => ['osd', 'pool', 'create', pool]), ['fs', 'new', fileSystemName, ...pools]];
 }
 
-/** A scrub that has met a dying disk leaves its mark until the next one, a week later. */
+/** Scrubs inconsistent groups again. After errors from a failing disk, they stay marked until the next scrub, a week later. */
 export function planScrubs({ health }: CephState): readonly Order[] {
   return (health.checks['PG_DAMAGED']?.detail ?? []).flatMap(({ message }) => {
     const group = /^pg (\d+\.[0-9a-f]+) is active\+clean\+inconsistent,/.exec(message)?.[1];

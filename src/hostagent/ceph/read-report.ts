@@ -42,7 +42,7 @@ export interface CephState {
 
 export const fileSystemName = 'muster';
 
-/** A group that is made, split or merged goes through these in seconds. Ceph warns of one that stays. */
+/** A placement group that is created, split or merged passes through these states in seconds. Ceph warns if one gets stuck. */
 const passingStates = new Set(['unknown', 'creating', 'peering', 'activating', 'premerge']);
 
 export function readState(tools: CephTools, signal: AbortSignal): Promise<CephState> {
@@ -71,7 +71,7 @@ export function summarize(state: CephState) {
   } satisfies Omit<CephClusterStatusReport, 'by'>;
 }
 
-/** Whether one more daemon may be away for a moment. */
+/** Whether Ceph is healthy enough for one daemon to restart. */
 export function isAtRest(state: CephState): boolean {
   const isMissed = state.osdmap.osds.some((osd) => osd.in === 1 && osd.up === 0);
   return !isMissed && state.quorum.length === state.monmap.mons.length && evaluateData(state) === 'Clean';
