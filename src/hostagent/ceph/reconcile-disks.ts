@@ -12,15 +12,15 @@ interface Told {
   readonly disks: MemberStatusCephDisk[];
 }
 
-/** A disk that has failed is read again, and others are searched for it. */
+/** The delay before a failed disk is retried. A retry reads it again, and searches the other disks for its label. */
 const retryMs = 15_000;
 
-/** Keeps an OSD on each disk of this member. A disk that fails costs no other. */
+/** Runs an OSD on each of this member's Ceph disks. The failure of one disk does not affect the others. */
 export function createDiskReconciler(ceph: CephHost) {
   const { tools } = ceph;
   const failures = new Map<string, { readonly message: string; readonly untilMs: number }>();
 
-  /** Only Ceph itself can say that nothing on it is needed any more. */
+  /** Asks Ceph whether a deleted disk's data is still needed. Returns `needed` if Ceph does not respond. */
   async function evaluateDeleted(
     disk: CephDisk,
     signal: AbortSignal,
@@ -32,7 +32,7 @@ export function createDiskReconciler(ceph: CephHost) {
     return (await isEmptied(tools, osd, signal).catch(() => false)) ? 'emptied' : 'needed';
   }
 
-  /** Undefined when no daemon is to run on it. One without an object is neither formatted nor erased. */
+  /** Returns undefined if no daemon should run on the disk. A disk without a CephDisk is neither formatted nor erased. */
   async function reconcileOne(uid: string, disk: CephDisk | undefined, upkeep: Upkeep, signal: AbortSignal) {
     const daemon = await describeOsd(tools, uid, signal);
     const isDeleted = disk?.metadata.deletionTimestamp !== undefined;
@@ -51,7 +51,7 @@ export function createDiskReconciler(ceph: CephHost) {
   return async (disks: readonly CephDisk[], upkeep: Upkeep, signal: AbortSignal): Promise<Told> => {
     const told: Told = { daemons: [], disks: [] };
     const byUid = new Map(disks.map((disk) => [uidOf(disk), disk]));
-    // One after the other: two objects may name the same disk.
+    // The disks are handled sequentially, because two objects may name the same disk.
     for (const uid of new Set([...(await ceph.listOsds()), ...byUid.keys()])) {
       try {
         if ((failures.get(uid)?.untilMs ?? 0) <= tools.clock.monotonicMs()) {

@@ -14,10 +14,10 @@ export interface CgroupSetting {
   readonly none: string;
 }
 
-/** A cgroup is a directory in each hierarchy, or in the one for all. */
+/** A cgroup's directories: one in each hierarchy on v1, or one in the unified hierarchy on v2. */
 type Directories = readonly string[];
 
-/** Undoes what is not wanted any more, and enters the rest. */
+/** Resets the settings that are no longer wanted, and writes the wanted ones. */
 export async function enterSettings(
   directories: Directories,
   before: readonly CgroupSetting[],
@@ -30,7 +30,8 @@ export async function enterSettings(
   for (const setting of [...dropped, ...wanted]) {
     await enter(directories, setting).catch(() => refused.push(setting));
   }
-  // One may be bounded by another, that of memory by that of memory and swap: which has to go first depends on the values.
+  // Retries rejected settings: one limit can bound another (memory+swap bounds memory), so the valid order
+  // depends on the values.
   for (const setting of refused) await enter(directories, setting);
 }
 
@@ -49,7 +50,7 @@ async function enter(
   }
 }
 
-/** Only cgroup v1 refuses; v2 ends processes until the rest fits. */
+/** Only cgroup v1 rejects a limit below the current usage. On v2, the kernel kills processes until the rest fit. */
 function explainBusyMemory(limitBytes: number): HostError {
   const problem = 'the instance uses more than that, so the limit was not changed';
   const remedy = 'free some memory in the instance, restart it, or choose a higher limit';
@@ -59,7 +60,9 @@ function explainBusyMemory(limitBytes: number): HostError {
   );
 }
 
-/** The kernel answers from memory, quicker than a thread could be asked; and each look at a container comes here. */
+/**
+ * Synchronous, because cgroupfs responds from memory faster than the thread pool would, and every container poll calls this.
+ */
 function findFile(directories: Directories, file: string): string | undefined {
   return directories.map((directory) => join(directory, file)).find((path) => existsSync(path));
 }
@@ -74,22 +77,22 @@ export function pinCpus(directories: Directories, cpus: string): Promise<void> {
   return enter(directories, { file: 'cpuset.cpus', value: cpus });
 }
 
-// Enough for systemd with hundreds of containers of its own.
+// Enough for systemd with hundreds of nested containers.
 const mostCgroupsBelow = 2_048;
 
-/** Each cgroup takes some 10 kB of the kernel's memory that no limit counts. Only cgroup v2 can bound their number. */
+/** Limits the number of descendant cgroups (v2 only). Each takes about 10 kB of kernel memory that no other limit counts. */
 export async function limitCgroupsBelow(directories: Directories): Promise<void> {
   const path = findFile(directories, 'cgroup.max.descendants');
   if (path === undefined) return;
   await writeFile(path, `${mostCgroupsBelow}`).catch((error: unknown) => {
-    // It has ended meanwhile.
+    // The container may have stopped in the meantime.
     if (systemCodeOf(error) !== 'ENOENT' && systemCodeOf(error) !== 'ENODEV')
       throw hostErrorFrom(error, `setting ${path}`);
   });
 }
 
 const freezers = [
-  // First: what is frozen by it can be killed all the same.
+  // The v2 freezer is preferred, because processes that it has frozen can still be killed.
   { file: 'cgroup.freeze', frozen: '1', thawed: '0' },
   { file: 'freezer.state', frozen: 'FROZEN', thawed: 'THAWED' },
 ] as const;
@@ -104,20 +107,23 @@ export async function setFrozen(directories: Directories, isFrozen: boolean): Pr
   throw new HostError('NotSupported', 'freezing a container: this host has no freezer cgroup controller');
 }
 
-/** Root inside may freeze cgroups below its own, at any depth. On cgroup v1, what is frozen does not die. */
+/**
+ * Thaws all descendant cgroups. The container's root may have frozen any of them, and on v1 a frozen process
+ * cannot be killed.
+ */
 export async function thawBelow(
   commands: CommandRunner,
   directories: Directories,
   signal: AbortSignal,
 ): Promise<void> {
   const path = findFile(directories, 'freezer.state');
-  // A directory without directories has two links.
+  // A directory without subdirectories has a link count of 2.
   if (path === undefined || (await stat(dirname(path))).nlink === 2) return;
   const thaw = ['-execdir', 'sh', '-c', 'echo THAWED >freezer.state', ';'];
   await commands.run({ program: 'find', args: [dirname(path), '-name', 'freezer.state', ...thaw] }, signal);
 }
 
-/** Whether every process has stopped since it was to be frozen. */
+/** Whether freezing has completed for all processes. */
 export async function hasComeToRest(directories: Directories): Promise<boolean> {
   const path = findFile(directories, 'cgroup.events') ?? findFile(directories, 'freezer.state') ?? '';
   return /^FROZEN$|^frozen 1$/m.test(await readFile(path, 'utf8'));
@@ -130,7 +136,7 @@ export async function isFrozen(directories: Directories): Promise<boolean> {
     try {
       return (await readFile(path, 'utf8')).trim() !== thawed;
     } catch (error) {
-      // The cgroup goes when its container ends or reboots, before the file is opened or after.
+      // The cgroup is removed when its container stops or reboots, which can happen before or after the file is opened.
       if (isJsonObject(error) && (error['code'] === 'ENOENT' || error['code'] === 'ENODEV')) return false;
       throw error;
     }

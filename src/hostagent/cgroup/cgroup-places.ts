@@ -4,17 +4,17 @@ import { sha256Hex } from '../../base/sha256-hex.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import { hostErrorFrom } from '../exec/host-error.ts';
 
-/** Members may share a machine and its cgroups; no two share a directory. */
+/** Derives the cgroup from the member's directory, which is unique even if several members share a host. */
 export function cgroupBaseOf(directory: string): string {
   return `muster/${sha256Hex(directory).slice(0, 12)}`;
 }
 
-/** Below the cgroup of a container: that of its processes, beside the one of liblxc's. */
+/** The child of a container's cgroup that holds its processes. liblxc's own processes are in a sibling. */
 export const payloadCgroup = 'payload';
 
 /**
- * Directories below which liblxc usually makes cgroups: of each hierarchy, where the host's first process is. It may have been
- * elsewhere when a container began: of what runs, `locateCgroup` knows better.
+ * Returns the directories in which liblxc usually creates cgroups: the cgroup of PID 1 in each hierarchy. PID 1
+ * may have moved since a container started, so use `locateCgroup` for a running container.
  */
 export async function listCgroupRoots(): Promise<readonly string[]> {
   const [mounts, own] = await Promise.all([
@@ -40,7 +40,7 @@ export function parseCgroupRoots(mounts: string, firstProcess: string): readonly
   ];
 }
 
-/** Where the cgroup is that a process is in or below, in each hierarchy; empty when the process has ended. */
+/** Returns the directories of a cgroup that contains the process, one per hierarchy. Empty if the process has exited. */
 export async function locateCgroup(pid: number, cgroup: string): Promise<readonly string[]> {
   const [mounts, own] = await Promise.all([
     readFile('/proc/self/mountinfo', 'utf8'),
@@ -59,7 +59,7 @@ export function parseCgroupPlaces(mountInfo: string, process: string, cgroup: st
   return process.split('\n').flatMap((line) => {
     const [, names = '', ...rest] = line.split(':');
     const path = rest.join(':');
-    // Processes inside may have moved further down.
+    // The container may have moved its processes into descendant cgroups.
     const end = `${path}/`.indexOf(`/${cgroup}/`);
     const mount = hierarchies.find(
       (one) => names.split(',').every((name) => one.names.includes(name)) && path.startsWith(`${one.root}/`),
@@ -69,10 +69,10 @@ export function parseCgroupPlaces(mountInfo: string, process: string, cgroup: st
   });
 }
 
-/** With all below it, which must be empty. */
+/** Removes a cgroup and its descendants, none of which may contain processes. */
 export async function removeCgroup(directory: string): Promise<void> {
   try {
-    // Mostly nothing is below it, and to list its dozens of files would be most of the work.
+    // Tries rmdir first: most cgroups have no children, and listing their dozens of files would be most of the work.
     await rmdir(directory).catch(async (error: unknown) => {
       if (systemCodeOf(error) === 'ENOENT') return;
       for (const entry of await readdir(directory, { withFileTypes: true })) {

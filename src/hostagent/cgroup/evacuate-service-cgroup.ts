@@ -11,7 +11,7 @@ export interface CgroupMove {
   readonly to: string;
 }
 
-/** Beside the cgroups of the members' instances. */
+/** A sibling of the cgroups that hold the members' instances. */
 const helpersCgroup = 'muster/helpers';
 
 /** Returns a move for each hierarchy in which the process is in the cgroup of a system service. */

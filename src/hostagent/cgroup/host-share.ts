@@ -16,7 +16,7 @@ export interface InstancesShare {
 
 const processesEachMax = 16_384;
 
-/** `processCount` is what the kernel can hold at all. */
+/** `host.processCount` is the kernel's maximum. */
 export function computeShare(host: {
   readonly memoryBytes: number;
   readonly processCount: number;
@@ -38,7 +38,7 @@ export async function readShare(): Promise<InstancesShare> {
   return computeShare({ memoryBytes: totalmem(), processCount: Math.min(...limits) });
 }
 
-/** Each controller's files, in its own hierarchy (v1) or in the one for all (v2). */
+/** Each controller's files, under their cgroup v2 and v1 names. */
 const files = {
   memory: [
     { limit: 'memory.max', usage: 'memory.current' },
@@ -48,8 +48,8 @@ const files = {
 } as const;
 
 /**
- * Enters the limits where the cgroup of all instances may be; there is none while none runs. Answers what could not be
- * limited, in sentences.
+ * Sets the limits on the parent cgroup of all instances, which exists only while an instance runs. Returns a
+ * message for each limit that could not be set.
  */
 export async function limitTogether(
   directories: readonly string[],
@@ -85,7 +85,7 @@ async function limit(
 async function lowerLimit(file: string, usageFile: string, most: number): Promise<string | undefined> {
   if ((await readFile(file, 'utf8')).trim() === `${most}`) return undefined;
   const used = Number(await readFile(usageFile, 'utf8'));
-  // The kernel would kill at once until they fit.
+  // A limit below the current usage would make the kernel kill processes at once.
   if (used > most)
     return `${basename(file)} is not set: instances already use ${used}, and the limit would be ${most}`;
   await writeFile(file, `${most}`);

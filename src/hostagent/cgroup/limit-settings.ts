@@ -8,7 +8,7 @@ export interface Limiter extends Pick<InstanceHost, 'cgroups' | 'cpus' | 'share'
   readonly disk?: string | undefined;
 }
 
-/** Whether the limits are about a disk, which then has to be found. */
+/** Whether the limits include disk I/O, which requires finding the block device. */
 export function limitsDisk({ diskRead, diskWrite }: InstanceLimits): boolean {
   return diskRead !== undefined || diskWrite !== undefined;
 }
@@ -19,7 +19,7 @@ const usualPeriodUs = 100_000;
 const usualWeight = 100;
 const highestPriority = 10;
 
-/** What the kernel is told of the limits: by liblxc at a start, by ourselves while it runs. */
+/** Translates the limits to cgroup settings. liblxc applies them at start, and the agent while the container runs. */
 export function limitSettings(limits: InstanceLimits, host: Limiter): readonly CgroupSetting[] {
   return [
     ...memorySettings(limits, host),
@@ -43,7 +43,7 @@ function memorySettings({ memoryBytes, softMemoryBytes, swapBytes }: InstanceLim
     v2.push(['memory.high', softMemoryBytes, 'max']);
   }
   if (swapBytes !== undefined) {
-    // The first version of cgroups knows no limit of swap alone.
+    // cgroup v1 can limit only the sum of memory and swap.
     if (memoryBytes !== undefined) v1.push(['memory.memsw.limit_in_bytes', memoryBytes + swapBytes, '-1']);
     else if (host.cgroups.memory === 'v1')
       throw new HostError('NotSupported', 'limiting swap: this host also requires a memory limit');
@@ -68,7 +68,7 @@ function quotaSettings({ cpuCount, cpuTime }: InstanceLimits, host: Limiter) {
   });
 }
 
-/** The priority only decides between those with the same share, as LXD has it. */
+/** As in LXD, the priority only breaks ties between instances with the same share. */
 function weightSettings({ cpuPercent, cpuPriority }: InstanceLimits, host: Limiter) {
   if (cpuPercent === undefined && cpuPriority === undefined) return [];
   const percent = cpuPercent ?? usualWeight;
@@ -88,7 +88,7 @@ function cpuSetSettings({ cpuSet }: InstanceLimits, host: Limiter) {
   return choose('cpuset', host, { v1: [entry], v2: [entry] });
 }
 
-/** Not a list of all: whoever writes "0-4000000000" would have us hold as many numbers. */
+/** Returns the highest CPU number without expanding ranges, because "0-4000000000" would exhaust the memory. */
 function lastCpu(set: string): number {
   return Math.max(...(set.match(/\d+/g) ?? []).map(Number));
 }

@@ -2,12 +2,13 @@ import { rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { removeCgroup } from './cgroup-places.ts';
 
-/** Directories; a cgroup has one in each hierarchy. */
+/** A cgroup's directories, one in each hierarchy. */
 type Places = readonly string[];
 
 /**
- * The cgroup that all containers of this member have theirs in. liblxc makes them one directory after the other: while it is at
- * it, nobody may remove what is above. What is above this one is shared with other members of the machine, and stays.
+ * The parent cgroup of all of this member's containers. liblxc creates a container's cgroup one directory at a
+ * time, so the parent must not be removed during a start. The cgroup above it is shared with other members on
+ * the host, and is never removed.
  */
 export class MemberCgroup {
   readonly #path: string;
@@ -24,13 +25,13 @@ export class MemberCgroup {
     return `${this.#path}/${container}`;
   }
 
-  /** Where it may be: in the usual places, and above what containers are known to have. */
+  /** Returns its possible directories: the usual locations, and the parents of known container cgroups. */
   async list(known: Places): Promise<Places> {
     const usual = (await this.#listRoots()).map((root) => join(root, this.#path));
     return [...new Set([...usual, ...known.map((place) => dirname(place))])];
   }
 
-  /** `start` has liblxc make cgroups. */
+  /** Runs `start`, in which liblxc creates cgroups, and prevents the parent's removal meanwhile. */
   async whileStarting<T>(start: () => Promise<T>): Promise<T> {
     this.#startCount += 1;
     try {
@@ -41,11 +42,11 @@ export class MemberCgroup {
     }
   }
 
-  /** liblxc removes the cgroups with processes, but leaves the directories above them. */
+  /** liblxc removes the cgroups that held processes, but leaves their parent directories. */
   async remove(container: string, known: Places): Promise<void> {
     const above = await this.list(known);
     await Promise.all(above.map((place) => removeCgroup(join(place, container))));
-    // Between this look and the removal nobody else gets a turn.
+    // There is no `await` between this check and the removal, so no start can begin in between.
     if (this.#startCount > 0) return;
     this.#tidying = Promise.allSettled(above.map((place) => rmdir(place))).then(() => undefined);
     await this.#tidying;

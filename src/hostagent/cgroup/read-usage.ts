@@ -13,7 +13,7 @@ export interface UsageTexts {
   readonly network: string;
 }
 
-/** The first is that of cgroup v1, whose files have a hierarchy for each controller. */
+/** Each entry is the cgroup v1 controller, which has its own hierarchy, followed by the possible file names. */
 const files = {
   cpu: ['cpuacct', 'cpuacct.usage', 'cpu.stat'],
   memory: ['memory', 'memory.usage_in_bytes', 'memory.current'],
@@ -40,12 +40,12 @@ export async function readUsage(cgroups: readonly string[], pid: number): Promis
   return parseUsage({ ...texts, network: await readText(`/proc/${pid}/net/dev`) });
 }
 
-const unlimitedBytes = 2 ** 60; // cgroup v1 has a number also where there is no limit
+const unlimitedBytes = 2 ** 60; // cgroup v1 reports a huge number if there is no limit
 
 export function parseUsage(texts: UsageTexts): InstanceUsage {
   const { cpu, memory, memoryStat, memoryLimit, processes, disk, network } = texts;
   const limit = Number(memoryLimit || 'max');
-  // Files that nobody has read for a while are in memory only until something else needs the room.
+  // Inactive page cache is not counted, because the kernel reclaims it when the memory is needed.
   const spare =
     numberAfter(memoryStat, 'total_inactive_file') ?? numberAfter(memoryStat, 'inactive_file') ?? 0;
   const microseconds = numberAfter(cpu, 'usage_usec');
@@ -71,7 +71,7 @@ function sumOf(text: string, pattern: RegExp): number {
   return [...text.matchAll(pattern)].reduce((sum, [, old, unified]) => sum + Number(old ?? unified), 0);
 }
 
-// Root inside can make any number, and each would be a series in Prometheus.
+// The container's root can create any number of interfaces, and each would become a series in Prometheus.
 const interfacesMax = 64;
 
 export function parseInterfaces(

@@ -16,7 +16,7 @@ interface CephfsVolume {
   readonly cephConfigFile: string | undefined;
 }
 
-/** The same on every member, whichever of them looks after the volume. */
+/** Resolves to the same device on every member, regardless of which member manages the volume. */
 export function resolveCephfsVolume(
   id: string,
   disk: InstanceDeviceDisk,

@@ -3,7 +3,10 @@ import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
 import type { DeviceDriver, DirectorySpec, ResolvedDisk, TmpfsSpec } from './driver.ts';
 
-/** A disk that is no volume of a pool. Undefined where the member's directory is not granted. */
+/**
+ * Resolves a disk that is not a pool's volume: a tmpfs or a host directory. Returns undefined if the directory
+ * is not granted.
+ */
 export function resolveDisk(
   id: string,
   {
@@ -45,7 +48,7 @@ function readTmpfsAccess({ mode, uid, gid }: InstanceDeviceDisk): Pick<TmpfsSpec
   return { access: { mode: mode ?? '755', uid: uid ?? 0, gid: gid ?? 0 } };
 }
 
-/** Nothing has to be made for them on this host. Whether a directory is there shows when it is mounted, by a process that may hang. */
+/** Disks need no preparation on the host. A missing directory is detected when it is mounted, by a process that may hang. */
 export function createDiskDriver(): DeviceDriver<ResolvedDisk> {
   return {
     attach({ spec }) {

@@ -16,7 +16,10 @@ export interface DeviceTrouble {
   readonly message: string;
 }
 
-/** What an instance's definition says of a device. Kept on the host's disk and compared there: plain values, defaults left out. */
+/**
+ * A device in an instance's definition. It is stored on the host and compared there, so it has plain values and
+ * omits defaults.
+ */
 export type DeviceSpec =
   DirectorySpec | DriveSpec | NicSpec | NodeSpec | PciSpec | ProxySpec | TmpfsSpec | TpmSpec;
 
@@ -98,7 +101,7 @@ export interface TmpfsSpec {
   readonly id: string;
   readonly path: string;
   readonly sizeBytes: number;
-  /** Default: root's, with the mode 755. */
+  /** By default, root owns it and the mode is 755. */
   readonly access?: { readonly mode: string; readonly uid: number; readonly gid: number };
 }
 
@@ -144,7 +147,7 @@ export interface TpmSpec {
   readonly resourceManagerPath: string;
 }
 
-/** With the objects that it names. */
+/** A device together with the objects that it refers to. */
 export type ResolvedDevice =
   ResolvedDisk | ResolvedForMachine | ResolvedNic | ResolvedNode | ResolvedProxy | ResolvedTpm;
 
@@ -187,7 +190,7 @@ export interface Nic {
   readonly host: NetworkHost;
 }
 
-/** What a device has become on this host. A container and a VM each have their own way to take it. */
+/** A device as prepared on this host. The container driver and the VM driver each attach it in their own way. */
 export type Attachment =
   | DatasetAttachment
   | DirectoryAttachment
@@ -250,5 +253,5 @@ export interface NicAttachment extends Pick<
   readonly mtu?: number;
 }
 
-/** By the device's id. */
+/** Keyed by device ID. */
 export type Attachments = Readonly<Record<string, readonly Attachment[]>>;

@@ -15,14 +15,14 @@ export interface FoundNodes {
   readonly trouble?: DeviceTrouble | undefined;
 }
 
-/** Whether a device stands for whatever the host has at the moment, and not for one fixed thing. */
+/** Whether a device resolves to whatever matching hardware the host currently has, rather than to one fixed node. */
 export function followsHost({ type, unixDevice }: InstanceDevice): boolean {
   return type === 'gpu' || type === 'usb' || unixDevice?.required === false;
 }
 
 /**
- * The nodes that such devices stand for now. Each is a device of its own to the plan, which so plugs in what has come and
- * unplugs what has gone without disturbing the rest.
+ * Returns the nodes that such devices currently match. The plan treats each node as a separate device, so that
+ * it can plug in new hardware and unplug removed hardware without disturbing the rest.
  */
 export async function findNodes(
   devices: ReadonlyMap<string, InstanceDevice>,

@@ -15,7 +15,7 @@ export interface Hardware {
 
 const hubClass = '9/';
 
-/** Without hubs: whoever has one can switch off what is behind it. `root` has `sys`, `proc` and `dev` in it. */
+/** Omits hubs, because access to a hub allows powering off the devices behind it. `root` contains `sys`, `proc` and `dev`. */
 export async function listUsbDevices(root: string): Promise<readonly Hardware[]> {
   const bus = join(root, 'sys/bus/usb/devices');
   const found: Hardware[] = [];
@@ -53,7 +53,7 @@ export async function listGpus(root: string): Promise<readonly Hardware[]> {
   return found;
 }
 
-/** What CUDA and ROCm open besides the nodes that all cards have. */
+/** Returns the nodes that CUDA and ROCm need in addition to the DRM nodes. */
 async function listComputeNodes(
   root: string,
   driver: string | undefined,
@@ -72,7 +72,7 @@ async function readProperties(device: string): Promise<Readonly<Record<string, s
   return Object.fromEntries([...lines].map(([, key = '', value = '']) => [key, value]));
 }
 
-/** Empty for a device that is being pulled out at this moment. */
+/** Returns an empty string if the device is being unplugged. */
 async function readValue(path: string): Promise<string> {
   return (await readFile(path, 'utf8').catch(() => '')).trim();
 }

@@ -11,13 +11,13 @@ import { containsSubnet } from '../../base/net/subnets.ts';
 import type { Network } from '../../api/generated/network.ts';
 
 export interface NicDriver extends DeviceDriver<ResolvedNic> {
-  /** Throws `InUse` if another NIC has one of them. */
+  /** Reserves the NIC's addresses on its network. Throws `InUse` if another NIC has one of them. */
   takeAddresses(nic: Nic, signal: AbortSignal): Promise<DeviceTrouble | undefined>;
 }
 
 /**
- * The network's status may say `Created` from before the host was booted, and an address that is fixed must be known before
- * the instance asks for one.
+ * Attaching checks that the network is up, because its status may be `Created` from before the host rebooted. It
+ * also registers the NIC, because a static address must be known before the instance sends a DHCP request.
  */
 export function createNicDriver(
   drivers: NetworkDrivers,
@@ -25,7 +25,10 @@ export function createNicDriver(
   reconcilePolicies: ReconcilePolicies,
   getCluster?: () => Cluster | undefined,
 ): NicDriver {
-  /** Each network as this process has seen it up. From then on its agent keeps it so, and a start need not look. */
+  /**
+   * The networks that this process has seen up, with their specs. The network agent keeps them up, so later
+   * starts skip the check.
+   */
   const seenUp = new Map<string, NetworkSpec>();
   const takeAddresses: NicDriver['takeAddresses'] = async ({ network, host }, signal) => {
     const { name } = network.metadata;
@@ -58,7 +61,7 @@ export function createNicDriver(
   };
 }
 
-/** No retry can help with a reserved address that the bridge's subnet does not contain. */
+/** Reports a reserved address outside the bridge's subnet, which no retry can fix. */
 function findOutside(
   { metadata, spec, status }: Network,
   address: string | undefined,

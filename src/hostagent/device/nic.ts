@@ -23,7 +23,7 @@ export function resolveNic(
   port: NetworkPort | undefined,
   memberName: string,
 ): DeviceTrouble | ResolvedNic {
-  // A NIC on a parent is refused when it is attached, so that one which runs is unplugged first.
+  // A NIC on a parent interface is rejected only when it is attached, so that one in a running instance is unplugged first.
   const trouble = isParentType(network.spec.type)
     ? undefined
     : (findUnserved(nic, network) ?? findDenied(instance, nic, network));
@@ -81,7 +81,7 @@ export function attachmentOf({ type: _type, id: hostName, routes: _routes, ...ni
   return { kind: 'nic', hostName, ...nic };
 }
 
-/** One interface as its network's DHCP and DNS have to know it. */
+/** Describes a NIC for its network's DHCP and DNS. */
 export function buildNetworkHost(
   { metadata: { name, namespace = defaultNamespace, uid = '', labels = {} }, spec, status }: Instance,
   device: string,

@@ -24,7 +24,7 @@ export function resolveNode(
   };
 }
 
-/** The node inside is one of its own, with the numbers that the host's has now: they may be others after it was replugged. */
+/** The instance gets its own node with the current device numbers of the host's node, which may change after a replug. */
 export function createNodeDriver(): DeviceDriver<ResolvedNode> {
   return {
     async attach({ spec: { kind, source, path: target, mode, uid, gid, dataset } }) {
@@ -42,7 +42,7 @@ export function createNodeDriver(): DeviceDriver<ResolvedNode> {
   };
 }
 
-/** As the C library packs them: the low bits of both are where they were when 16 bits were enough for all. */
+/** Decodes the C library's `dev_t`, which keeps the low bits of major and minor where they were in the old 16-bit format. */
 export function parseDeviceNumber(rdev: number): { readonly major: number; readonly minor: number } {
   const number = BigInt(rdev);
   const major = ((number >> 32n) & 0xfffff000n) | ((number >> 8n) & 0xfffn);

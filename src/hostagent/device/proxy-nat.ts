@@ -5,7 +5,10 @@ import { containsSubnet } from '../../base/net/subnets.ts';
 import { familyOf } from '../network/nft-words.ts';
 import type { Nic } from './driver.ts';
 
-/** `cards` are those of the proxy's instance: the kernel would send the packets anywhere. */
+/**
+ * `nics` are those of the proxy's instance. The target must be one of them, because the kernel would forward
+ * packets anywhere.
+ */
 export function buildNatRules(
   id: string,
   { listen, connect }: Pick<InstanceDeviceProxy, 'connect' | 'listen'>,
@@ -33,7 +36,7 @@ function reserves({ host, network }: Nic, address: string): boolean {
   );
 }
 
-/** One line. The kernel removes a table that has an owner when that process ends, however it does. */
+/** Returns the table as one line. With `flags owner`, the kernel removes it when the owning process exits for any reason. */
 function render(id: string, from: ProxyAddress, to: ProxyAddress, bridge: string): string {
   const family = familyOf(from.host);
   const pairs = Array.from(
@@ -41,9 +44,9 @@ function render(id: string, from: ProxyAddress, to: ProxyAddress, bridge: string
     (_, index) => `${from.firstPort + index} : ${to.host} . ${Math.min(to.firstPort + index, to.lastPort)}`,
   );
   const rule = [
-    // Answers to a neighbour would not come back through the host: the proxy's process serves those.
+    // Replies to a client on the same bridge would bypass the host, so the proxy process serves those clients instead.
     `iifname != "${bridge}"`,
-    // What only passes through this host is somebody else's.
+    // Traffic that is only routed through this host must not be translated.
     'fib daddr type local',
     ...(['0.0.0.0', '::'].includes(from.host) ? [] : [`${family} daddr ${from.host}`]),
     `dnat ${family} addr . port to ${from.protocol} dport map { ${pairs.join(', ')} }`,

@@ -38,17 +38,17 @@ export function resolveProxy(
   return { type: 'proxy', nic, spec: { ...spec, natRules, natCard: nic.host.id } };
 }
 
-/** A Unix socket counts as one; a range that cannot be, as less. */
+/** Returns 1 for a Unix socket, and less than 1 for an invalid range. */
 function countPorts(address: string): number {
   const { firstPort = 0, lastPort = 0 } = parseProxyAddress(address) ?? {};
   return lastPort > highestPort ? 0 : lastPort - firstPort + 1;
 }
 
-/** What it needs of the host it takes when the instance runs, and gives back with it. */
+/** A proxy acquires its host resources only when the instance runs, and releases them when it stops. */
 export function createProxyDriver(nics: Pick<NicDriver, 'takeAddresses'>): DeviceDriver<ResolvedProxy> {
   return {
     async attach({ nic, spec: { type: _type, ...spec } }, signal) {
-      // That a NIC reserves an address is only a request: a neighbour may have it.
+      // A NIC's reserved address is only a request: another NIC on the network may hold it.
       const trouble = nic === undefined ? undefined : await nics.takeAddresses(nic, signal);
       return trouble ?? [{ kind: 'proxy', ...spec }];
     },

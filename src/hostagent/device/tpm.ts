@@ -9,12 +9,12 @@ export function resolveTpm(
   device: string,
   { path = '/dev/tpm0', resourceManagerPath = '/dev/tpmrm0' }: InstanceDeviceTpm = {},
 ): ResolvedTpm {
-  // By the device's name, which a copy of the instance shares. That name may hold anything, slashes too.
+  // Derived from the device's name, so that a copy of the instance finds it. Hashed, because the name may contain slashes.
   const stateFile = `tpm-${sha256Hex(device).slice(0, 12)}`;
   return { type: 'tpm', spec: { type: 'tpm', id, stateFile, path, resourceManagerPath } };
 }
 
-/** The emulator lives as long as the instance does, so the instance's driver starts it, and reports a module that is missing. */
+/** The emulator lives as long as the instance, so the instance driver starts it and reports a missing kernel module. */
 export function createTpmDriver(commands: CommandRunner): DeviceDriver<ResolvedTpm> {
   return {
     async attach({ spec: { type: kind, ...spec } }, signal) {

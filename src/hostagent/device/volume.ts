@@ -3,7 +3,7 @@ import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { DeviceTrouble, DriveSpec, ResolvedDisk, ResolvedForMachine } from './driver.ts';
 
-/** A disk that is a volume of this member. */
+/** Resolves a disk device that refers to a volume on this member. */
 export function resolveVolume(
   id: string,
   { path = '', readOnly, volume: name = '' }: InstanceDeviceDisk,
@@ -19,7 +19,7 @@ export function resolveVolume(
   }
   if (volume !== undefined && path === '') return resolveDrive({ id, name: device, base }, volume, readOnly);
   const access = readOnly === true ? ({ isReadOnly: true } as const) : {};
-  // Its files are stored with the ids inside.
+  // The volume's files are stored with the IDs that the instance sees.
   return {
     type: 'disk',
     spec: { type: 'directory', id, path, base, source: '.', isShifted: true, ...access },
@@ -37,7 +37,7 @@ function resolveDrive(
   return { type: 'machine', spec: { type: 'drive', medium, ...place, ...access, ...size } };
 }
 
-/** Why this instance cannot have the volume in this way. */
+/** Returns a problem if the volume's content type does not fit the disk device or the instance type. */
 export function findVolumeMisuse(
   { path }: InstanceDeviceDisk,
   volume: StorageVolume | undefined,

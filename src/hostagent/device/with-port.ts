@@ -7,7 +7,10 @@ import { containsSubnet } from '../../base/net/subnets.ts';
 import type { NetworkHost } from '../network/driver.ts';
 import type { DeviceTrouble } from './driver.ts';
 
-/** On a network that spans the members a NIC has what its port holds, whatever it asks for; nothing before that. */
+/**
+ * On a network that spans members, replaces the NIC's requested addresses with those allocated in its
+ * NetworkPort. Returns undefined until they are allocated.
+ */
 export function withPort(
   host: NetworkHost,
   network: Network,
@@ -19,7 +22,7 @@ export function withPort(
   const { ipv4Address: _ipv4, ipv6Address: _ipv6, routes: asked = [], ...rest } = host;
   const routes = asked.filter((route) => held.includes(route));
   const { ipv4Address: ipv4, ipv6Address: ipv6 } = network.status ?? {};
-  // Its subnet has just changed. Only in a /64 does a NIC get an IPv6 address unasked.
+  // The port is stale if the network's subnet has just changed. An IPv6 address is assigned automatically only in a /64.
   if (!isWithin(ipv4, ipv4Address) || (ipv6?.endsWith('/64') === true && !isWithin(ipv6, ipv6Address)))
     return undefined;
   return {
@@ -31,7 +34,7 @@ export function withPort(
   };
 }
 
-/** Whether it has all that it asks for. A request for an address of a family that the network lacks asks for nothing. */
+/** Whether the NIC got everything that it requested. A request for an address family that the network lacks is ignored. */
 export function isServed(desired: NetworkHost, host: NetworkHost, { status }: Network): boolean {
   const has = (field: 'ipv4Address' | 'ipv6Address'): boolean =>
     desired[field] === undefined ||

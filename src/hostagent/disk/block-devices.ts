@@ -20,12 +20,14 @@ export interface BlockDevice {
   readonly pkname: string | null;
 }
 
-/** Devices that are made of others, or of memory, and those that are the disks of instances. */
+/**
+ * Matches devices that are not offered as disks: virtual or memory-backed ones, CD and floppy drives, and instances' disks.
+ */
 const madeUp = /^\/dev\/(zd|rbd|nbd|zram|ram|sr|fd)\d/;
 const readMs = 10_000;
 const wipeMs = 60_000;
 const label = /^bluestore block device\n([0-9a-f-]{36})\n/;
-/** Ceph 19 keeps copies of its label at these GiB, and would find them on a disk that seems empty. */
+/** Ceph 19 keeps copies of its label at these offsets in GiB, and would find them on a disk that looks empty. */
 const labelCopies = [1, 10, 100, 1_000];
 
 export async function listDevices(
@@ -34,16 +36,16 @@ export async function listDevices(
 ): Promise<readonly BlockDevice[]> {
   const args = ['--json', '--list', '--bytes', '--output', 'PATH,TYPE,SIZE,RO,RM,TRAN,MODEL,SERIAL,PKNAME'];
   const text = await commands.run({ program: 'lsblk', args }, signal);
-  const { blockdevices = [] } = JSON.parse(text || '{}') as { blockdevices?: BlockDevice[] }; // util-linux' own form
+  const { blockdevices = [] } = JSON.parse(text || '{}') as { blockdevices?: BlockDevice[] }; // the format is defined by util-linux
   const all = new Map(
     blockdevices.filter(({ path, size }) => size > 0 && !madeUp.test(path)).map((one) => [one.path, one]),
   );
-  // In a container the kernel tells of disks that are not its own.
+  // In a container, the kernel also lists disks that have no device node there.
   const found = await Promise.all(all.values().map(async (one) => ((await isDevice(one.path)) ? [one] : [])));
   return found.flat();
 }
 
-/** Whether it, or a partition of it, is mounted or part of something else. */
+/** Whether the disk, or one of its partitions, is mounted or held by another device. */
 export async function isBusy(path: string): Promise<boolean> {
   if (!(await isDevice(path))) throw new HostError('NotFound', `this member has no disk ${path}`);
   try {
@@ -55,20 +57,20 @@ export async function isBusy(path: string): Promise<boolean> {
   }
 }
 
-/** The uuid of the OSD that it holds; undefined also when it cannot be read. */
+/** Returns the UUID of the OSD on the disk, or undefined if it has none or cannot be read. */
 export async function readOsdLabel(
   commands: CommandRunner,
   path: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  // Past the cache, which remembers a disk that has died.
+  // Uses direct I/O, because the page cache still has the contents of a disk that has failed.
   const args = [`if=${path}`, 'bs=4096', 'count=1', 'iflag=direct', 'status=none'];
   const start = await commands.run({ program: 'dd', args, timeoutMs: readMs }, signal).catch(() => '');
   signal.throwIfAborted();
   return label.exec(start)?.[1];
 }
 
-/** Makes it blank in the eyes of pools, Ceph and the kernel. The data itself is not overwritten. */
+/** Erases the signatures, so that pools, Ceph and the kernel see an empty disk. The data itself is not overwritten. */
 export async function wipeDisk(commands: CommandRunner, path: string, signal: AbortSignal): Promise<void> {
   if (await isBusy(path)) throw new HostError('InUse', `wiping ${path}: it is in use`);
   const run = (program: string, ...args: readonly string[]) =>

@@ -16,10 +16,10 @@ import { isBusy, listDevices, readOsdLabel, type BlockDevice } from './block-dev
 type Looker = Pick<Host, 'ceph' | 'commands' | 'places'>;
 
 const ofCeph = 'it is a Ceph disk';
-/** The first is the one whose names are preferred. */
+/** In order of preference. */
 const nameDirectories = ['/dev/disk/by-id', '/dev/disk/by-path'];
 
-/** It reads the start of each disk that is not in use, and so is done when somebody asks, and not every minute. */
+/** Reads the start of every unused disk, so it runs on request rather than periodically. */
 export async function readResources(host: Looker, signal: AbortSignal): Promise<HostResources> {
   const readVersion = createVersionReader(host.commands);
   const [disks, interfaces, versions] = await Promise.all([
@@ -45,7 +45,7 @@ export async function listDisks(host: Looker, signal: AbortSignal): Promise<read
     if (owner !== undefined) return { inUse: owner };
     if (ro) return { inUse: 'it is read-only' };
     if (await isBusy(path)) return { inUse: 'it is mounted, or used by another device' };
-    // Its OSD is down, and knew it by another name.
+    // The disk may belong to a local OSD that is down and knew it by another path.
     const osd = await readOsdLabel(host.commands, path, signal);
     if (osds.includes(osd ?? '')) return { inUse: ofCeph };
     return { osd, content: await findContent(createPoolFiles(host.commands), path, signal) };
@@ -59,9 +59,10 @@ export async function listDisks(host: Looker, signal: AbortSignal): Promise<read
     }),
   );
   signal.throwIfAborted();
-  // A partition whose pool or OSD is down keeps nobody from opening the whole disk.
+  // A disk with a used partition is marked as used here, because nothing locks it while that partition's pool or
+  // OSD is down.
   const taken = new Set(all.filter(({ inUse }) => inUse !== undefined).map(({ partOf }) => partOf));
-  // The disks of instances, and snaps.
+  // Hides the loop devices of instances' disks and of snaps.
   const isClutter = ({ type, inUse, names }: HostDisk): boolean =>
     type === 'loop' && inUse !== undefined && inUse !== ofCeph && !owners.has(names[0] ?? '');
   return all
@@ -90,7 +91,9 @@ function describe(
   };
 }
 
-/** By the device that they lead to. Those that follow from what is on a disk go when it is wiped. */
+/**
+ * Returns the stable links of each device. Links that derive from a disk's content are omitted, because a wipe removes them.
+ */
 async function readLinks(): Promise<ReadonlyMap<string, readonly string[]>> {
   const found = new Map<string, string[]>();
   for (const directory of nameDirectories) {
@@ -103,7 +106,7 @@ async function readLinks(): Promise<ReadonlyMap<string, readonly string[]>> {
   return found;
 }
 
-/** Why a device is Muster's, also where it is not mounted just now. */
+/** Maps each device that Muster uses to a description of that use, even if the device is not mounted at the moment. */
 async function readOwners({ ceph, places }: Looker): Promise<ReadonlyMap<string, string>> {
   const records = createRecordStore<PoolRecord>(join(places.records, 'pools'));
   const found = new Map<string, string>();
@@ -119,7 +122,7 @@ async function readOwners({ ceph, places }: Looker): Promise<ReadonlyMap<string,
   return found;
 }
 
-/** Without those that Muster and Open vSwitch have made. */
+/** Omits the interfaces that Muster and Open vSwitch created. */
 async function listInterfaces({ commands }: Looker, signal: AbortSignal): Promise<readonly HostInterface[]> {
   const links = [...(await listLinks(commands, signal)).values()];
   const isOurs = /^(lo$|muster|ovs-|br-int$|genev_sys|m[a-z][0-9a-f]{12}$)/;

@@ -36,7 +36,7 @@ const inputKinds = { none: 0, text: 1, file: 2 } as const;
 export function encodeRun({ id, command }: RunRequest): Buffer {
   const { program, args, input, timeoutMs, outputLimitBytes, isSession } = command;
   const words = [program, ...args];
-  // In a list of strings with a NUL at the end of each it would begin another argument.
+  // Arguments are sent NUL-terminated, so a NUL within one would start another argument.
   if (words.some((word) => word.includes('\0'))) throw new Error(`an argument of ${program} contains a NUL`);
   const fed = inputBytes(input);
   const header = Buffer.alloc(lengthBytes + runHeaderBytes);
@@ -64,7 +64,7 @@ export function encodeKill(id: number): Buffer {
   return frame;
 }
 
-/** Cuts a byte stream into answers; keeps an unfinished one for the next chunk. */
+/** Splits a byte stream into responses, and buffers an incomplete one until the next chunk. */
 export function createAnswerReader(onAnswer: (answer: BrokerAnswer) => void): (chunk: Buffer) => void {
   let chunks: Buffer[] = [];
   let bytes = 0;
@@ -72,7 +72,7 @@ export function createAnswerReader(onAnswer: (answer: BrokerAnswer) => void): (c
   return (chunk) => {
     chunks.push(chunk);
     bytes += chunk.length;
-    // Joined only when something is whole: a large output comes in many pieces.
+    // Chunks are joined only when a frame is complete, because a large output arrives in many pieces.
     if (bytes < wanted) return;
     let rest = Buffer.concat(chunks);
     for (wanted = frameLength(rest); rest.length >= wanted; wanted = frameLength(rest)) {

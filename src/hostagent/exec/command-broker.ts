@@ -31,14 +31,14 @@ interface Waiting {
 const brokerProgram = path.join(findReleaseRoot(import.meta.url), 'build', 'muster-exec');
 
 /**
- * Starts the broker, a small program of ours, at once: later, this process has grown and its fork is slow.
+ * Starts the broker, a small helper program, immediately: once this process has grown, forking it is slow.
  * `onSpawn` is called for each broker process before it gets its first command.
  */
 export function createCommandBroker(logger: Logger, onSpawn?: (pid: number) => void): CommandBroker {
   return new Broker(logger, onSpawn);
 }
 
-/** With its subcommand, and no other argument: those of a session are what somebody has typed. */
+/** Returns the program and its subcommand for logs. Other arguments are omitted, because a session's contain user input. */
 function nameOf({ program, args: [first = ''] }: Command): string {
   return /^[a-z][a-z-]*$/.test(first) ? `${path.basename(program)} ${first}` : path.basename(program);
 }
@@ -47,7 +47,9 @@ class Broker implements CommandBroker {
   readonly #logger: Logger;
   readonly #onSpawn: ((pid: number) => void) | undefined;
   readonly #waiting = new Map<number, Waiting>();
-  /** Killed, answered, and not gone yet. What hangs is not started once more: so there is never a heap of them. */
+  /**
+   * Commands that were killed but have not exited. An identical command is rejected, so that hung processes do not pile up.
+   */
   readonly #stuck = new Map<number, string>();
   #process: BrokerProcess | undefined;
   #lastId = 0;
@@ -93,7 +95,7 @@ class Broker implements CommandBroker {
   }
 
   #start(): BrokerProcess {
-    // Detached: an interrupt typed at the terminal is for musterd, which then stops its broker in order.
+    // Detached, so that Ctrl-C in the terminal reaches only musterd, which then shuts the broker down cleanly.
     const started = spawn(brokerProgram, [], {
       cwd: '/',
       env: {},
@@ -104,7 +106,7 @@ class Broker implements CommandBroker {
       'data',
       createAnswerReader((answer) => this.#settle(answer)),
     );
-    started.stdin.on('error', () => undefined); // the exit, which follows, tells more
+    started.stdin.on('error', () => undefined); // the exit event that follows has more detail
     started.on('error', (error) => {
       this.#lose(started, error.message);
     });

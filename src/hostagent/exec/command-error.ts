@@ -5,7 +5,7 @@ import { HostError, type FailedCommand, type HostErrorCode } from './host-error.
 const lastLinesChars = 400;
 export const whyStuck = 'it is waiting for a disk or device that does not respond';
 
-/** Undefined when the command ended well. */
+/** Returns undefined if the command succeeded. */
 export function toCommandError(
   command: Command,
   { ending, isStuck, stderrTail }: Omit<BrokerAnswer, 'id' | 'stdout'>,

@@ -13,7 +13,7 @@ export interface Command {
 
 export type CommandInput =
   | { readonly kind: 'text'; readonly text: string }
-  /** Opened by the broker, so that the program itself needs no right to reach the path. */
+  /** The broker opens the file, so the program itself needs no permission on the path. */
   | { readonly kind: 'file'; readonly path: string };
 
 /** Runs commands outside this process, whose size would make each spawn slow. */

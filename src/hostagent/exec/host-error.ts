@@ -8,10 +8,10 @@ export type HostErrorCode =
   | 'NotFound'
   | 'NotSupported'
   | 'Timeout'
-  /** What was made on this host cannot be reached now. It is waited for, and never recreated. */
+  /** Something that was created on this host cannot be reached now. The agent waits for it, and never recreates it. */
   | 'Unavailable';
 
-/** What is known about the command that failed. */
+/** Details of the command that failed. */
 export interface FailedCommand {
   /** The program and its arguments, for messages. */
   readonly command: string;
@@ -51,7 +51,7 @@ const systemCodes: Readonly<Record<string, HostErrorCode>> = {
   EOPNOTSUPP: 'NotSupported',
 };
 
-/** Wraps what a file operation threw. */
+/** Wraps the error of a file operation. */
 export function hostErrorFrom(error: unknown, doing: string): HostError {
   const code = error instanceof HostError ? error.code : systemCodes[systemCodeOf(error) ?? ''];
   return new HostError(code ?? 'CommandFailed', doing, { cause: error });

@@ -4,7 +4,7 @@ import type { IdMap } from '../id-map.ts';
 import { showAs } from '../storage/disk-program.ts';
 import type { Command } from './command.ts';
 
-/** Ours: see `native/muster-vm/main.c`. */
+/** Muster's own helper: see `native/muster-vm/main.c`. */
 export const vmProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-vm');
 
 /** The only directory that a jailed program can write to, which is its working directory. */
@@ -16,7 +16,7 @@ export interface Jail {
   readonly storedAs: number;
 }
 
-/** `options` and `verb` are those of muster-vm. */
+/** `options` and `verb` are passed to muster-vm. */
 export function inJail(
   { directory, ids, storedAs }: Jail,
   words: readonly string[],

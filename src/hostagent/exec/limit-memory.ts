@@ -1,13 +1,13 @@
 import type { Command } from './command.ts';
 
-// Images are packed with dictionaries of up to 64 MiB, seldom 256.
+// Images are compressed with dictionaries of up to 64 MiB, and rarely 256 MiB.
 const mostBytes = 512 * 1024 * 1024;
-// Newer releases unpack on all cores, each with memory of its own.
+// Newer versions of xz decompress on all cores, with separate memory for each thread.
 const singleThread = 'XZ_DEFAULTS=--threads=1';
 
 /**
- * For what reads a stranger's archive: tar and its decompressors take as much memory as the archive asks for, and that
- * is the host's own. Each process may have this much.
+ * Limits the memory of each process of a command that reads an untrusted archive. Otherwise tar and its
+ * decompressors allocate as much of the host's memory as the archive demands.
  */
 export function limitMemory(command: Command): Command {
   const { program, args } = command;

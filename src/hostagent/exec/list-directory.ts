@@ -2,7 +2,7 @@ import { readdir } from 'node:fs/promises';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import { hostErrorFrom } from './host-error.ts';
 
-/** The names in a directory; none when it is not there. One that cannot be read is not an empty one. */
+/** Returns the names in a directory, or none if it does not exist. Throws if it cannot be read. */
 export async function listDirectory(directory: string): Promise<readonly string[]> {
   try {
     return await readdir(directory);

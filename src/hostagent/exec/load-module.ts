@@ -2,8 +2,9 @@ import { isThere } from '../../base/is-there.ts';
 import type { CommandRunner } from './command.ts';
 
 /**
- * The modules that must be asked for, each with a path that exists once it is loaded or built in. The others load on first use:
- * link types, file systems, nftables and device-mapper targets by alias, and fuse, tun, loop and vfio by their static device nodes.
+ * The modules that must be loaded explicitly, each with a path that exists once it is loaded or built in. The
+ * others load on first use: link types, file systems, nftables and device-mapper targets by alias, and fuse,
+ * tun, loop and vfio by their static device nodes.
  */
 const evidence = {
   br_netfilter: '/proc/sys/net/bridge',
@@ -15,7 +16,7 @@ const evidence = {
 
 export type KernelModule = keyof typeof evidence;
 
-/** `present`: it was there before the call. */
+/** `present` means that the module was available before the call. */
 export type ModuleState = 'loaded' | 'missing' | 'present';
 
 /** Runs modprobe unless the module is there. The caller decides what a missing module means, so a failure is not thrown. */
@@ -27,6 +28,6 @@ export async function loadModule(
 ): Promise<ModuleState> {
   if (await exists(evidence[name])) return 'present';
   await commands.run({ program: 'modprobe', args: [name] }, signal).catch(() => signal.throwIfAborted());
-  // Not the exit code: "install NAME /bin/true" in modprobe.d succeeds and loads nothing.
+  // The exit code is not reliable: "install NAME /bin/true" in modprobe.d succeeds and loads nothing.
   return (await exists(evidence[name])) ? 'loaded' : 'missing';
 }

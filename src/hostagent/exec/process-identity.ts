@@ -10,9 +10,9 @@ export interface ProcessIdentity {
   readonly bootId: string;
 }
 
-/** The start time from `/proc/<pid>/stat`; undefined for a process that has ended and waits for its parent. */
+/** Returns the start time from `/proc/<pid>/stat`, or undefined for a zombie. */
 export function parseStartTicks(stat: string): number | undefined {
-  // The second field is the program's name in parentheses, and may hold anything.
+  // The second field is the program's name in parentheses, and may contain any character.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   const [state] = fields;
   const startTicks = Number(fields[19]);
@@ -25,7 +25,7 @@ export async function identifyProcess(pid: number): Promise<ProcessIdentity | un
   return startTicks === undefined ? undefined : { pid, startTicks, bootId: await readBootId() };
 }
 
-/** Of the process that waits for this one. */
+/** Returns the identity of the parent process, or undefined if the parent is PID 1 or has exited. */
 export async function identifyParent(pid: number): Promise<ProcessIdentity | undefined> {
   const stat = (await readProc(`/proc/${pid}/stat`)) ?? '';
   const parentPid = Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1]);
@@ -42,16 +42,16 @@ export const readBootId = readOnce(async () =>
   (await readFile('/proc/sys/kernel/random/boot_id', 'utf8')).trim(),
 );
 
-/** To one that was there at the last look. */
+/** Signals a process, and ignores that it may have exited. */
 export function sendSignal(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch (error) {
-    if (systemCodeOf(error) !== 'ESRCH') throw error; // it ended between the look and now
+    if (systemCodeOf(error) !== 'ESRCH') throw error; // it has exited since it was last seen
   }
 }
 
-/** A process may end between any two looks: then there is nothing to read. */
+/** Returns undefined if the file cannot be read, because a process can exit at any time. */
 async function readProc(path: string): Promise<string | undefined> {
   return readFile(path, 'utf8').catch(() => undefined);
 }

@@ -26,13 +26,13 @@ const answerMs = 10_000;
 const restartMs = 1_000;
 
 /**
- * What the kernel says of processes that are not our children, through `native/muster-watch/muster-watch.c`. That is started when it is
- * first needed, again if it is lost, and ends with this process.
+ * Watches processes that are not children of musterd, through `native/muster-watch/muster-watch.c`. The helper
+ * starts on first use, is restarted if it exits, and ends with this process.
  */
 export class ProcessWatch {
   readonly #clock: Clock;
   readonly #watchers = new Map<number, Watcher>();
-  /** Answers come in the order of the questions. */
+  /** The helper responds in the order of the requests. */
   readonly #questions: PromiseWithResolvers<readonly string[]>[] = [];
   #helper: Writable | undefined;
 
@@ -40,17 +40,17 @@ export class ProcessWatch {
     this.#clock = clock;
   }
 
-  /** A process has one watcher: a later one takes the place of the first. */
+  /** A process has only one watcher: a later one replaces the earlier one. */
   watch(pid: number, watcher: Watcher): void {
     if (!this.#watchers.has(pid)) this.#open().write(describeWatch(pid, watcher));
     this.#watchers.set(pid, watcher);
   }
 
-  /** The global ones of its network namespace, without the loopback's. None when it has ended. */
+  /** Returns the global addresses in the process's network namespace, except on loopback. Empty if the process has exited. */
   async readAddresses(pid: number, signal: AbortSignal): Promise<readonly LinkAddress[]> {
     using deadline = createDeadline(this.#clock, answerMs, `reading the addresses of process ${pid}`, signal);
     const answer = Promise.withResolvers<readonly string[]>();
-    answer.promise.catch(() => undefined); // we may have stopped waiting by then
+    answer.promise.catch(() => undefined); // the caller may have timed out by then
     this.#open().write(`addresses ${pid}\n`);
     this.#questions.push(answer);
     const words = await orAborted(answer.promise, deadline.signal);
@@ -66,7 +66,7 @@ export class ProcessWatch {
       stdio: ['pipe', 'pipe', 'inherit'],
     });
     createInterface({ input: child.stdout }).on('line', (line) => this.#hear(line));
-    // "close" follows both.
+    // Both errors are followed by "close", which handles them.
     child.on('error', () => undefined).stdin.on('error', () => undefined);
     child.once('close', () => this.#lose());
     child.unref();

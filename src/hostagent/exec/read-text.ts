@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import { hostErrorFrom } from './host-error.ts';
 
-/** Empty when there is no such file, or no such process any more. A file that cannot be read is not an empty one. */
+/** Returns an empty string if the file, or its process in /proc, does not exist. Throws if the file cannot be read. */
 export async function readText(path: string): Promise<string> {
   try {
     return await readFile(path, 'utf8');

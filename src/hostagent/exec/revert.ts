@@ -3,13 +3,13 @@ export interface Revert {
   add(undo: () => Promise<void>): void;
 }
 
-/** Runs `work`; when it throws, undoes what it has added, newest first, and throws what it threw. */
+/** Runs `work`. If it throws, runs the undo functions that it added, newest first, and rethrows the error. */
 export async function withRevert<T>(work: (revert: Revert) => Promise<T>): Promise<T> {
   const undos: (() => Promise<void>)[] = [];
   try {
     return await work({ add: (undo) => void undos.push(undo) });
   } catch (error) {
-    // An undo that fails must not hide why it was needed: what it leaves is found again as a leftover.
+    // A failed undo must not hide the original error. Whatever it leaves behind is found later as a leftover.
     for (const undo of undos.toReversed()) await undo().catch(() => undefined);
     throw error;
   }

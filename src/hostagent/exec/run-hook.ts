@@ -3,7 +3,7 @@ import { HostError, isHostError } from './host-error.ts';
 
 const timeoutMs = 50_000;
 
-/** Runs a program whose exit code is an answer. Its input may be secret and may be echoed, so no error quotes what it wrote. */
+/** Runs a program and returns its exit code. The input may be secret and may be echoed, so no error quotes the output. */
 export async function runHook(
   commands: CommandRunner,
   program: string,

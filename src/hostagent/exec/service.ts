@@ -14,7 +14,7 @@ export interface Service {
 const stopMs = 5_000;
 const stopCheckMs = 10;
 
-/** With what follows the mark in that argument. */
+/** Returns the service's PID and the rest of the marked argument, or undefined if the service is not running. */
 export async function findService({
   pidFile,
   mark,
@@ -25,7 +25,10 @@ export async function findService({
   return marked === undefined ? undefined : { pid, rest: marked.slice(mark.length) };
 }
 
-/** Asks once, since some do not tidy up when they are asked twice. Answers when its sockets are free. */
+/**
+ * Resolves when the process has exited and freed its sockets. SIGTERM is sent once, as some daemons skip cleanup
+ * on a second.
+ */
 export async function stopService(service: Service, clock: Clock, signal: AbortSignal): Promise<void> {
   const found = await findService(service);
   const identity = found && (await identifyProcess(found.pid));

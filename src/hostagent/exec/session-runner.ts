@@ -10,12 +10,12 @@ import type { Session, SessionCommand, SessionRunner, TerminalSize } from './ses
 const program = join(findReleaseRoot(import.meta.url), 'build', 'muster-session');
 const greetingBytes = 5;
 
-/** By what a connection of muster-session carries, as `native/muster-session/main.c` numbers it. */
+/** Indexed by the stream numbers that `native/muster-session/main.c` assigns to its connections. */
 type Connections = readonly [stdin: Socket, stdout: Socket, stderr: Socket, orders: Socket];
 
 /**
- * Has a small program of ours started for each session, which connects back to this socket: so the bytes come here
- * without passing through the broker, and each stream has the kernel's own flow control.
+ * Starts muster-session for each session, which connects back to this socket. The data therefore bypasses the
+ * broker, and each stream gets the kernel's flow control.
  */
 export function createSessionRunner(commands: CommandRunner, socketPath: string): SessionRunner {
   const expected = new Map<number, (carries: number, socket: Socket) => void>();
@@ -48,10 +48,10 @@ export function createSessionRunner(commands: CommandRunner, socketPath: string)
       const cut = (): void => {
         for (const socket of found) socket.destroy();
       };
-      // Who opened it may have stopped waiting for its end.
+      // The caller may no longer be awaiting the session's end.
       exitCode.catch(cut);
       try {
-        // It connects before it can end well, and we may hear of both in either order.
+        // The helper always connects before it exits successfully, but the two events can arrive in either order.
         const connections = await Promise.race([connected, exitCode.then(() => connected)]);
         return toSession(connections, exitCode);
       } catch (error) {
@@ -103,13 +103,13 @@ function describeVariables(variables: SessionCommand['environment']): readonly s
   return Object.entries(variables).map(([name, value]) => `--env=${name}=${value}`);
 }
 
-/** Only root may connect: the file has no rights for others. */
+/** Only root may connect, because the socket has mode 0600. */
 async function listenAt(
   path: string,
   onConnection: (id: number, carries: number, socket: Socket) => void,
 ): Promise<Server> {
   const server = createServer({ allowHalfOpen: true }, (socket) => {
-    // Whoever has the session hears of its end; a broken connection is one.
+    // A broken connection ends the session, which the caller learns from `ended`.
     socket.on('error', () => undefined);
     const greet = (): void => {
       const greeting = socket.read(greetingBytes) as Buffer | null; // no encoding is set
@@ -120,7 +120,7 @@ async function listenAt(
     socket.on('readable', greet);
   });
   try {
-    // Of an earlier process that was killed; the data directory has one owner at a time.
+    // Removes the socket of an earlier process that was killed. Only one process at a time owns the data directory.
     await rm(path, { force: true });
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject).listen(path, resolve);
@@ -133,13 +133,13 @@ async function listenAt(
 }
 
 function toSession([stdin, stdout, stderr, orders]: Connections, ended: Promise<number>): Session {
-  // What the program wrote is still to be read when it has ended; nobody hears what is sent to it.
+  // Closes only the inputs when the program exits, because its output may still have to be read.
   const close = (): void => {
     for (const socket of [stdin, orders]) socket.destroy();
   };
   ended.then(close, close);
   for (const socket of [stdout, stderr]) {
-    // A quick program has ended before its last connection is accepted.
+    // A short-lived program can exit before its last connection is accepted.
     if (socket.readableEnded) socket.destroy();
     else socket.once('end', () => socket.destroy());
   }
