@@ -5,7 +5,7 @@ export interface StatusCause {
   readonly field?: string;
 }
 
-/** The reason of a cause: a quota counts something of which the object does not say how much it takes. */
+/** The reason of a cause when a quota limits a resource for which the object sets no limit. */
 export const limitRequiredCause = 'LimitRequired';
 
 export interface StatusDetails {
@@ -70,12 +70,12 @@ const codes: Record<StatusReason, number> = {
   UnsupportedMediaType: 415,
 };
 
-/** What a code means where nothing else says it: of two reasons the last one, which is `Conflict`. */
+/** The default reason for each HTTP code. If two reasons share a code, the last one wins: `Conflict` for 409. */
 export const reasonsByCode: ReadonlyMap<number, StatusReason> = new Map(
   Object.entries(codes).map(([reason, code]) => [code, reason as StatusReason]), // the keys of `codes`
 );
 
-/** A refusal of the API: the same class where it is decided (server) and where it arrives (client). */
+/** An error response of the API. The server and the client use the same class. */
 export class ApiError extends Error {
   override readonly name = 'ApiError';
   readonly status: Status;
@@ -94,7 +94,7 @@ export class ApiError extends Error {
   }
 }
 
-/** Builds the refusal; the HTTP code follows from the reason. */
+/** Builds an `ApiError`. The HTTP code is derived from the reason. */
 export function apiError(reason: StatusReason, message: string, details?: StatusDetails): ApiError {
   return new ApiError({
     kind: 'Status',
@@ -108,7 +108,7 @@ export function apiError(reason: StatusReason, message: string, details?: Status
   });
 }
 
-/** The core group has no name, and options have none: Kubernetes leaves such members out. */
+/** Kubernetes omits empty fields, such as the name of the core group or the name of an options object. */
 function leaveOutEmpty({ name, group, kind, ...rest }: StatusDetails): StatusDetails {
   return {
     ...(name ? { name } : {}),

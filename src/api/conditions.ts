@@ -32,9 +32,8 @@ interface HasConditions {
 }
 
 /**
- * Writes one condition into a draft's status and leaves the others as they are. `lastTransitionTime` moves only
- * with `status`, so that a new message does not look like a new event. Answers what changed, or nothing when the
- * condition said all that before.
+ * Sets one condition in a draft's status. `lastTransitionTime` changes only with `status`, so that a new message does not
+ * look like a transition. Returns the change, or undefined if the condition is unchanged.
  */
 export function setCondition(
   status: HasConditions,
@@ -55,7 +54,7 @@ export function findCondition(status: HasConditions | undefined, type: string): 
   return status?.conditions?.find((condition) => condition.type === type);
 }
 
-/** A missing condition is as good as Unknown. */
+/** A missing condition counts as Unknown. */
 export function isTrue(status: HasConditions | undefined, type: string): boolean {
   return findCondition(status, type)?.status === 'True';
 }

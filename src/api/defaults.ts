@@ -24,8 +24,8 @@ type PlainSettings = Omit<
 >;
 
 /**
- * Defaults are applied when a value is read, never written into a spec: what a person left out stays left out, and
- * follows a later release. The descriptions in crds/ say the same values.
+ * Defaults are applied when a value is read, and are never written to a spec, so that an unset field follows the default of
+ * a later release. The descriptions in crds/ state the same values.
  */
 export type ClusterSettings = {
   readonly [K in keyof PlainSettings]-?: NonNullable<PlainSettings[K]>;
@@ -43,7 +43,7 @@ const clusterDefaults: ClusterSettings = {
   zonePort: 8_853,
 };
 
-/** What holds for the cluster; also before its object exists. */
+/** Returns the cluster's effective settings, which are the defaults if the Cluster object does not exist yet. */
 export function clusterSettings(cluster: Cluster | undefined): ClusterSettings {
   const spec = cluster?.spec ?? {};
   return {
@@ -72,7 +72,7 @@ export function rebalancingSettings(rebalancing: NonNullable<ClusterSpec['rebala
 
 export type HealingSettings = ReturnType<typeof healingSettings>;
 
-/** A threshold of 0 says that healing is off. */
+/** A threshold of 0 disables healing. */
 export function healingSettings(cluster: Cluster | undefined) {
   const { healingThresholdSeconds: seconds, offlineThresholdSeconds } = clusterSettings(cluster);
   const { maxMembers = 1, maxInstances = 10, requireFencing = false } = cluster?.spec?.healing ?? {};
@@ -90,7 +90,7 @@ export function memberSettings(spec: MemberSpec) {
   } as const;
 }
 
-/** `[]` is a choice, namely none; only an absent list means the default. */
+/** An empty list means no profiles. Only an absent list means the default profile. */
 export function instanceProfiles({ profiles }: Pick<InstanceSpec, 'profiles'>): readonly string[] {
   return profiles ?? [defaultProfile];
 }
@@ -139,12 +139,12 @@ export function networkSettings({ spec, status }: Network): NetworkSettings {
   };
 }
 
-/** What Geneve with OVN's options adds to a packet on IPv4; on IPv6 it is 20 more. */
+/** The overhead of Geneve with OVN's options over IPv4. Over IPv6 it is 20 bytes more. */
 export const geneveBytes = 58;
-/** What a tunnel puts around a frame besides an IP header: the frame's own header, and UDP with VXLAN or GRE with a key. */
+/** A tunnel's overhead besides the outer IP header: the inner Ethernet header, plus UDP and VXLAN, or GRE with a key. */
 const tunnelBytes = { vxlan: 30, fan: 30, gre: 22, standard: undefined, external: undefined } as const;
 
-/** `hwaddr` has no default here: it is worked out of the cluster's id and the network's name. */
+/** `hwaddr` has no default here, because it is derived from the cluster's id and the network's name. */
 function bridgeSettings(isOverIpv6: boolean, bridge: NonNullable<NetworkSpec['bridge']> = {}) {
   const { driver = 'native', mode = 'standard', tunnelPort = 4_789, hwaddr, tunnelId } = bridge;
   const ownBytes = tunnelBytes[mode];

@@ -4,7 +4,10 @@ import type { Operation } from './generated/operation.ts';
 
 const defaultTtlSeconds = 3_600;
 
-/** When a finished object is deleted. One that was applied stays: its GitOps tool would create and run it again. */
+/**
+ * Returns when a finished object is deleted. By default an applied one is kept, or its GitOps tool would create and run it
+ * again.
+ */
 export function findExpiryMs({ metadata, spec }: BackupRestore | Operation, finishedAt = ''): number {
   const isApplied =
     metadata.annotations?.['kubectl.kubernetes.io/last-applied-configuration'] !== undefined ||

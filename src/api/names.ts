@@ -1,29 +1,29 @@
-/** Keeps an Instance until its member has nothing of it left. */
+/** Keeps an Instance until its member has removed everything that belongs to it. */
 export const instanceFinalizer = 'muster.dev/instance';
 /** Keeps a Snapshot until its member has removed it. */
 export const snapshotFinalizer = 'muster.dev/snapshot';
 /** Keeps a StorageVolume until its member has removed it. */
 export const volumeFinalizer = 'muster.dev/volume';
-/** Keeps a Transfer until what it holds is let go. */
+/** Keeps a Transfer until its holds are released. */
 export const transferFinalizer = 'muster.dev/transfer';
 /** On an Operation, until it has been cancelled and cleaned up. */
 export const operationFinalizer = 'muster.dev/operation';
-/** Keeps a Member until it is out of the database. */
+/** Keeps a Member until it has been removed from the database cluster. */
 export const memberFinalizer = 'muster.dev/member';
 /** Keeps a deleted BackupRestore until it has withdrawn the disks that it offered. */
 export const restoreFinalizer = 'muster.dev/backup-restore';
 /** Keeps an object while another one refers to it or a member still holds a part of it. */
 export const inUseFinalizer = 'muster.dev/in-use';
 
-/** `true` on a Member that is deleted: it goes together with what only it has. */
+/** `true` on a deleted Member: removes it even though data that only it has is lost. */
 export const forceRemovalAnnotation = 'muster.dev/force-removal';
-/** `true` on a Member that is deleted: somebody else has its disk, so what was on it must not open anything any more. */
+/** `true` on a deleted Member: an attacker may have its disk, so all credentials on that disk must be revoked. */
 export const compromisedAnnotation = 'muster.dev/compromised';
-/** On a Member that is offline: a person has seen that its host is off. The value is the time since which it is offline. */
+/** On an offline Member: a user has confirmed that its host is powered off. The value is the time when it went offline. */
 export const fencedAnnotation = 'muster.dev/fenced';
-/** On a Member: the name that it shall have. The member itself carries it out. */
+/** On a Member: its requested new name. The member performs the rename itself. */
 export const renameAnnotation = 'muster.dev/rename-to';
-/** On a Member that was cordoned: for which instances it was before. */
+/** On a cordoned Member: its `spec.scheduling` before the cordon. */
 export const cordonAnnotation = 'muster.dev/scheduling-before-cordon';
 /** In a ResourceQuota: the total size of the namespace's image files. */
 export const imageBytesResource = 'muster.dev/image-bytes';
@@ -31,24 +31,24 @@ export const imageBytesResource = 'muster.dev/image-bytes';
 /** On a Member: new instances are placed although it has not reported its strays since the last recovery. */
 export const assumeNoStraysAnnotation = 'muster.dev/assume-no-strays';
 
-/** On a Member: ids of strays on its host that somebody wants removed with their disks, joined by commas. */
+/** On a Member: comma-separated ids of strays on its host that are to be removed with their disks. */
 export const discardAnnotation = 'muster.dev/discard-strays';
-/** `true` on an object that is created: it was lost, and comes back under the uid and with the status that it had. */
+/** `true` on an object being created: it was lost, and is restored with its previous uid and status. */
 export const restoreAnnotation = 'muster.dev/restore';
-/** On a limit, a Namespace or the Cluster: whom those should ask who run into a limit. */
+/** On a limit, a Namespace or the Cluster: the contact for users who hit a limit. */
 export const contactAnnotation = 'muster.dev/contact';
 
-/** Says on an object of ours which manifest file it comes from. */
+/** On an object that Muster applied: the manifest file that it comes from. */
 export const manifestAnnotation = 'muster.dev/manifest';
 /** How a client of LXD's API wrote the values that have another spelling in the spec. */
 export const spellingsAnnotation = 'muster.dev/lxd-spellings';
-/** Says on an object by whom it is kept up to date; `managedByMuster` when it is us. */
+/** Names the tool that manages an object. Muster's value is `managedByMuster`. */
 export const managedByLabel = 'app.kubernetes.io/managed-by';
 export const managedByMuster = 'muster';
 
-/** Where users' objects live when they name no namespace. */
+/** The namespace of users' objects that specify none. */
 export const defaultNamespace = 'default';
-/** Where ours live: join tokens, manifest inventories, leases. */
+/** The namespace of Muster's own objects: join tokens, manifest inventories and leases. */
 export const systemNamespace = 'muster-system';
 
 /** The one Cluster object. */
@@ -70,16 +70,16 @@ export function isOwnComponent(name: unknown): boolean {
   return name === controllerComponent || name === agentComponent || name === manifestsComponent;
 }
 
-/** The name by which members ask one another for the certificate of the cluster's own CA. */
+/** The TLS server name with which members request the certificate from the cluster's own CA. */
 export const memberServerName = 'member.muster.internal';
 
 /** Groups of client certificates. */
 export const membersGroup = 'system:members';
-/** Controllers, and what else of a member speaks for the whole cluster. */
+/** The group of controllers, and of other member components that act for the whole cluster. */
 export const controllersGroup = 'system:controllers';
 export const mastersGroup = 'system:masters';
 
-/** Of the ConfigMap in which `muster host create` has noted a host. */
+/** Returns the name of the ConfigMap in which `muster host create` records a host. */
 export function nameHostRecord(host: string): { readonly namespace: string; readonly name: string } {
   return { namespace: systemNamespace, name: `host-${host}` };
 }

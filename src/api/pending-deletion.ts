@@ -3,11 +3,11 @@ import type { Instance } from './generated/instance.ts';
 import type { KubernetesObject } from './meta.ts';
 
 /*
- * What is deleted while instances use it goes on serving them, as if nobody had said anything, until the last is gone.
- * Controllers ask who may still begin to use it, hosts whether its parts may go.
+ * An object that is deleted while instances use it keeps serving them normally until the last one is gone. Controllers
+ * check which instances may still start using it, and hosts check whether they may remove its parts.
  */
 
-/** Only to instances that have no root disk yet: the others were made with what they refer to. */
+/** A deleted object is closed only to instances without a root disk. The others were created with it. */
 export function isClosedTo(
   { status }: Pick<Instance, 'status'>,
   { metadata }: Pick<KubernetesObject, 'metadata'>,
@@ -15,11 +15,11 @@ export function isClosedTo(
   return metadata.deletionTimestamp !== undefined && status?.imageDigest === undefined;
 }
 
-/** Its controller has looked since the deletion, and found nobody who still refers to it. */
+/** Whether the object's controller has checked since the deletion, and found nothing that refers to it. */
 export function mayTearDown({ metadata, status }: Conditioned): boolean {
   const inUse = findCondition(status, 'InUse');
   if (metadata.deletionTimestamp === undefined || inUse === undefined) return false;
-  // What was found before the deletion is no answer: an instance may have come in between.
+  // Ignore a result from before the deletion, because an instance may have started using the object since.
   if ((inUse.observedGeneration ?? metadata.generation) !== metadata.generation) return false;
   return inUse.status === 'False' || inUse.reason === 'CleaningUp';
 }

@@ -1,6 +1,6 @@
 import { musterApiVersion, type KubernetesObject } from './meta.ts';
 
-/** A POST answers what a set of changes would do. Nothing is stored. */
+/** A virtual resource. A POST returns what a set of changes would do. */
 export const plans = { apiVersion: musterApiVersion, kind: 'Plan', plural: 'plans', namespaced: false };
 
 export const planPath = `/apis/${plans.apiVersion}/${plans.plural}`;
@@ -77,7 +77,7 @@ export type EffectCounts = Partial<Readonly<Record<EffectType, number>>>;
 export interface Plan {
   readonly apiVersion: string;
   readonly kind: string;
-  /** That of the most severe effect. */
+  /** The level of the most severe effect. */
   readonly level: PlanLevel;
   /** The number of objects with each effect, including the hidden ones. */
   readonly counts: EffectCounts;

@@ -9,14 +9,15 @@ export interface Reporting {
 export const readyCondition = 'Ready';
 
 /**
- * One apply brings many objects, one after the other, and clients give up for good on what is `Stalled`: what an object
- * lacks has this long to come. Two hundred objects take that long at three requests each, as with Flux.
+ * How long a problem must last before an object is `Stalled`. Clients give up permanently on `Stalled`, and an apply
+ * creates objects one by one, so a missing dependency may still arrive. Flux takes this long for 200 objects, at three
+ * requests each.
  */
 export const patienceMs = 10_000;
 
 /**
- * Says something about the object as it is now. With `Ready` goes all that waiting clients look at: what is not ready is
- * `Reconciling` (wait) or `Stalled` (give up), and the generation of the spec that this was worked out for.
+ * Sets a condition for the object's current generation. For `Ready`, also sets what waiting clients read:
+ * `observedGeneration`, and if the object is not ready, either `Reconciling` (keep waiting) or `Stalled` (give up).
  */
 export function reportCondition(
   { generation }: Pick<ObjectMeta, 'generation'>,
@@ -38,7 +39,7 @@ export function reportCondition(
   return change;
 }
 
-/** After how long to look again at what is not called `Stalled` yet. */
+/** Returns the delay after which to recheck a stalled object that is not marked `Stalled` yet. */
 export function recheckStalledMs(
   { isStalled }: ConditionText,
   { conditions = [] }: Reporting,
@@ -46,7 +47,7 @@ export function recheckStalledMs(
   return isStalled === true && !conditions.some(({ type }) => type === 'Stalled') ? patienceMs : undefined;
 }
 
-/** Whether this generation is called stalled already, or has been underway for long enough. */
+/** Whether this generation is already `Stalled`, or has been `Reconciling` for long enough. */
 function hasLasted({ conditions }: Reporting, generation: number | undefined, nowMs: number): boolean {
   const known = conditions?.find((one) => isOutlook(one) && one.observedGeneration === generation);
   if (known === undefined) return false;

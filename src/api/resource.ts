@@ -30,7 +30,7 @@ export function keyOf(object: KubernetesObject): string {
   return formatKey(object.metadata);
 }
 
-/** The key of what an object refers to by name: that is in the object's own namespace. */
+/** Returns the key of the object called `name` in the given object's namespace. */
 export function keyBeside(
   { metadata: { namespace = defaultNamespace } }: Pick<KubernetesObject, 'metadata'>,
   name: string,

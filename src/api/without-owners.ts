@@ -1,8 +1,8 @@
 import type { KubernetesObject } from './meta.ts';
 
 /**
- * The object without `metadata.managedFields`. Who owns which field takes as much room as the object itself; no
- * decision asks for it, and people look for it least of all.
+ * Returns the object without `metadata.managedFields`, which is as large as the rest, affects no decision, and is rarely of
+ * interest to users.
  */
 export function withoutOwners<T extends KubernetesObject>(object: T): T {
   if (object.metadata.managedFields === undefined) return object;

@@ -1,8 +1,8 @@
 import { musterApiVersion } from '../meta.ts';
 
 /**
- * The audit logs of the members. Without `member` it answers `AuditSources`, with one an `AuditPage` of that member's log.
- * Nothing is stored there; reading takes the right to list it, in a namespace or in the whole cluster.
+ * The members' audit logs. A request without `member` returns `AuditSources`, and one with it an `AuditPage` of that
+ * member's log. This is a virtual resource. Reading it requires `list` permission, in a namespace or cluster-wide.
  */
 export const auditEvents = {
   apiVersion: musterApiVersion,

@@ -1,8 +1,8 @@
 import { musterApiVersion } from '../meta.ts';
 
 /**
- * Answers "who may do this" (`verb` with `resource` and `name`, or with `path`) and "what may they do" (`user`, `group`).
- * Nothing is stored there; asking takes the right to list it.
+ * A virtual resource that answers "who may do this" (`verb` with `resource` and `name`, or with `path`) and "what may this
+ * subject do" (`user`, `group`). Querying it requires `list` permission.
  */
 export const permissions = {
   apiVersion: musterApiVersion,

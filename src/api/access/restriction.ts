@@ -33,7 +33,7 @@ type Settings = Pick<
 type Flag = Exclude<keyof RestrictionSpec, List>;
 type List = 'clusterGroups' | 'devices' | 'networks' | 'pools';
 
-// The objects are validated, and of the kind that they say.
+// By kind. Each object has already been validated against the schema of its kind.
 const finders: Readonly<
   Record<string, (object: never, evaluate: RestrictionContext) => readonly Violation[]>
 > = {
@@ -71,7 +71,7 @@ export function findViolations(object: KubernetesObject, evaluate: RestrictionCo
   return finders[object.kind]?.(object as never, evaluate) ?? [];
 }
 
-/** What is asked for, and what would be right. */
+/** Describes the violating setting, and what the Restriction allows. */
 export function describeViolation({ rule, asked }: Violation, allowed: RestrictionSpec): string {
   const value = withDefaults(allowed)[rule];
   return Array.isArray(value)
@@ -79,13 +79,15 @@ export function describeViolation({ rule, asked }: Violation, allowed: Restricti
     : `${asked} (requires ${rule}: true)`;
 }
 
-/** Without a list, every member is. */
+/** An absent list allows every member. */
 export function isInGroups(member: Member | undefined, groups: readonly string[] | undefined): boolean {
   if (groups === undefined) return true;
   return member !== undefined && memberSettings(member.spec).groups.some((group) => groups.includes(group));
 }
 
-/** Each profile counts by itself: what a later one hides today, a change of that one would bring out. */
+/**
+ * Each profile is checked separately, because a setting that a later profile overrides takes effect when that one changes.
+ */
 function evaluateInstance(spec: InstanceSpec, evaluate: RestrictionContext): readonly Violation[] {
   const { allowed, getProfile } = evaluate;
   const { member, clusterGroup, memberAffinity } = spec.placement ?? {};
@@ -199,7 +201,7 @@ function listed(
   return name === undefined || (withDefaults(allowed)[rule]?.includes(name) ?? true) ? [] : [{ rule, asked }];
 }
 
-/** Those of LXD, which has no key for a TPM. A list that is absent allows all. */
+/** The defaults are LXD's, except that LXD has no key for a TPM. An absent list allows everything. */
 function withDefaults({
   privileged = false,
   nesting = false,

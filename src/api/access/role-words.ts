@@ -1,4 +1,4 @@
-/** The ClusterRoles behind the words that people give roles by. */
+/** Maps the short role names that users type to ClusterRoles. */
 export const rolesOfCluster: ReadonlyMap<string, string> = new Map([
   ['viewer', 'muster:viewer'],
   ['operator', 'muster:operator'],

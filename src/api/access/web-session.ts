@@ -29,7 +29,10 @@ export interface SignInCode {
   readonly expiresAt: string;
 }
 
-/** The page and its files: they are the same for everybody, so that any other page may lead there. */
+/**
+ * Whether the path is the page or one of its static files. These are the same for all users, so other sites may link to
+ * them.
+ */
 export function isPagePath(path: string): boolean {
   return /^\/ui(?:$|\/(?!(?:sessions?|codes|oidc)(?:\/|$)))/.test(path);
 }

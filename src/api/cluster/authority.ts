@@ -1,21 +1,21 @@
 import { findCondition, type Conditioned } from '../conditions.ts';
 
-/** Says to everybody who the cluster's CA is: certificates are no secret. */
+/** The public endpoint that returns the cluster's CA certificates, which are not secret. */
 export const authorityPath = '/muster/v1/authority';
-/** Where the exchange of the CA for one with a new key is begun, hurried, cancelled and looked at. */
+/** The endpoint that starts, shortens, cancels and shows a CA rotation. */
 export const rotateAuthorityPath = '/muster/v1/rotate-authority';
 
-/** Each may be the last for a while: a member carries out the one that it finds. */
+/** The steps of a CA rotation. Any step may last a long time, and each member applies whichever one is current. */
 export type RotationStep =
-  /** The former CA signs, and the new one counts as well. */
+  /** The old CA signs, and the new one is also trusted. */
   | 'Trusted'
-  /** The new one signs, and the former one counts as well. */
+  /** The new CA signs, and the old one is also trusted. */
   | 'Signing'
-  /** The former one does not count any more. */
+  /** The old CA is no longer trusted. */
   | 'Ended'
-  /** Canceled: as `Trusted`, on the way back. */
+  /** The rotation was cancelled and is rolling back. Trust is the same as in `Trusted`. */
   | 'Returning'
-  /** The new one does not count any more. */
+  /** The new CA is no longer trusted. */
   | 'Canceled';
 
 /** The public part of a CA rotation. */
@@ -43,7 +43,7 @@ export interface AuthorityAnswer {
 export type RotationRequest =
   | {
       readonly action: 'begin';
-      /** From now until the former CA ceases to count; 0: as soon as every member that is online signs with the new one. */
+      /** The time until the old CA stops being trusted. 0 means as soon as every online member signs with the new one. */
       readonly endsInSeconds?: number;
     }
   | { readonly action: 'cancel' };
@@ -52,11 +52,11 @@ export interface RotationAnswer {
   readonly exchange?: RotationView;
 }
 
-/** The Cluster's condition about the exchange, and that of each Member. */
+/** The condition types for a CA rotation: the Cluster's, and each Member's. */
 export const rotationCondition = 'AuthorityExchanged';
 export const memberRotationCondition = 'AuthorityTrusted';
 
-/** Whether a member says that it has carried out this very step. */
+/** Whether a member reports that it has applied this step of this rotation. */
 export function hasReached(
   { status }: Pick<Conditioned, 'status'>,
   { step, id }: Pick<RotationView, 'id' | 'step'>,

@@ -1,9 +1,9 @@
 import type { BackupRestore, BackupRestoreStatusItem } from '../generated/backup-restore.ts';
 import type { BackupSchedule } from '../generated/backup-schedule.ts';
 
-/** Where a backup of the whole cluster is taken, from any member. */
+/** The endpoint that returns a backup of the whole cluster. Any member serves it. */
 export const backupPath = '/muster/v1/backup';
-/** Says as JSON what the backup that follows holds. */
+/** The response header with the `BackupSummary`, as JSON. */
 export const backupHeader = 'muster-backup';
 
 /** The summary of a backup, sent in a header before its content. */
@@ -17,13 +17,16 @@ export interface BackupSummary {
   readonly createdAt: string;
 }
 
-/** On the Snapshots that a backup is made from: its schedule. On the Images by which a restore brings content: the uid of whose it is. */
+/**
+ * On the Snapshots that a backup is made from: its schedule. On the Images through which a restore delivers a disk: the uid
+ * of the object that the disk belongs to.
+ */
 export const backupLabel = 'muster.dev/backup';
 
-/** How many complete backups stay unless a schedule says it. */
+/** How many complete backups are kept, unless the schedule sets a number. */
 export const keptBackups = 7;
 
-/** Of what has `status.recovery` and no disk: only then does a restore send one. */
+/** The reason of an object that has `status.recovery` but no disk. A restore sends a disk only in this state. */
 export const awaitsBackupReason = 'AwaitsBackup';
 
 export function describeAwaitedBackup(backup: string): { readonly reason: string; readonly message: string } {
@@ -31,7 +34,7 @@ export function describeAwaitedBackup(backup: string): { readonly reason: string
   return { reason: awaitsBackupReason, message };
 }
 
-/** By the reader's clock: the member that would say so may be the one that has failed. */
+/** Uses the reader's clock, because the member that would report the delay may be the one that has failed. */
 export function isOverdue({ status }: BackupSchedule, nowMs: number): boolean {
   return Date.parse(status?.overdueAt ?? '') < nowMs;
 }

@@ -1,7 +1,7 @@
 /** On the Namespaces and BackupRestores of a backup drill: its schedule. */
 export const drillLabel = 'muster.dev/drill';
 
-/** Of a BackupSchedule: the result of its last drill. */
+/** The condition of a BackupSchedule that holds the result of its last drill. */
 export const restorableCondition = 'Restorable';
 
 /** `id` has twelve hexadecimal digits. */

@@ -9,7 +9,7 @@ export interface FeatureLevels {
   readonly oldest: number;
 }
 
-/** Of this release. What each level has brought is listed in `apiserver/admission/feature-level.ts`. */
+/** The levels of this release. `apiserver/admission/feature-level.ts` lists what each level added. */
 export const ownFeatureLevels: FeatureLevels = { newest: 4, oldest: 1 };
 
 /** Why a release with these levels cannot work in a cluster of that level; completes "Muster 1.2 …". */

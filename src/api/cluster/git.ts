@@ -2,9 +2,9 @@ import type { GitRepository } from '../generated/git-repository.ts';
 
 /** On the objects of a GitRepository: its name. */
 export const gitRepositoryLabel = 'muster.dev/git-repository';
-/** On a GitRepository: each new value has it fetched at once. */
+/** On a GitRepository: each new value triggers an immediate fetch. */
 export const syncRequestAnnotation = 'muster.dev/sync-request';
-/** Below it, as NAMESPACE/NAME, every member answers webhooks. */
+/** Every member accepts webhooks at NAMESPACE/NAME below this path. */
 export const webhookPath = '/muster/v1/git';
 
 export interface GitRequest {
@@ -43,10 +43,10 @@ export interface GitFetcher {
   fetch(request: GitRequest, signal: AbortSignal): Promise<GitContent | undefined>;
 }
 
-/** All but the first take a person. */
+/** All reasons except `FetchFailed` need user action. */
 export type GitErrorReason = 'FetchFailed' | 'CommitRefused' | 'Misconfigured' | 'NotSigned';
 
-/** Its message is for whoever may read the GitRepository: it has no secret in it. */
+/** The message is shown to any user who can read the GitRepository, so it must not contain secrets. */
 export class GitError extends Error {
   override readonly name = 'GitError';
   readonly reason: GitErrorReason;

@@ -40,7 +40,7 @@ export interface HostInterface {
   readonly master?: string | undefined;
 }
 
-/** The query of a DELETE there, which wipes one disk, and only if that is still as somebody has seen it. */
+/** Returns the query of a DELETE on that subresource, which wipes a disk only if it is unchanged since the user saw it. */
 export function describeWipe({ path, serial, sizeBytes, content = '' }: HostDisk): Record<string, string> {
   return { disk: path, serial, sizeBytes: String(sizeBytes), content };
 }

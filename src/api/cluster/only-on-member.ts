@@ -5,12 +5,12 @@ import { holdersOf } from '../image/image-source.ts';
 import { keyOf } from '../resource.ts';
 import { isSharedDriver } from '../storage/is-shared-driver.ts';
 
-/** Keys of the images that the cluster would lose with this member. */
+/** Returns the keys of the images whose only copy is on this member. */
 export function listImagesOnlyOn(member: string, images: readonly Image[]): readonly string[] {
   return images.filter((image) => holdersOf(image).join() === member).map(keyOf);
 }
 
-/** The same of volumes. An evacuation leaves those behind that no instance takes along. */
+/** Returns the keys of the volumes that only this member has. An evacuation moves only those that go with an instance. */
 export function listVolumesOnlyOn(
   member: string,
   volumes: readonly StorageVolume[],

@@ -3,7 +3,9 @@ import type { RestorePoint, RestorePointSpec } from '../generated/restore-point.
 
 export type PointItem = RestorePointSpec['items'][number];
 
-/** On a BackupSchedule: the UIDs of namespaces, separated by commas, that may use the backups of former ones of the same name. */
+/**
+ * On a BackupSchedule: comma-separated UIDs of namespaces that may use the backups of an earlier namespace with their name.
+ */
 export const inheritBackupsAnnotation = 'muster.dev/inherit-backups';
 
 export function findPointItem(

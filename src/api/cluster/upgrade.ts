@@ -1,7 +1,7 @@
 import { findCondition, isTrue, type Conditioned } from '../conditions.ts';
 import type { Member } from '../generated/member.ts';
 
-/** Of a Member. Absent until its host has needed one. */
+/** A Member condition. It is absent until the host first needs a reboot. */
 export const needsRebootCondition = 'NeedsReboot';
 
 export interface UpgradeWorld {
@@ -10,7 +10,7 @@ export interface UpgradeWorld {
   readonly storage: readonly Conditioned[];
 }
 
-/** Why no member is taken out of service, or rebooted, now. `current` is the one that is out already. */
+/** Returns why no member may be taken out of service or rebooted now. `current` is the member that is already out. */
 export function findUpgradeObstacle(
   { members, storage }: UpgradeWorld,
   current?: string,
@@ -27,7 +27,7 @@ export function findUpgradeObstacle(
   );
 }
 
-/** What no waiting fixes. */
+/** Returns why the upgrade is impossible, for causes that waiting does not fix. */
 export function findUpgradeRefusal(members: readonly Member[], allowDowntime: boolean): string | undefined {
   const unable = members.find(({ status }) => isTrue(status, 'Online') && status?.canUpdate !== true);
   if (unable !== undefined)
@@ -37,7 +37,7 @@ export function findUpgradeRefusal(members: readonly Member[], allowDowntime: bo
     : undefined;
 }
 
-/** Those that are left, in their order: the leader last, so that the lead changes hands once. */
+/** Returns the remaining members in upgrade order. The leader comes last, so that the leadership changes only once. */
 export function orderUpgrade(members: readonly Member[], done: readonly string[]): readonly Member[] {
   const leads = ({ status }: Member): number => Number(status?.roles?.includes('database-leader') === true);
   return members

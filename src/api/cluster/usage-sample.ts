@@ -18,5 +18,5 @@ export interface MemberSamples {
   }[];
 }
 
-/** Answers what all instances and members use now. Nothing is stored there; asking takes the right to list it. */
+/** A virtual resource with the current usage of all instances and members. Reading it requires `list` permission. */
 export const usages = { plural: 'usages' };

@@ -3,7 +3,7 @@ import type { Cluster } from '../generated/cluster.ts';
 
 const defaultPort = 8443;
 
-/** The address that moves with a healthy member, `host:port`; undefined without one. */
+/** Returns the cluster's virtual address as `host:port`, or undefined if it has none. */
 export function virtualAddressOf(cluster: Cluster | undefined): string | undefined {
   const { address, port = defaultPort } = cluster?.spec?.virtualAddress ?? {};
   if (address === undefined) return undefined;

@@ -1,8 +1,8 @@
 import type { Status } from '../api-error.ts';
 
 /**
- * Streams of a program over one WebSocket, as Kubernetes has them: the first byte of each binary message says which one
- * it belongs to. The newer protocol can also say that one of them has ended.
+ * Kubernetes' protocols for a program's streams over one WebSocket. The first byte of each binary message is the channel.
+ * v5 can also close a single channel.
  */
 export const channelProtocols = ['v5.channel.k8s.io', 'v4.channel.k8s.io'] as const;
 
@@ -10,13 +10,13 @@ export const channels = {
   stdin: 0,
   stdout: 1,
   stderr: 2,
-  /** At the end, a Status that says how it went. */
+  /** Carries the final Status, with the exit code. */
   outcome: 3,
   /** `{"Width": 80, "Height": 24}`. */
   resize: 4,
-  /** Of Muster: the number of a signal for the program itself, in one byte. */
+  /** A Muster extension: one byte with the number of a signal to send to the program. */
   signal: 5,
-  /** In the next byte is which channel has ended. */
+  /** The next byte is the channel that was closed. */
   close: 255,
 } as const;
 
@@ -34,7 +34,7 @@ export function describeExit(exitCode: number): Status {
   };
 }
 
-/** Undefined when the program never ran, or nobody knows how it ended. */
+/** Returns the exit code, or undefined if the program never ran or its exit code is unknown. */
 export function readExit({ status, details }: Status): number | undefined {
   if (status === 'Success') return 0;
   const code = Number(

@@ -1,14 +1,14 @@
 const part = /^(\d{1,9})([SMHdwmy])$/;
 
-/** A text that is no duration; the message says what would be one. */
+/** The text is not a valid duration. The message explains the format. */
 export class DurationError extends Error {
   override readonly name = 'DurationError';
 }
 
 /**
- * The point in time that lies one expiry expression (`1d 3H`, units S M H d w m y, each at most once) after `fromMs`.
- * Months and years follow the calendar in UTC, so that one month after January 31 is March 2 or 3, as LXD counts.
- * Nothing when the expression is empty: it never expires. Throws a DurationError.
+ * Adds an expiry expression (`1d 3H`; units S M H d w m y, each at most once) to `fromMs`. Months and years follow the UTC
+ * calendar, so one month after January 31 is March 2 or 3, as in LXD. Returns undefined for an empty expression, which
+ * means never. Throws a DurationError if the expression is invalid.
  */
 export function addDuration(fromMs: number, text: string): number | undefined {
   const amounts = parseDuration(text);

@@ -5,7 +5,7 @@ import { withOwnHardware } from '../instance/machines.ts';
 import { withoutHistory } from '../instance/without-history.ts';
 import { formatTimestamp } from './timestamp.ts';
 
-/** The last entry of an export: without it the file is not whole. */
+/** The last entry of an export. A file without it is incomplete. */
 export const indexEntry = 'backup/index.json';
 export const diskEntry = 'backup/disk';
 const format = 'muster-export/1';
@@ -39,20 +39,20 @@ export interface ExportedSnapshot extends ExportedDisk {
 /** One line of the response of the subresource `import`. */
 export interface ImportStatus {
   readonly phase: 'Failed' | 'Running' | 'Succeeded';
-  /** Of the Instance or StorageVolume. */
+  /** The name of the Instance or StorageVolume. */
   readonly name: string;
-  /** What differs from the file. */
+  /** How the imported object differs from the file. */
   readonly notes: readonly string[];
   readonly message?: string;
   readonly member?: string | undefined;
 }
 
-/** A tar header holds 100 bytes of a name. */
+/** A tar header has space for only 100 bytes of a name. */
 export function snapshotEntry(name: string): string {
   return `backup/snapshots/${name}`.slice(0, 100);
 }
 
-/** By their entry. */
+/** Returns the exported disks, keyed by their archive entry. */
 export function listDisks({ disk, snapshots }: ExportIndex): ReadonlyMap<string, ExportedDisk> {
   return new Map([[diskEntry, disk], ...snapshots.map((one) => [snapshotEntry(one.name), one] as const)]);
 }
@@ -76,13 +76,16 @@ export function parseIndex(text: string): ExportIndex {
   throw new Error('it is damaged: its index is incomplete');
 }
 
-/** What belongs to the place that it was in does not come along, nor does it run before somebody has looked at it. */
+/**
+ * Drops the settings that belong to the original's location. The instance is imported stopped, so the user can review it
+ * first.
+ */
 export function specForImport(spec: InstanceSpec, image: string): InstanceSpec {
   const { placement: _placement, ...kept } = withOwnHardware(withoutHistory(spec));
   return { ...kept, image, running: false };
 }
 
-/** Keeps what describes the content of a volume, and not where it was or came from. */
+/** Keeps the fields that describe a volume's content, and drops its location and origin. */
 export function volumeSpecForImport(spec: StorageVolumeSpec): StorageVolumeSpec {
   const { pool, contentType, shared, size, description, snapshots } = spec;
   return { pool, contentType, shared, size, description, snapshots };
@@ -100,7 +103,7 @@ export function fitExpiry(
   return { note: `Snapshot ${name} was to expire at ${formatTimestamp(endMs)}, and is kept` };
 }
 
-/** It has to outlive the import. */
+/** A snapshot must not expire during the import. */
 const soonMs = 3_600_000;
 
 /** Go writes "never" as the year 1. */

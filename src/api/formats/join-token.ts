@@ -23,7 +23,7 @@ export function encodeJoinToken(token: JoinToken): string {
   return Buffer.from(JSON.stringify(fields)).toString('base64');
 }
 
-/** Throws a `JoinTokenError` whose message says what is missing; it never repeats the token. */
+/** Throws a `JoinTokenError` that names the missing part and never quotes the token. */
 export function decodeJoinToken(text: string): JoinToken {
   const fields = parseFields(text.trim());
   const serverName = readText(fields, 'server_name', 'the join token names no member');
@@ -42,7 +42,7 @@ export function decodeJoinToken(text: string): JoinToken {
     addresses,
     secret,
     fingerprint: fingerprint.toLowerCase(),
-    // Left out by old issuers: the cluster decides anyway, and is asked.
+    // Older issuers omit it. That is harmless, because the cluster checks the expiry itself.
     expiresAt: isText(expiresAt) ? expiresAt : '',
   };
 }

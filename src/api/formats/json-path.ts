@@ -1,11 +1,11 @@
 import { isJsonObject } from '../../base/json-object.ts';
 
-/** Evaluates to every value that the path leads to; none where it leads nowhere. */
+/** Returns every value that the path matches, which may be none. */
 export type JsonPath = (root: unknown) => readonly unknown[];
 
 interface Step {
   (values: readonly unknown[]): readonly unknown[];
-  /** Of a step that goes into one member of an object, and does nothing else. */
+  /** Set if the step only selects one field of an object. */
   readonly key?: string;
 }
 
@@ -16,7 +16,7 @@ interface Step {
 export function compileJsonPath(path: string): JsonPath {
   const steps = parseSteps(path);
   const keys = steps.flatMap(({ key }) => (key === undefined ? [] : [key]));
-  // Nearly all columns are that simple, and a table has thousands of cells.
+  // A fast path for plain field access, which nearly all columns use. A table has thousands of cells.
   if (keys.length === steps.length) return (root) => followKeys(root, keys);
   return (root) => steps.reduce<readonly unknown[]>((values, step) => step(values), [root]);
 }

@@ -1,4 +1,4 @@
-/** A nano is the smallest that a quantity can say. */
+/** The smallest unit of a quantity is a nano. */
 export const nanosPerUnit = 10n ** 9n;
 
 const decimalPowers: Readonly<Record<string, number>> = {
@@ -25,8 +25,8 @@ const syntax = /^([+-]?)(\d+\.?\d*|\.\d+)(?:([KMGTPE]i)|([numkMGTPE]?)|[eE]([+-]
 const maxExponent = 100;
 
 /**
- * Kubernetes' quantities, such as `500m`, `1Gi` and `2e3`, in nanos; undefined for what is none. What is smaller than a
- * nano is rounded up, away from zero, as Kubernetes does.
+ * Parses a Kubernetes quantity, such as `500m`, `1Gi` or `2e3`, into nanos. Returns undefined if it is invalid. Fractions
+ * of a nano are rounded away from zero, as in Kubernetes.
  */
 export function parseQuantity(text: string): bigint | undefined {
   const [, sign, digits, binary, decimal = '', exponent] = syntax.exec(text) ?? [];

@@ -9,14 +9,14 @@ const bytesPerUnit: ReadonlyMap<string, bigint> = new Map([
 
 const pattern = /^(\d+)(?:\.(\d+))?([A-Za-z]*)$/;
 
-/** A text that is no quantity; the message says what would be one. */
+/** The text is not a valid quantity. The message explains the format. */
 export class QuantityError extends Error {
   override readonly name = 'QuantityError';
 }
 
 /**
- * Bytes of a size as Kubernetes (`512Mi`, `1.5G`) or LXD (`512MiB`, `1500MB`) writes it; parts of a byte are
- * rounded up. Throws a QuantityError.
+ * Parses a size in Kubernetes' (`512Mi`, `1.5G`) or LXD's (`512MiB`, `1500MB`) notation into bytes, rounding up. Throws a
+ * QuantityError.
  */
 export function parseBytes(text: string): number {
   const [, whole, fraction = '', unit = ''] = pattern.exec(text) ?? [];
@@ -30,7 +30,7 @@ export function parseBytes(text: string): number {
     );
   }
   const bytes = toBytes(whole, fraction, factor);
-  // Not a limit that anybody meets: nine million gigabytes.
+  // This limit is about 9 PB, far above any real size.
   if (bytes > BigInt(Number.MAX_SAFE_INTEGER)) throw new QuantityError(`"${text}" is more than 8191Ti`);
   return Number(bytes);
 }
@@ -42,7 +42,7 @@ const powerOfBits: ReadonlyMap<string, number> = new Map([
   ['T', 12],
 ]);
 
-/** Bytes a second of a rate as LXD writes it: `100Mbit`. Throws a QuantityError. */
+/** Parses a rate in LXD's notation, such as `100Mbit`, into bytes per second. Throws a QuantityError. */
 export function parseRate(text: string): number {
   const [, amount, unit = ''] = /^(\d+)([kMGT])bit$/.exec(text) ?? [];
   const power = powerOfBits.get(unit);
@@ -63,7 +63,7 @@ export function formatBytes(bytes: number): string {
   return `${rest}${units[index] ?? ''}`;
 }
 
-/** For people: rounded, and never without a unit. */
+/** Formats a size for display: rounded, and always with a unit. */
 export function humanizeBytes(bytes = 0): string {
   const units = ['KiB', 'MiB', 'GiB', 'TiB'];
   const index = units.findLastIndex((_, at) => bytes >= 1_024 ** (at + 1));

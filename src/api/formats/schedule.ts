@@ -1,18 +1,18 @@
 import { createHash } from 'node:crypto';
 
-/** A text that is no schedule; the message says what would be one. */
+/** The text is not a valid schedule. The message explains the format. */
 export class ScheduleError extends Error {
   override readonly name = 'ScheduleError';
 }
 
-/** Whether something is due in the minute that begins then. */
+/** Whether the schedule is due in the minute that starts at `atMs`. */
 export type Schedule = (atMs: number) => boolean;
 
 interface Field {
   readonly title: string;
   readonly first: number;
   readonly last: number;
-  /** Three letters each, from `first` on. */
+  /** Three-letter names of the values, starting at `first`. */
   readonly names?: readonly string[];
 }
 
@@ -44,7 +44,10 @@ export function parseSchedule(text: string, seed: string): Schedule {
   return (atMs) => patterns.some((isDue) => isDue(atMs));
 }
 
-/** The nearest minute that is due, after the given time or (`direction` -1) not after it; undefined when none is within a year. */
+/**
+ * Returns the nearest due minute after `fromMs`, or at or before it if `direction` is -1. Returns undefined if there is
+ * none within a year.
+ */
 export function findDueMs(isDue: Schedule, fromMs: number, direction: -1 | 1): number | undefined {
   const startMs = Math.floor(fromMs / minuteMs) * minuteMs + (direction === 1 ? minuteMs : 0);
   for (let minutes = 0; minutes < yearMinutes; minutes += 1) {
@@ -73,7 +76,7 @@ function parsePattern(pattern: string, seed: string): Schedule {
       minutes?.has(date.getUTCMinutes()) === true &&
       hours?.has(date.getUTCHours()) === true &&
       months?.has(date.getUTCMonth() + 1) === true &&
-      // As cron has it: where both are given, either will do.
+      // As in cron: if both the day of the month and the weekday are restricted, either may match.
       (isAny(2) || isAny(4) ? isDay && isWeekday : isDay || isWeekday)
     );
   };
@@ -108,7 +111,7 @@ function parseField(text: string, field: Field): ReadonlySet<number> {
   for (const part of text.split(',')) {
     const [range = '', step] = part.split('/');
     const [from, end] = /^[*?]$/.test(range) ? [`${field.first}`, `${field.last}`] : range.split('-');
-    // One number is itself, and with a step where that begins.
+    // A single number with a step is the start of a range that runs to the last value.
     const to = end ?? (step === undefined ? from : `${field.last}`);
     const [low, high, by] = [readNumber(from, field), readNumber(to, field), Number(step ?? 1)];
     if (low === undefined || high === undefined || low > high || !Number.isInteger(by) || by < 1) {

@@ -1,9 +1,9 @@
-/** For the `data` of a Secret. */
+/** Encodes text for the `data` of a Secret. */
 export function encodeSecretText(text: string): string {
   return Buffer.from(text).toString('base64');
 }
 
-/** Of the `data` of a Secret; empty where the key is missing. */
+/** Decodes a value of a Secret's `data`. Returns an empty string for a missing key. */
 export function decodeSecretText(base64 = ''): string {
   return Buffer.from(base64, 'base64').toString();
 }

@@ -3,7 +3,7 @@ export function formatTimestamp(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 19)}Z`;
 }
 
-/** The same with six digits of a second, as audit events and leases have it. */
+/** Like `formatTimestamp`, with microseconds, as in audit events and leases. */
 export function formatMicroTime(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 23)}000Z`;
 }

@@ -1,6 +1,6 @@
 import type { InstanceStatusHealed } from '../generated/instance.ts';
 
-/** What a healed instance went on with; completes "it is …". */
+/** Describes the disk with which a healed instance continued. Completes "it is …". */
 export function describeHealed({ disk = 'Image', from, copiedAt = '' }: InstanceStatusHealed): string {
   switch (disk) {
     case 'Image':

@@ -2,9 +2,9 @@ import { findCondition } from '../conditions.ts';
 import type { Member } from '../generated/member.ts';
 
 /**
- * Whether the cluster has given up waiting for a word from the member. While it has, the controllers report on the member's
- * instances, and say that nobody knows; otherwise its host agent does. Both ask this before they write, so that they never
- * write against each other.
+ * Whether the cluster considers the member offline. While it does, the controllers report the state of the member's
+ * instances as unknown; otherwise its host agent reports it. Both check this before they write, so that they never
+ * overwrite each other.
  */
 export function isUnheard(member: Member | undefined): boolean {
   return findCondition(member?.status, 'Online')?.status === 'False';

@@ -2,19 +2,19 @@ import { findCondition } from '../conditions.ts';
 import type { Member } from '../generated/member.ts';
 import { fencedAnnotation } from '../names.ts';
 
-/** Since when the member is offline, which tells this outage from all others; undefined while it is online. */
+/** Returns the time at which the member went offline, which identifies this outage. Returns undefined while it is online. */
 export function findOutage({ status }: Member): string | undefined {
   const online = findCondition(status, 'Online');
   return online?.status === 'False' ? online.lastTransitionTime : undefined;
 }
 
-/** Whether a person has said, during this very outage, that its host is off. */
+/** Whether a user has confirmed, during the current outage, that the member's host is powered off. */
 export function isDeclaredOff(member: Member): boolean {
   const outage = findOutage(member);
   return outage !== undefined && member.metadata.annotations?.[fencedAnnotation] === outage;
 }
 
-/** Whether what the member holds in a shared pool may be taken from it: it is gone, or its run leases have ended, or it is off. */
+/** Whether the member's disks in a shared pool may be taken over: it was removed, fenced, or declared powered off. */
 export function isWrittenOff(member: Member | undefined): boolean {
   if (member === undefined || isDeclaredOff(member)) return true;
   return findOutage(member) !== undefined && member.status?.healing?.state === 'Fenced';

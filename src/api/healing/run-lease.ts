@@ -3,8 +3,8 @@ import type { Instance, InstanceStatusHealed, InstanceStatusRunLease } from '../
 export type RunLease = InstanceStatusRunLease;
 
 /**
- * How long a host may run an instance after it last asked the cluster about it. Hosts and leaders of all releases count on the
- * same number, so it is no setting.
+ * How long a host may run an instance after it last confirmed it with the cluster. Hosts and leaders of all releases rely
+ * on the same value, so it is not configurable.
  */
 export const runLeaseMs = 30_000;
 /** The longest timeout of a watchdog that counts as armed. A guard keeps it across an upgrade, so it must not shrink. */
@@ -12,31 +12,34 @@ export const watchdogMs = 20_000;
 /** How long a watchdog may go unfed before it resets its host: Intel's chipset watchdog (iTCO_wdt) counts down twice. */
 export const watchdogResetMs = 2 * watchdogMs;
 
-/** A lease of an earlier epoch was another member's, and says nothing about the one that has the instance now. */
+/** Returns the run lease of the current epoch. One from an earlier epoch belonged to another member. */
 export function findRunLease({ status }: Pick<Instance, 'status'>): RunLease | undefined {
   return status?.runLease?.epoch === status?.epoch ? status?.runLease : undefined;
 }
 
-/** Its member has been given it and has not answered. It runs nowhere, and so can be healed without that member's word. */
+/** Whether the instance's member has not claimed it yet. It is then not running, and can be healed without that member. */
 export function isUnclaimed(instance: Pick<Instance, 'status'>): boolean {
   return findRunLease(instance)?.unclaimed === true;
 }
 
-/** The healing by which its present member got it, if it was one. */
+/** Returns the healing that placed the instance on its current member, if any. */
 export function findHealing({ status }: Pick<Instance, 'status'>): InstanceStatusHealed | undefined {
   return status?.healed?.epoch === status?.epoch ? status?.healed : undefined;
 }
 
-/** Whether a healing has ended all need for what a host had of it at this epoch. One from a copy has not: that disk is newer. */
+/**
+ * Whether a later healing has made a host's data from `epoch` obsolete. Healing from a copy does not, as that data is
+ * newer.
+ */
 export function isHealedSince({ status }: Pick<Instance, 'status'>, epoch: number | undefined): boolean {
   const { disk = 'Image', epoch: healedEpoch = 0 } = status?.healed ?? {};
   return (disk === 'Image' || disk === 'Shared') && epoch !== undefined && epoch < healedEpoch;
 }
 
-/** Whether it went on from a standby copy after this epoch. The disk of then may have writes that no other has. */
+/** Whether the instance was restarted from a standby copy after `epoch`. The disk of that epoch may hold unique writes. */
 export function isSetBackSince({ status }: Pick<Instance, 'status'>, epoch: number | undefined): boolean {
   return epoch !== undefined && epoch < (status?.setBackEpoch ?? 0);
 }
 
-/** True while an instance would go on elsewhere after a failure of its member. */
+/** True while the instance would be restarted on another member if its own failed. */
 export const healableCondition = 'Healable';

@@ -8,7 +8,7 @@ import { findHealing } from './run-lease.ts';
 export type Standby = InstanceStatusStandby;
 export type StandbyRound = NonNullable<Standby['copy']>;
 
-// For the copying itself, and for the cluster to notice a failure.
+// Extra time for the copying itself, and for the cluster to notice a failure.
 const allowanceSeconds = 300;
 
 export function nameStandbySnapshot({ kind, name }: SnapshotOf, { at }: StandbyRound): string {
@@ -21,7 +21,7 @@ export interface CopiedDisk extends SnapshotOf {
   readonly pool: string;
 }
 
-/** What a copy consists of: the root disk, and volumes. */
+/** Returns the disks of a standby copy: the root disk and the volumes. */
 export function listCopiedDisks(
   { metadata: { name, uid = '' }, status }: Instance,
   round: StandbyRound | undefined,
@@ -31,7 +31,7 @@ export function listCopiedDisks(
   return [{ kind: 'Instance', name, uid, pool }, ...volumes];
 }
 
-/** The last whole copy, with the member and the pool that have it. */
+/** Returns the last complete copy, with the member and pool that hold it. */
 export function locateCopy(standby: Standby | undefined): Standby | undefined {
   if (standby === undefined) return undefined;
   const { member, pool } = standby.former ?? standby;
@@ -53,7 +53,7 @@ export function readLineage({
   );
 }
 
-/** Whether it holds what a restore or a rebuild has thrown away since, of the root disk or of one of these volumes. */
+/** Whether the copy holds data that a restore or rebuild has since discarded, on the root disk or one of `volumes`. */
 export function isSuperseded(
   round: StandbyRound | undefined,
   { status }: Instance,
@@ -67,7 +67,7 @@ export function isSuperseded(
   return round.lineage !== readLineage(status) || volumes.some(isRestored);
 }
 
-/** The copy that a healing has given to the instance's member, until that keeps it no more as a copy. */
+/** Returns the standby copy that a healing promoted on the instance's member, while that member still lists it as a copy. */
 export function findPromoted(instance: Instance): StandbyRound | undefined {
   const { member, standby } = instance.status ?? {};
   return findHealing(instance)?.disk === 'Standby' && standby?.member === member ? standby?.copy : undefined;
@@ -77,7 +77,7 @@ export function isCopiedIn(round: StandbyRound | undefined, { metadata }: Storag
   return round?.volumes?.some(({ uid }) => uid === metadata.uid) === true;
 }
 
-/** Until when its copy is young enough to heal it from; undefined when no other member has one. */
+/** Returns until when the standby copy is recent enough for healing, or undefined if no other member has a copy. */
 export function findFreshUntilMs({ spec, status: { member, standby } = {} }: Instance): number | undefined {
   if (spec.standby === undefined || standby?.copy === undefined || locateCopy(standby)?.member === member)
     return undefined;

@@ -4,26 +4,26 @@ import { assumeNoStraysAnnotation, discardAnnotation } from '../names.ts';
 
 export type Stray = MemberStatusStray | (MemberStatusStrayVolume & { readonly manifest?: undefined });
 
-/** Its instances, then its volumes. */
+/** Returns the member's stray instances, followed by its stray volumes. */
 export function straysOf({ status }: Pick<Member, 'status'>): readonly Stray[] {
   return [...(status?.strays ?? []), ...(status?.strayVolumes ?? [])];
 }
 
-/** The ids of the strays that somebody wants removed. */
+/** Returns the ids of the strays that a user has asked to discard. */
 export function listDiscards(member: Member | undefined): readonly string[] {
   return member?.metadata.annotations?.[discardAnnotation]?.split(',') ?? [];
 }
 
 export const straysCondition = 'Strays';
 
-/** Of every Member after a recovery or restore, until its host has listed what it has. */
+/** The condition of every Member after a recovery or restore, until its host has listed its instances. */
 export const straysNotReported: ConditionText = {
   status: 'Unknown',
   reason: 'NotReported',
   message: 'This host has not listed all its instances since the database was recovered',
 };
 
-/** Whether its host may run instances that neither the database nor its list of strays has. */
+/** Whether the member's host may be running instances that are neither in the database nor in its list of strays. */
 export function mayHideStrays({ metadata, status }: Member): boolean {
   return (
     findCondition(status, straysCondition)?.status === 'Unknown' &&

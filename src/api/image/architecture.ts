@@ -1,4 +1,4 @@
-/** The kernel's name of each architecture that Debian, and with it image servers, call otherwise. */
+/** Maps Debian's architecture names, which image servers also use, to the kernel's where they differ. */
 const kernelNames: ReadonlyMap<string, string> = new Map([
   ['amd64', 'x86_64'],
   ['arm64', 'aarch64'],
@@ -8,7 +8,7 @@ const kernelNames: ReadonlyMap<string, string> = new Map([
   ['ppc64el', 'ppc64le'],
 ]);
 
-/** What a kernel runs besides its own architecture: its personalities. */
+/** The other architectures (personalities) that a kernel can run. */
 const alsoRuns: ReadonlyMap<string, readonly string[]> = new Map([
   ['x86_64', ['i686']],
   ['aarch64', ['armv7l', 'armv6l', 'armv8l']],
@@ -25,7 +25,7 @@ export function toDebianArchitecture(name: string): string {
   return kernelNames.entries().find(([, kernel]) => kernel === name)?.[0] ?? name;
 }
 
-/** Whether a member of architecture `host` runs a system made for `wanted`, under either of its names. */
+/** Whether a member of architecture `host` can run an image for `wanted`, given by its Debian or kernel name. */
 export function canRun(host: string, wanted: string): boolean {
   const name = toKernelArchitecture(wanted);
   return host === name || (alsoRuns.get(host)?.includes(name) ?? false);

@@ -1,4 +1,4 @@
-/** By the names that qemu-img has for them. */
+/** The formats have qemu-img's names. */
 export type DiskFormat = 'qcow2' | 'raw' | 'vdi' | 'vhdx' | 'vmdk';
 
 export const diskHeaderBytes = 512;
@@ -8,7 +8,7 @@ const marks: readonly (readonly [DiskFormat, at: number, mark: string])[] = [
   ['vmdk', 0, 'KDMV'],
   ['vhdx', 0, 'vhdxfile'],
   ['vdi', 64, '\x7f\x10\xda\xbe'],
-  // The end of a partition table.
+  // The boot signature at the end of a partition table.
   ['raw', 510, '\x55\xaa'],
 ];
 

@@ -14,13 +14,13 @@ export function holdersOf({ status }: Image): readonly string[] {
   return (status?.members ?? []).filter(({ state }) => state === 'Ready').map(({ name }) => name);
 }
 
-/** For people, as they would type it. */
+/** Returns the image's source as a user would type it. */
 export function nameSource({ spec: { source } }: Pick<Image, 'spec'>): string {
   const { file, url, snapshot, remote = '', alias = '' } = source;
   return file ?? url ?? snapshot ?? `${remote}:${alias}`;
 }
 
-/** Somebody has asked for a look at the remote, and has no answer yet. */
+/** Whether a refresh from the remote was requested and has not been done yet. */
 export function isRefreshWanted({ spec, status }: Image): boolean {
   return spec.refresh !== undefined && spec.refresh !== status?.refreshed;
 }

@@ -7,18 +7,18 @@ export interface RemoteWord {
   readonly vm?: boolean | undefined;
 }
 
-/** `images:debian/13`, as LXD writes it; `ubuntu:` alone means the alias `default`. Undefined: the name of an Image. */
+/** Parses LXD's `images:debian/13`. `ubuntu:` alone means the alias `default`. Returns undefined for the name of an Image. */
 export function parseRemoteWord(word: string): RemoteWord | undefined {
   const colon = word.indexOf(':');
   return colon < 0 ? undefined : { remote: word.slice(0, colon), alias: word.slice(colon + 1) || 'default' };
 }
 
-/** What `--vm` says of an image. */
+/** Returns the image type that `--vm` selects. */
 export function typeFor({ vm }: Pick<RemoteWord, 'vm'>): Pick<Image['spec'], 'type'> {
   return vm === true ? { type: 'virtual-machine' } : {};
 }
 
-/** The Image that `muster launch images:debian/13` makes, and finds again the next time. */
+/** Returns the name of the Image that `muster launch images:debian/13` creates and later reuses. */
 export function nameRemoteImage({ remote, alias, vm }: RemoteWord): string {
   const text = `${remote}-${alias}${vm === true ? '-vm' : ''}`.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-');
   return text.replaceAll(/^-|-$/g, '');

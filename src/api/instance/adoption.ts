@@ -1,10 +1,13 @@
 import type { Instance } from '../generated/instance.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
 
-/** The `spec.hold` of what `muster adopt` has not handed over yet, or has given back. */
+/** The `spec.hold` of an object that `muster adopt` has not handed over yet, or has given back. */
 export const adoptionHold = 'adoption';
 
-/** The id that cloud-init inside knows from elsewhere. With another one it would set up everything again, host keys included. */
+/**
+ * The instance ID that cloud-init in the guest already knows. With another ID it would set everything up again, including
+ * host keys.
+ */
 export const cloudInitIdAnnotation = 'muster.dev/cloud-init-id';
 
 /** The query of the `fill` subresource, which copies a host directory into a disk. */
@@ -19,11 +22,14 @@ export interface FillOrder {
   readonly pass: 'changing' | 'last' | 'snapshot';
 }
 
-/** A line of the answer. The last one has an error, or says whether the data are shared with the directory instead of copied. */
+/**
+ * One line of the response. The last line has an error, or reports whether the data is shared with the directory, not
+ * copied.
+ */
 export type FillNews =
   { readonly error: string } | { readonly isShared: boolean } | { readonly progress: string };
 
-/** Whether its disk is made empty, for somebody else to fill. */
+/** Whether the disk is created empty, for an adoption or a Transfer to fill. */
 export function beginsEmpty({ from }: Pick<(Instance | StorageVolume)['spec'], 'from'>): boolean {
   return from?.kind === 'Adoption' || from?.kind === 'Transfer';
 }

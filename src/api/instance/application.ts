@@ -7,16 +7,16 @@ export interface Application extends InstanceApplication {
 }
 
 /**
- * In the root of a disk: the part `config` of the OCI image that it was made from. On the disk it follows every snapshot, copy and
- * move, and stays that of the disk's own version when the tag has moved on.
+ * A file in the root of a disk, with the `config` section of the OCI image that the disk was created from. Being on the
+ * disk, it follows every snapshot, copy and move, and still matches the disk after the image's tag has moved.
  */
 export const applicationFile = '.muster-application';
 export const mostApplicationBytes = 128 * 1024;
 
-/** The Secret of a namespace with which its images are fetched. Members may read no other one of a tenant. */
+/** The Secret with which a namespace's images are pulled. Members may not read a tenant's other Secrets. */
 export const registrySecret = 'registry-credentials';
 
-/** Throws a sentence where it is not what the OCI image specification describes. */
+/** Throws a readable error if `config` does not follow the OCI image specification. */
 export function parseApplication(config: unknown): Application {
   if (!isJsonObject(config)) throw new Error('it is not a mapping');
   const [user, group] = readText(config, 'User')?.split(':') ?? [];

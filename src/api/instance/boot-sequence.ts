@@ -4,7 +4,7 @@ import { shouldRun } from './should-run.ts';
 
 export type BootOf = (instance: Instance) => ReturnType<typeof bootSettings>;
 
-/** Evacuation and healing wait no longer for one instance: the delay is a tenant's to choose. */
+/** Caps how long evacuation and healing wait for one instance, because tenants choose the delay. */
 const longestDelayMs = 5 * 60_000;
 
 /** Highest priority first. Each namespace keeps the positions that it has, so no tenant gets ahead of another. */
@@ -27,7 +27,7 @@ export function bootsBefore(first: Instance, second: Instance, bootOf: BootOf): 
   );
 }
 
-/** Whether its `boot.delaySeconds` since its start are not over yet. */
+/** Whether less than `boot.delaySeconds` has passed since the instance started. */
 export function isDelaying(instance: Instance, bootOf: BootOf, nowMs: number): boolean {
   const { startedAt } = instance.status ?? {};
   if (startedAt === undefined) return false;

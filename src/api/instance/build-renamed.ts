@@ -20,7 +20,7 @@ export function buildRenamed(former: Instance, name: string): Instance {
     throw new UsageError(
       `a ${due} of ${from} is pending and would be lost; wait for it, or remove spec.${due}`,
     );
-  // That one describes the object under its former name.
+  // kubectl's annotation describes the object under its old name.
   const { 'kubectl.kubernetes.io/last-applied-configuration': _applied, ...annotations } = all;
   const { [gitRepositoryLabel]: _repository, ...labels } = allLabels;
   const spec = { ...withoutHistory(former.spec), renamedFrom: from };

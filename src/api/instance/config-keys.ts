@@ -1,4 +1,4 @@
-/** What `config` of an Instance or a Profile may hold. The schemas in crds/ say it for the API. */
+/** The key prefixes allowed in the `config` of an Instance or Profile. The schemas in crds/ enforce them in the API. */
 export const instanceConfigPrefixes: readonly string[] = ['environment.', 'user.'];
 
 const environmentPrefix = 'environment.';
@@ -11,7 +11,7 @@ export const olderCloudInitKeys = {
   vendorData: 'user.vendor-data',
 } as const;
 
-/** One sentence for each entry that nothing would act on. */
+/** Returns one message for each unsupported or invalid config entry. */
 export function findConfigProblems(
   config: Readonly<Record<string, string>>,
   prefixes: readonly string[],
@@ -22,8 +22,8 @@ export function findConfigProblems(
 }
 
 /**
- * Why nothing would act on the entry; undefined when it is served. Keys come from LXD, so for those that became a field
- * the sentence says which.
+ * Returns why the entry is unsupported or invalid, or undefined. For an LXD key that became a field, the message names the
+ * field.
  */
 export function explainConfig(
   [key, value]: readonly [key: string, value: unknown],
@@ -43,7 +43,7 @@ export function explainConfig(
   return isOneLine ? undefined : `the value of "${key}" must be a single line`;
 }
 
-/** What became a field of Instances and Profiles. */
+/** The LXD config keys that became fields of Instances and Profiles. */
 export const fieldOfConfigKey: ReadonlyMap<string, string> = new Map([
   ['boot.autorestart', 'spec.boot.restartPolicy'],
   ['boot.autostart', 'spec.boot.autostart'],

@@ -1,14 +1,17 @@
 import { sha256Hex } from '../../base/sha256-hex.ts';
 
 /**
- * Also the name of the host's end of a NIC, for which the kernel allows 15 characters. The digest keeps one name per
- * instance and device, also across hosts.
+ * Also used as the name of a NIC's host-side interface, which the kernel limits to 15 characters. The hash gives each
+ * instance and device the same name on every host.
  */
 export function deviceId(instanceUid: string, device: string): string {
   return `mv${digest(instanceUid, device).slice(0, 12)}`;
 }
 
-/** A fixed address, so that leases and neighbours hold over restarts and moves. The prefix is Xen's, as LXD's. */
+/**
+ * A stable MAC address, so that DHCP leases and neighbour entries survive restarts and moves. Uses Xen's prefix, as LXD
+ * does.
+ */
 export function nicHwaddr(instanceUid: string, device: string): string {
   const [a, b, c] = digest(instanceUid, device, 'hwaddr').match(/../g) ?? [];
   return `00:16:3e:${a ?? '00'}:${b ?? '00'}:${c ?? '00'}`;

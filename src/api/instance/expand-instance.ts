@@ -42,12 +42,12 @@ export interface ExpandedInstance extends Readonly<InputFields> {
 
 export type Expansion =
   | { readonly kind: 'expanded'; readonly instance: ExpandedInstance }
-  /** Profiles that the instance names and that are not there. */
+  /** The profiles that the instance names but that do not exist. */
   | { readonly kind: 'missing'; readonly profiles: readonly string[] };
 
 /**
- * Lays the profiles over one another in the order in which the instance names them, and the instance's own settings
- * over them. Fields and config mix key by key; a device takes the place of its namesake as a whole.
+ * Applies the instance's profiles in order, and then its own settings. Fields and config are merged key by key. A device
+ * replaces an earlier one of the same name entirely.
  */
 export function expandInstance(
   instance: Instance,
@@ -59,7 +59,7 @@ export function expandInstance(
     : { kind: 'expanded', instance: expandPresent(instance, getProfile) };
 }
 
-/** With those of its profiles that exist: it reserves room and refers to things also while one is missing. */
+/** Skips missing profiles, because an instance still reserves resources and refers to objects while one is missing. */
 export function expandPresent(
   { spec }: Pick<Instance, 'spec'>,
   getProfile: (name: string) => Profile | undefined,

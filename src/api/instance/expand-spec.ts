@@ -3,7 +3,7 @@ import type { Instance, InstanceSpec } from '../generated/instance.ts';
 import type { Profile } from '../generated/profile.ts';
 import { expandInstance } from './expand-instance.ts';
 
-/** The spec with what its profiles add. Undefined where one of them is not among `known`. */
+/** Returns the spec with its profiles applied, or undefined if one of them is not in `known`. */
 export function expandSpec(instance: Instance, known: readonly Profile[]): InstanceSpec | undefined {
   const getProfile = (name: string): Profile | undefined =>
     known.find(
@@ -13,7 +13,7 @@ export function expandSpec(instance: Instance, known: readonly Profile[]): Insta
   if (expansion.kind === 'missing') return undefined;
   const { isMachine: _isMachine, devices, ...sections } = expansion.instance;
   const mixed = Object.entries(sections).filter(([, section]) => Object.keys(section ?? {}).length > 0);
-  // What is not mixed key by key is that of the last one to say it.
+  // For fields that are not merged key by key, the last layer that sets them wins.
   const inherited = instanceProfiles(instance.spec)
     .flatMap((name) => Object.entries(getProfile(name)?.spec ?? {}))
     .filter(([field]) => field !== 'description');

@@ -1,7 +1,9 @@
 import type { Instance, InstanceStatus } from '../generated/instance.ts';
 import { readStay } from '../placement/evacuation.ts';
 
-/** Names the run of an Instance that gets no time to shut down. It means nothing to later runs, so nobody has to remove it. */
+/**
+ * Names the run of an Instance that is killed without a graceful shutdown. Later runs ignore it, so it need not be removed.
+ */
 export const forceStopAnnotation = 'muster.dev/force-stop';
 
 export function forceStopAnnotations(status: InstanceStatus | undefined): Record<string, string> {

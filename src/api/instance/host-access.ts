@@ -31,7 +31,7 @@ export interface HostAccess {
   readonly rawLxc: boolean;
 }
 
-/** Only who may change the Cluster can say so: a tenant may write its own instances and profiles, and not this list. */
+/** Returns the instance's grants. They are in the Cluster, because tenants can edit their own instances and profiles. */
 export function findHostAccess(cluster: Cluster | undefined, instance: ObjectName): HostAccess {
   const own = (cluster?.spec?.hostAccess ?? []).filter(({ instances = [] }) =>
     namesInstance(instances, instance),
@@ -71,17 +71,17 @@ export function namesInstance(
   return [`${namespace}/${name}`, `${namespace}/*`, '*'].some((entry) => entries.includes(entry));
 }
 
-/** The directory that is granted and has this path in it; undefined when none has. */
+/** Returns the granted directory that contains `path`, or undefined. */
 export function findGrantedPath({ paths }: HostAccess, path: string): string | undefined {
   return paths.find((granted) => path === granted || path.startsWith(granted === '/' ? '/' : `${granted}/`));
 }
 
-/** Without an address: whether any NIC is granted. */
+/** If `pci` is undefined, returns whether any GPU is granted. */
 export function grantsGpu({ gpus }: Pick<HostAccess, 'gpus'>, pci: string | undefined): boolean {
   return gpus.some((granted) => fits(granted, pci));
 }
 
-/** An id that is left out stands for any. */
+/** An omitted ID matches any. */
 export function grantsUsb(
   { usb }: Pick<HostAccess, 'usb'>,
   { vendorId, productId }: Pick<InstanceDeviceUsb, 'productId' | 'vendorId'>,
@@ -171,7 +171,7 @@ function listDeniedAddress(
 }
 
 function listDeniedKernel({ linux, raw = {} }: Asked, access: HostAccess): readonly Denial[] {
-  // modprobe takes a dash and an underscore for the same.
+  // modprobe treats dashes and underscores as equivalent.
   const modules = access.kernelModules.map((name) => name.replaceAll('-', '_'));
   const grantsModule = (name: string): boolean => modules.some((one) => fits(one, name.replaceAll('-', '_')));
   return [
@@ -195,10 +195,10 @@ function listDeniedIds({ type, host, count }: IdRange, access: HostAccess): read
   return deny(!isGranted, `the host's ${type} ${ids}`, field, ids);
 }
 
-/** What an instance asks for and may not have. */
+/** Returns the host resources that an instance requests but was not granted. */
 export function listDenied(asked: Asked, access: HostAccess): readonly Denial[] {
   const { devices, isMachine = false, resources, security } = asked;
-  // The TPM of a VM is nothing of the member's.
+  // A VM's TPM is not a host resource, so it needs no grant.
   const granted = { ...access, tpm: access.tpm || isMachine };
   return [
     ...[...devices.values()].flatMap((device) => listDeniedDevice(device, access)),

@@ -22,7 +22,7 @@ export const seedFields = [
   ['networkConfig', 'network-config'],
 ] as const;
 
-/** Whether this reason of `Prepared` says that the instance cannot start, although it may be running. */
+/** Whether this reason of `Prepared` means that the instance cannot start, although it may be running. */
 export function isInputProblem(reason: string): boolean {
   return /^(?:(?:ConfigMap|Secret)Not(?:Found|Ready)|InvalidInput|KeyNotFound)$/.test(reason);
 }

@@ -18,10 +18,10 @@ export interface Waiting {
 
 export type Progress =
   | Waiting
-  /** `lacks`: what else its spec says and cannot be, although it does what was asked for. */
+  /** `lacks` describes another part of the spec that cannot be applied, although the requested action is done. */
   | { readonly kind: 'done'; readonly lacks?: string };
 
-/** Whether an instance is as its spec wants it. What is said of an earlier spec does not count. */
+/** Classifies whether the object matches its spec. A status for an earlier generation is ignored. */
 export function classifyProgress({ metadata, status }: Instance | StorageVolume): Progress {
   if (metadata.deletionTimestamp !== undefined) return wait(findDeletionTrouble({ metadata, status }));
   if ((status?.observedGeneration ?? -1) < (metadata.generation ?? 0)) {
@@ -31,14 +31,16 @@ export function classifyProgress({ metadata, status }: Instance | StorageVolume)
     });
   }
   const isStalled = isTrue(status, 'Stalled');
-  // What works as it did before a change is ready, and still not as it is wanted.
+  // An object can be Ready with its previous settings while a change has not been applied yet.
   const underway = ['Stalled', 'Reconciling'].find((type) => isTrue(status, type));
   const said = findCondition(status, underway ?? readyCondition);
   if (said?.status === 'True' && underway === undefined) return { kind: 'done' };
   return wait(said, isStalled);
 }
 
-/** Whether it runs, or has stopped, as somebody has just asked for: what else is wrong with it was so before. */
+/**
+ * Classifies whether a requested start or stop has happened. Other problems existed before it, and are returned in `lacks`.
+ */
 export function evaluateRunning(instance: Instance, running: boolean): Progress {
   // Such a start or stop may leave the spec as it is, and so the generation.
   if ((isAutostartIgnored(instance) || isExitIgnored(instance)) && instance.status?.state !== 'Unknown')
@@ -52,7 +54,7 @@ export function evaluateRunning(instance: Instance, running: boolean): Progress 
   return { kind: 'done', lacks: refusal?.status === 'False' ? refusal.message : progress.message };
 }
 
-/** Whether a change has taken effect, or is known to have to wait: for a restart, or for somebody who fixes it. */
+/** Classifies whether a change has taken effect, or is known to be waiting for a restart or a fix by the user. */
 export function evaluateChange(instance: Instance): Progress {
   const refusal = findCurrent(instance, 'Resolved');
   if (refusal?.status === 'False') return { kind: 'done', lacks: refusal.message };
@@ -64,13 +66,16 @@ export function evaluateChange(instance: Instance): Progress {
   return lacks === undefined ? progress : { kind: 'done', lacks };
 }
 
-/** What was changed and takes a restart, or a move. */
+/** Returns the message about a change that needs a restart or a move. */
 export function findDeferred({ status }: Instance): string | undefined {
   const { reason = '', message } = findCondition(status, 'Prepared') ?? {};
   return ['MoveNeeded', 'RestartNeeded'].includes(reason) ? message : undefined;
 }
 
-/** Why its present spec was refused. Its member then keeps what it had before, but may not start it again. */
+/**
+ * Returns why the current spec was rejected. The member then keeps the previous settings, but may not start the instance
+ * again.
+ */
 export function findUnresolved(instance: Instance): string | undefined {
   const said = findCurrent(instance, 'Resolved');
   return said?.status === 'False' ? said.message : undefined;
@@ -81,7 +86,10 @@ export function evaluateFrozen(instance: Instance): Progress {
   return said?.status === 'True' && said.reason === 'Frozen' ? { kind: 'done' } : classifyProgress(instance);
 }
 
-/** Whether its member has begun to stop it, which it carries to the end also where the instance is wanted again. */
+/**
+ * Classifies whether the member has begun to stop the instance. It finishes the stop even if a start is requested
+ * meanwhile.
+ */
 export function evaluateStopBegun(instance: Instance): Progress {
   const said = findCurrent(instance, 'Running');
   const isBegun = said?.status === 'False' || (said?.status === 'True' && said.reason === 'Stopping');
@@ -97,20 +105,20 @@ export function findUnplaced({ status }: Instance): string | undefined {
 
 function isUp(instance: Instance): boolean {
   const said = findCurrent(instance, 'Running');
-  // Its addresses come within moments.
+  // Keep waiting for the addresses, which arrive within moments.
   const isComing = findCondition(instance.status, readyCondition)?.reason === 'NoAddress';
   return said?.status === 'True' && said.reason === 'Running' && !isComing;
 }
 
 function hasStopped(instance: Instance): boolean {
   const { metadata, status } = instance;
-  // Nobody gives it to a member any more without having seen that it is to be stopped.
+  // Once the controller has observed this generation, the instance can only be placed as stopped.
   if (status?.member === undefined) return status?.observedGeneration === metadata.generation;
   const said = findCurrent(instance, 'Running');
   return said?.status === 'False' && ['Stopped', heldReason].includes(said.reason);
 }
 
-/** `Ready` has failures of the removal, and `Deleted` how far it is. */
+/** `Ready` reports failures of the removal, and `Deleted` its progress. */
 function findDeletionTrouble(
   instance: Pick<Instance | StorageVolume, 'metadata' | 'status'>,
 ): Condition | undefined {

@@ -8,7 +8,7 @@ import type { StorageVolume } from '../generated/storage-volume.ts';
 import type { OwnerReference } from '../meta.ts';
 import { defaultNamespace } from '../names.ts';
 
-/** On the instances of a set: its name, and which of its templates they were made from. */
+/** Labels on the instances of a set: the set's name, and the hash of the template that they were created from. */
 export const instanceSetLabel = 'muster.dev/instance-set';
 export const templateHashLabel = 'muster.dev/template-hash';
 /** On an instance: the `spec.restartedAt` of its set that it has been restarted for, or was created with. */
@@ -16,7 +16,7 @@ export const restartedAnnotation = 'muster.dev/restarted-at';
 /** On a set: the ID of a failed rollout to try again. It means nothing to later rollouts, so it need not be removed. */
 export const retryAnnotation = 'muster.dev/retry-rollout';
 
-/** Names follow from the number, so that making one twice is harmless. */
+/** Names are derived from the ordinal, so that a replica cannot be created twice. */
 export function nameReplica({ metadata }: InstanceSet, ordinal: number): string {
   return `${metadata.name}-${ordinal}`;
 }
@@ -79,7 +79,7 @@ function withClaims(set: InstanceSet, spec: InstanceSpec, replica: string): Inst
 export function atRevision(set: InstanceSet, hash: string | undefined): InstanceSet | undefined {
   const found = set.status?.revisions?.find((revision) => revision.hash === hash);
   if (found === undefined) return hash === hashTemplate(set) ? set : undefined;
-  const template = found.template as unknown as InstanceSet['spec']['template']; // copied from there
+  const template = found.template as unknown as InstanceSet['spec']['template']; // it is a stored copy of spec.template
   return { ...set, spec: { ...set.spec, template } };
 }
 
@@ -87,7 +87,7 @@ export function readTemplateHash({ metadata }: Instance): string | undefined {
   return metadata.labels?.[templateHashLabel];
 }
 
-/** Another hash costs every instance its disk: the order of keys must not count, and this must never change. */
+/** A changed hash costs every instance its disk, so key order must not matter, and this function must never change. */
 export function hashTemplate({ spec: { template } }: InstanceSet): string {
   const text = JSON.stringify([template.metadata?.labels ?? {}, template.spec], (_key, value: unknown) =>
     isJsonObject(value)

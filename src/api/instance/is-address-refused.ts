@@ -1,7 +1,7 @@
 import { findCondition } from '../conditions.ts';
 import type { Instance } from '../generated/instance.ts';
 
-/** Whether the controller has found that it reserves an address which is another instance's. */
+/** Whether the controller found that the instance reserves an address that belongs to another instance. */
 export function isAddressRefused({ status }: Pick<Instance, 'status'>): boolean {
   return findCondition(status, 'Resolved')?.reason === 'AddressTaken';
 }

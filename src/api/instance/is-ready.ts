@@ -3,7 +3,7 @@ import type { Instance } from '../generated/instance.ts';
 import { isHeld } from '../placement/evacuation.ts';
 import { readyCondition } from '../report-condition.ts';
 
-/** As its present spec wants it, and not about to be interrupted. */
+/** Whether the instance is Ready for its current spec, and is not being deleted, moved or held. */
 export function isReady({ metadata, status }: Instance): boolean {
   if (metadata.deletionTimestamp !== undefined || status?.move !== undefined || isHeld({ status }))
     return false;

@@ -6,7 +6,7 @@ import type {
 } from '../generated/instance.ts';
 import { listContainerSettings } from './container-settings.ts';
 
-/** A container without limits has what its member has; a VM needs numbers. */
+/** A container without limits can use all of its member's resources, but a VM needs fixed sizes. */
 export const machineDefaults = { cpus: 1, memoryBytes: 1024 ** 3, diskBytes: 10 * 1024 ** 3 };
 export const mostMachineNics = 8;
 export const mostSataDrives = 4;
@@ -31,7 +31,7 @@ interface Asked extends Pick<InstanceSpec, 'boot' | 'linux' | 'migration' | 'raw
   readonly security: InstanceSecurity;
 }
 
-/** What a VM asks for and cannot have. */
+/** Returns the requested settings and devices that a VM does not support. */
 export function findUnservedForMachine(asked: Asked): readonly string[] {
   const { devices, migration, resources } = asked;
   const countOf = (type: InstanceDevice['type']): number =>
@@ -61,7 +61,7 @@ export function findUnservedForMachine(asked: Asked): readonly string[] {
   ];
 }
 
-/** Undefined when an instance of its type can have all that it asks for. */
+/** Describes the requested features that the instance's type does not support, or returns undefined if there are none. */
 export function describeUnserved(asked: Asked & { readonly isMachine?: true }): string | undefined {
   if (!asked.isMachine) {
     const card = [...asked.devices].find(([, { type, pci }]) => type === 'pci' || pci !== undefined);
@@ -71,7 +71,7 @@ export function describeUnserved(asked: Asked & { readonly isMachine?: true }): 
   return unserved.length === 0 ? undefined : `not supported for a virtual machine: ${unserved.join(', ')}`;
 }
 
-/** What to add to the name of a device that is not served. */
+/** Returns a hint if a VM does not support the device, otherwise undefined. */
 function findFault({ type, disk = {}, pci, proxy, unixDevice }: InstanceDevice): string | undefined {
   const faults = [
     [disk.source === 'tmpfs:', 'mount a tmpfs in the guest instead'],

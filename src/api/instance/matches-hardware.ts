@@ -1,12 +1,12 @@
 import type { InstanceDeviceGpu, InstanceDeviceUsb } from '../generated/instance.ts';
 
-/** What tells one GPU or USB device from another. */
+/** The attributes that identify a GPU or USB device. */
 export type HardwareMarks = Pick<
   InstanceDeviceGpu & InstanceDeviceUsb,
   'pci' | 'productId' | 'serial' | 'vendorId'
 >;
 
-/** What a device of an instance leaves out stands for any. Placement and the host have to agree on this. */
+/** An attribute that the instance's device omits matches any value. Placement and the host must use the same rule. */
 export function matchesHardware(asked: HardwareMarks, found: HardwareMarks): boolean {
   return (
     fits(asked.vendorId, found.vendorId) &&

@@ -2,7 +2,7 @@ import type { Instance } from '../generated/instance.ts';
 import { forceStopAnnotations } from './force-stop.ts';
 import { autostartAnnotation, exitAnnotation } from './should-run.ts';
 
-/** The merge patch that starts or stops an instance. As LXD's start, it also lets go on what is paused. */
+/** Returns the merge patch that starts or stops an instance. As in LXD, a start also resumes a frozen instance. */
 export function buildRunPatch(
   { spec: { frozen, statefulStop = false }, status }: Instance,
   running: boolean,

@@ -2,8 +2,8 @@ import { wantsRunning } from '../defaults.ts';
 import type { Instance } from '../generated/instance.ts';
 
 /**
- * Holds `status.autostart.bootID`, and so hands the decision back to `spec.running`. A start or stop writes it, because
- * `spec.running` may have the wanted value already. It means nothing for later boots, so nobody has to remove it.
+ * Holds `status.autostart.bootID`, which hands the decision back to `spec.running`. A start or stop writes it, because
+ * `spec.running` may already have the desired value. Later boots ignore it, so it need not be removed.
  */
 export const autostartAnnotation = 'muster.dev/ignore-autostart';
 

@@ -1,6 +1,6 @@
 import type { InstanceDeviceNic, InstanceSpec } from '../generated/instance.ts';
 
-/** The spec without what was done once to one disk, and means nothing for another instance. */
+/** Returns the spec without its one-shot requests, which apply to one disk and mean nothing for another instance. */
 export function withoutHistory(spec: InstanceSpec): InstanceSpec {
   const {
     from: _from,

@@ -3,15 +3,18 @@ import type { ClusterLink } from '../generated/cluster-link.ts';
 import type { KubernetesObject } from '../meta.ts';
 import { readReplicaState } from './replica.ts';
 
-/** On a leader Namespace: the one ClusterLink whose cluster may take it over by itself. */
+/** On a Namespace in leader mode: the ClusterLink of the one cluster that may take it over automatically. */
 export const heirAnnotation = 'muster.dev/replica-heir';
 
-/** Of a ClusterLink with `spec.failover`. */
+/** The condition of a ClusterLink that has `spec.failover`. */
 export const failoverCondition = 'FailoverArmed';
-/** Written before any host is switched off. A promotion follows only while it has stood ever since. */
+/** Written before any host is powered off. A promotion follows only if the condition has kept this reason ever since. */
 export const fencingReason = 'Fencing';
 
-/** Where a member of the leader asks its heir, as the link. The answer is an `Estate`: what may be started, and on whom. */
+/**
+ * The endpoint at which a member of the primary cluster asks its failover target, over the link. The response is an
+ * `Estate`: the namespaces whose instances may be started, and on which members.
+ */
 export const startsPath = '/muster/v1/link/starts';
 
 /** Namespaces, and all the members that may run their instances. */
@@ -34,7 +37,10 @@ export function isStandbyOf(
   return mode === 'standby' && cluster === link;
 }
 
-/** What another cluster has said. A list is never cut short: a member that is left out would not be switched off. */
+/**
+ * Validates an estate from another cluster. An oversized list is rejected, not truncated, or an omitted member would not be
+ * fenced.
+ */
 export function readEstate(said: unknown): Estate {
   const { namespaces, members } = asObject(said);
   return isNameList(namespaces, mostNamespaces) && isNameList(members, mostLinkedMembers)

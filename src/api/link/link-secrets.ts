@@ -48,7 +48,7 @@ export function buildLinkRecordSecret(link: ClusterLink, record: LinkRecord): Se
   });
 }
 
-/** Undefined where there is none, or it is that of another link. */
+/** Returns undefined if there is no record, or if it belongs to another link. */
 export function readLinkRecord(link: ClusterLink, secret: Secret | undefined): LinkRecord | undefined {
   const record = parseJson(decodeSecretText(secret?.data?.[recordKey])) as LinkRecord | undefined; // only members write it
   return record?.uid === link.metadata.uid ? record : undefined;
@@ -63,7 +63,7 @@ export function readLinkTokenSecret(secret: Secret | undefined): string | undefi
   return token === undefined ? undefined : decodeSecretText(token);
 }
 
-/** It goes when the link does. */
+/** The link owns the Secret, so the Secret is deleted with it. */
 function buildOwned(link: ClusterLink, place: Secret['metadata'], data: Record<string, string>): Secret {
   const { name, uid = '' } = link.metadata;
   const owner = { apiVersion: clusterLinks.apiVersion, kind: clusterLinks.kind, name, uid };

@@ -8,17 +8,17 @@ const userPrefix = 'system:link:';
 const serverSuffix = '.link.muster.internal';
 const serverNamePattern = /^([a-z0-9-]{1,63})\.([0-9a-f-]{36})\.link\.muster\.internal$/;
 
-/** The user as whom the other cluster of a link is known here. No login of another kind can have such a name. */
+/** Returns the user name under which a link's other cluster is known here. No other kind of login can have such a name. */
 export function linkUserName(linkName: string): string {
   return userPrefix + linkName;
 }
 
-/** The link by which a user has come; undefined for everybody else. */
+/** Returns the link that a user name belongs to, or undefined for any other user. */
 export function linkOfUser(userName: string): string | undefined {
   return userName.startsWith(userPrefix) ? userName.slice(userPrefix.length) : undefined;
 }
 
-/** Below this path of our API is that of the other cluster, asked as the link's identity. */
+/** Returns the path of our API under which the other cluster's API is proxied, with the link's identity. */
 export function linkProxyPath(linkName: string): string {
   return `/apis/${musterApiVersion}/clusterlinks/${encodeURIComponent(linkName)}/proxy`;
 }
@@ -27,12 +27,15 @@ export function linkTypeOf({ spec }: Pick<ClusterLink, 'spec'>): LinkType {
   return spec.type ?? 'bidirectional';
 }
 
-/** Whether the other cluster may log in here by it. */
+/** Whether the other cluster may authenticate here through this link. */
 export function isAnswering(link: Pick<ClusterLink, 'spec'>): boolean {
   return ['bidirectional', 'inbound'].includes(linkTypeOf(link));
 }
 
-/** What the other cluster asks for in its TLS handshake. With the uid in it, strangers cannot try out which links there are. */
+/**
+ * The TLS server name that the other cluster requests. It includes the uid, so that unauthenticated clients cannot probe
+ * for links.
+ */
 export function linkServerName({ metadata: { name, uid = '' } }: KubernetesObject): string {
   return `${name}.${uid}${serverSuffix}`;
 }
@@ -44,7 +47,7 @@ export function parseLinkServerName(
   return name === undefined || uid === undefined ? undefined : { name, uid };
 }
 
-/** The Secret with the token of a link, where nobody has named another: the one that it issues, or that `muster` hands it. */
+/** The default Secret for a link's token: the token that the link issues, or the one that `muster` passes to it. */
 export function linkTokenPlace(linkName: string): { readonly namespace: string; readonly name: string } {
   return { namespace: systemNamespace, name: `link-token-${linkName}` };
 }

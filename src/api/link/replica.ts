@@ -2,27 +2,32 @@ import type { KubernetesObject } from '../meta.ts';
 
 /** On a Namespace: `leader` or `standby`. LXD: replica_mode. */
 export const replicaModeLabel = 'muster.dev/replica-mode';
-/** On a Namespace: the ClusterLink from which it takes instances as a standby. LXD: replica.cluster. */
+/** On a Namespace: the ClusterLink from which it receives instances as a standby. LXD: replica.cluster. */
 export const replicaClusterAnnotation = 'muster.dev/replica-cluster';
-/** On a standby Namespace, by the API: since when it is one. On a replica: what that said when the replica was last written. */
+/**
+ * On a standby Namespace, set by the API server: when it became a standby. On a replica: that value when it was last
+ * written.
+ */
 export const standbySinceAnnotation = 'muster.dev/standby-since';
 /** On a replica or a copy: the uid of its original. */
 export const replicaOfAnnotation = 'muster.dev/replica-of';
-/** On a replica: the moment that it holds. */
+/** On a replica: the point in time of its data. */
 export const replicatedAtAnnotation = 'muster.dev/replicated-at';
-/** On a replica whose original had been stopped by a demotion: since when that one's namespace was a standby. */
+/** On a replica whose original was stopped by a demotion: when the original's namespace became a standby. */
 export const finalAnnotation = 'muster.dev/replica-final';
 
-/** On a Transfer: the Replicator that has made it. */
+/** On a Transfer: the Replicator that created it. */
 export const replicatorLabel = 'muster.dev/replicator';
 
 /** On the Snapshots that a transfer deletes when it is done: its `status.run`. */
 export const transferLabel = 'muster.dev/transfer';
 
-/** Of the condition `Running`: it is kept stopped for the sake of another cluster. */
+/** A reason of the condition `Running`: the instance is held stopped on behalf of another cluster. */
 export const heldReason = 'Held';
 
-/** User and group as which Transfers write here: what another cluster has said must not come in with the rights of a controller. */
+/**
+ * The user and group under which Transfers write, so that data from another cluster never gets a controller's permissions.
+ */
 export const transferUser = 'system:transfers';
 
 export type ReplicaMode = 'leader' | 'standby';
@@ -44,7 +49,7 @@ export function readReplicaState(namespace: Pick<KubernetesObject, 'metadata'> |
   };
 }
 
-/** Whether it has not been able to run since it was replicated, and so holds nothing of its own. */
+/** Whether the object has been unable to run since it was replicated, and so has no data of its own. */
 export function isMereReplica({ metadata }: KubernetesObject, since: string | undefined): boolean {
   return since !== undefined && metadata.annotations?.[standbySinceAnnotation] === since;
 }
@@ -55,7 +60,10 @@ export interface Replication {
   readonly isRestore: boolean;
 }
 
-/** Why nothing may be replicated in this direction now. A restore also reads from a standby: that is the pass that loses nothing. */
+/**
+ * Returns why the namespaces' modes forbid replication in this direction. A restore may also read from a standby, which is
+ * the final pass that loses no data.
+ */
 export function evaluateModes(
   { local, remote, isRestore }: Replication,
   cluster: string,
@@ -82,7 +90,7 @@ export interface OtherNamespace extends Pick<ReplicaState, 'mode' | 'since'> {
   readonly ours: readonly KubernetesObject[];
 }
 
-/** Why this one should not become the leader. Completes "in cluster NAME …". */
+/** Returns why the local namespace should not be promoted to leader. Completes "in cluster NAME …". */
 export function evaluatePromotion(other: OtherNamespace): string | undefined {
   const { mode, since, isTarget, isStandbyHere, theirs, ours } = other;
   if (mode === 'leader') return 'the namespace is still in leader mode; demote it first';

@@ -1,2 +1,2 @@
-/** In the system's namespace. Members may read no Secret whose name is not known beforehand. */
+/** In the system namespace. The name is fixed, because members may read only Secrets whose names are known in advance. */
 export const bgpPasswordsSecret = 'bgp-passwords';

@@ -1,7 +1,7 @@
 import type { NetworkPort } from '../generated/network-port.ts';
 import type { Network } from '../generated/network.ts';
 
-/** Whether it is one network over all members. Then the cluster gives out its addresses, as NetworkPorts. */
+/** Whether the network is one segment across all members. The cluster then allocates its addresses, as NetworkPorts. */
 export function spansMembers({ spec }: Network): boolean {
   return spec.type === 'ovn' || isJoinedBridge({ spec });
 }
@@ -26,12 +26,12 @@ export function arePeers(one: Network, other: Network): boolean {
   return findPeerProblem(one, other) === undefined && one.spec.peers?.includes(other.metadata.name) === true;
 }
 
-/** Why the other does not answer the request of the one; completes "network OTHER …". */
+/** Returns why `other` cannot peer with `one`. Completes "network OTHER …". */
 export function findPeerProblem(one: Network, other: Network): string | undefined {
   const { name } = one.metadata;
   if (other.metadata.name === name) return 'is this network itself';
   if (other.spec.type !== one.spec.type) return `is of type ${other.spec.type}`;
-  // An answer from another member would go to that member's own bridge.
+  // A reply from another member would be routed to that member's own bridge.
   if (spansMembers(other) !== spansMembers(one))
     return 'has another mode: both networks must span the members, or neither';
   return other.spec.peers?.includes(name) === true ? undefined : `does not name ${name} in its spec.peers`;

@@ -10,11 +10,14 @@ interface Verdict {
     readonly priority?: number;
     readonly routes?: readonly string[];
   };
-  /** In words that say what would have to be allowed. */
+  /** Descriptions of the requests that were not granted. */
   readonly denied: readonly string[];
 }
 
-/** Only who may change the Network can allow these: a tenant may write its own instances, and not its lists. */
+/**
+ * Checks a NIC's requests against the Network's grants. They are in the Network, because tenants can edit their own
+ * instances.
+ */
 export function validateNicRequests(
   instance: ObjectName,
   { ipv4Routes = [], ipv6Routes = [], priority = 0 }: InstanceDeviceNic,

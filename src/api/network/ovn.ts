@@ -2,9 +2,9 @@ import { decodeSecretText } from '../formats/secret-text.ts';
 import type { Cluster } from '../generated/cluster.ts';
 import type { Network } from '../generated/network.ts';
 
-/** In the system namespace: the key that signs for the OVN that Muster runs. */
+/** In the system namespace: the CA of the OVN that Muster runs. */
 export const ovnAuthoritySecret = 'ovn-authority';
-/** In the system namespace: what lets the members into an OVN that somebody else runs. */
+/** In the system namespace: the members' client credentials for an external OVN. */
 export const ovnClientSecret = 'ovn-client';
 
 export const genevePort = 6081;
@@ -30,7 +30,7 @@ export function formatRemote(address: string, port: number): string {
   return `ssl:${address.includes(':') ? `[${address}]` : address}:${port}`;
 }
 
-/** The servers of a database, as OVN's programs name them. */
+/** Returns a database's servers in OVN's connection syntax. */
 export function listRemotes({ spec, status }: Cluster, database: OvnDatabase): readonly string[] {
   if (spec?.ovn !== undefined) return database === 'northbound' ? spec.ovn.northbound : spec.ovn.southbound;
   const { port } = ovnDatabases[database];
@@ -48,7 +48,7 @@ export function parseClientSecret(data: Readonly<Record<string, string>> = {}): 
   return { caPem: read('ca.crt'), certPem: read('tls.crt'), keyPem: read('tls.key') };
 }
 
-/** Begins the names of a network's rows. With the uid, so that clusters can share an OVN. */
+/** The prefix of the names of a network's OVN rows. It includes the uid, so that several clusters can share one OVN. */
 export function logicalName({
   name,
   uid = '',
@@ -63,7 +63,7 @@ export function logicalPortName(network: Parameters<typeof logicalName>[0], port
   return `${logicalName(network)}-${portName}`;
 }
 
-/** By which the chassis and the northbound database mean the same uplink. */
+/** The physical network name by which the chassis and the northbound database refer to an uplink. */
 export function physicalName(uplink: string): string {
   return `muster-${uplink}`;
 }

@@ -1,6 +1,6 @@
 import type { Network } from '../generated/network.ts';
 
-/** Networks that put NICs on an interface that the member has, and have no subnet, DHCP or DNS of ours. */
+/** Network types that attach NICs to an existing host interface, without a subnet, DHCP or DNS from Muster. */
 export const parentTypes = ['host-bridge', 'ipvlan', 'macvlan', 'physical', 'routed'] as const;
 export type ParentType = (typeof parentTypes)[number];
 
@@ -12,7 +12,10 @@ export function parentOn({ spec }: Network, member: string): string | undefined 
   return spec.members?.find(({ name }) => name === member)?.parent ?? spec.parent;
 }
 
-/** Such a member takes no part in the network. One that is routed may do without parents altogether. */
+/**
+ * Whether the member has no parent interface, and so is not part of the network. A routed network may have no parents at
+ * all.
+ */
 export function lacksParent(network: Network, member: string): boolean {
   const { type, members = [] } = network.spec;
   if (!isParentType(type) || parentOn(network, member) !== undefined) return false;

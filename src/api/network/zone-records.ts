@@ -16,7 +16,7 @@ export interface ZoneContent {
   readonly digest: string;
 }
 
-/** The controller counts the versions by it, and each member works out the same for itself. */
+/** The controller counts the zone's versions by the digest, and each member computes the same content independently. */
 export function buildZoneContent(
   zone: NetworkZone,
   zones: readonly NetworkZone[],
@@ -44,7 +44,7 @@ function listAddresses(zone: NetworkZone, ports: readonly NetworkPort[]): readon
   });
 }
 
-/** To its name in each forward zone that has it. */
+/** Returns a PTR record for each port's name in each forward zone that includes the port. */
 function listPointers(
   zone: NetworkZone,
   zones: readonly NetworkZone[],
@@ -77,7 +77,10 @@ function createNamer(zone: NetworkZone): (port: NetworkPort) => string | undefin
   };
 }
 
-/** Tenants name their instances: none may add to what the zone's owner has written, or spoil the zone beside a CNAME. */
+/**
+ * Returns whether a generated name is free. Tenants choose instance names, and must not be able to add records to the zone
+ * owner's names, or to invalidate the zone with a record next to a CNAME.
+ */
 function createGuard({ metadata, spec }: NetworkZone): (name: string) => boolean {
   const taken = new Set([
     ...spec.nameservers,

@@ -6,13 +6,13 @@ import type { Member } from '../generated/member.ts';
 const leastKeptBytes = 256 * mebibyte;
 const mostKeptBytes = 8 * 1024 * mebibyte;
 
-/** What is left for instances of a host's memory: its agent holds them to it, and placement counts with it. */
+/** Returns the host memory available to instances. The host agent enforces this limit, and placement uses it. */
 export function allocatableMemoryBytes(hostBytes: number): number {
   const keptBytes = Math.min(leastKeptBytes + hostBytes / 10, mostKeptBytes, hostBytes / 2);
   return Math.floor((hostBytes - keptBytes) / mebibyte) * mebibyte;
 }
 
-/** What a member has for instances; 0 until it has said so. */
+/** Returns a member's resources for instances, which are 0 until it has reported its capacity. */
 export function allocatableOf(member: Member | undefined): Readonly<Record<'cpus' | 'memoryBytes', number>> {
   const { cpus = 0, memoryBytes = 0 } = member?.status?.capacity ?? {};
   return { cpus, memoryBytes: allocatableMemoryBytes(memoryBytes) };
@@ -23,7 +23,7 @@ export function excessOf(reserved: number, allocatable: number, percent: number)
   return reserved - (allocatable * percent) / 100;
 }
 
-/** How far members may be booked, in percent of what they have for instances. */
+/** The overcommit limits, in percent of a member's allocatable resources. */
 export function bookingSettings({
   cpuPercent = 1_000,
   memoryPercent = 100,

@@ -12,7 +12,7 @@ export interface Demand {
   readonly diskBytes: number;
 }
 
-// Sums of these have to stay exact, whatever somebody writes into a spec.
+// Caps each size, so that sums stay exact whatever a spec contains.
 const mostBytes = 2 ** 48;
 
 export function demandOf(
@@ -35,13 +35,13 @@ export function readBytes(size: string | undefined): number {
   try {
     return size === undefined ? 0 : Math.min(parseBytes(size), mostBytes);
   } catch (error) {
-    // The schema has checked its form: it is too large to count.
+    // The schema has validated the format, so the size must be too large.
     if (error instanceof QuantityError) return mostBytes;
     throw error;
   }
 }
 
-/** Rounded up, and an integer that V8 keeps without a box. */
+/** Rounds up, and returns a small integer that V8 stores unboxed. */
 export function toMebibytes(bytes: number): number {
   return Math.min(Math.ceil(bytes / 2 ** 20), 2 ** 30) | 0;
 }

@@ -4,7 +4,7 @@ import { isReady } from '../instance/is-ready.ts';
 import { selects } from '../label-selector.ts';
 import { shouldRun } from '../instance/should-run.ts';
 
-/** How a budget stands, given the instances of its namespace. */
+/** Computes a budget's status from the instances of its namespace. */
 export function countBudget(budget: DisruptionBudget, instances: readonly Instance[]) {
   const counted = instances.filter((instance) => isCounted(budget, instance));
   const available = counted.filter(isReady).length;
@@ -16,7 +16,7 @@ export function countBudget(budget: DisruptionBudget, instances: readonly Instan
   };
 }
 
-/** Whether to interrupt the instance takes from the budget. One that is down anyway costs nothing. */
+/** Whether interrupting the instance counts against the budget. One that is already down does not. */
 export function isChargedTo(budget: DisruptionBudget, instance: Instance): boolean {
   return isCounted(budget, instance) && isReady(instance);
 }

@@ -6,7 +6,7 @@ import type { Profile } from '../generated/profile.ts';
 
 export type EvacuationMode = NonNullable<InstanceSpec['evacuation']>;
 
-/** In the conditions of an instance that its member keeps stopped. */
+/** The condition reason of an instance that its member keeps stopped during an evacuation. */
 export const evacuatedReason = 'Evacuated';
 
 export function evacuationMode(
@@ -17,7 +17,7 @@ export function evacuationMode(
   return spec.evacuation ?? inherited.findLast((mode) => mode !== undefined) ?? 'auto';
 }
 
-/** What an evacuation has noted about the instance's stay on its present member. */
+/** Returns the evacuation's record for the instance on its current member. */
 export function readStay({
   status,
 }: Pick<Instance, 'status'>): Pick<InstanceStatusEvacuation, 'attempts' | 'hold' | 'message'> {
@@ -25,7 +25,7 @@ export function readStay({
   return evacuation !== undefined && evacuation.epoch === epoch ? evacuation : {};
 }
 
-/** Whether its member has to keep it stopped. */
+/** Whether an evacuation requires the instance's member to keep it stopped. */
 export function isHeld(instance: Pick<Instance, 'status'>): boolean {
   return readStay(instance).hold !== undefined;
 }
@@ -41,7 +41,7 @@ export function isParked(instance: Instance): boolean {
   return isHeld(instance) && pid === undefined && state !== 'Starting' && state !== 'Stopping';
 }
 
-/** No instance comes there by itself. */
+/** Whether the member is excluded from automatic placement. */
 export function isCordoned({ spec }: Member): boolean {
   const { scheduling, evacuated } = memberSettings(spec);
   return scheduling === 'manual' || evacuated;
@@ -53,12 +53,12 @@ export interface QuorumVerdict {
   readonly reliesOn: readonly string[];
 }
 
-/** From so many members with the role `control-plane` on, only they get database roles. */
+/** With at least this many members in the role `control-plane`, only they get database roles. */
 export const controlPlaneMin = 3;
 
 /**
- * Whether the database keeps a majority when the member is switched off. Evacuated members hand their votes on, but
- * offline voters keep theirs: so those that stay and can vote have to outnumber them.
+ * Checks whether the database keeps its quorum if the member is powered off. Evacuated members hand over their votes, but
+ * offline voters keep theirs, so the remaining members that can vote must outnumber the offline voters.
  */
 export function evaluateQuorum(name: string, members: readonly Member[]): QuorumVerdict {
   const isOnline = ({ status }: Member): boolean => isTrue(status, 'Online');

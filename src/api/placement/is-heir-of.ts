@@ -1,6 +1,9 @@
 import type { Instance } from '../generated/instance.ts';
 
-/** Whether the one is to have, or is getting, the disk of the other. An instance that has a disk of its own wants no other. */
+/**
+ * Whether the first instance is taking over the disk of `former` through a rename. Never true if it has its own disk
+ * already.
+ */
 export function isHeirOf({ metadata, spec, status }: Instance, former: Instance): boolean {
   if (
     spec.renamedFrom !== former.metadata.name ||

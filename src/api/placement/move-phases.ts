@@ -45,7 +45,7 @@ export const movePhases: Readonly<Record<MovePhase, PhaseRule>> = {
   Failed: { doing: 'giving up', next: {} },
 };
 
-/** Takes unvalidated phases: admission asks too, and the web page may see a phase of a later release. */
+/** Accepts unvalidated phases, because admission calls it too, and the web page may see a phase from a later release. */
 export function findPhaseRule(phase: unknown): PhaseRule | undefined {
   return Object.entries(movePhases).find(([name]) => name === (phase ?? 'Pending'))?.[1];
 }

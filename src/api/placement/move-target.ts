@@ -6,7 +6,7 @@ export function isAtTarget({ status }: Instance, target: string): boolean {
   return target.startsWith('@') ? status?.clusterGroup === target.slice(1) : status?.member === target;
 }
 
-/** Why a move that the spec asks for does not begin. */
+/** Returns why a requested move has not started. */
 export function findMoveHindrance({ metadata, status }: Instance): string | undefined {
   if (status?.move !== undefined) return status.move.phase === 'Pending' ? status.move.message : undefined;
   const resolved = findCondition(status, 'Resolved');

@@ -5,10 +5,13 @@ import { findPhaseRule } from './move-phases.ts';
 export type Move = InstanceStatusMove;
 export type CarriedVolume = NonNullable<Move['volumes']>[number];
 
-/** Of the condition `Placed`: the spec names a member that the instance cannot go to. */
+/** A reason of the condition `Placed`: the spec names a member that the instance cannot move to. */
 export const cannotMoveReason = 'CannotMove';
 
-/** Of the condition `Prepared`: the VM runs on the target of a live move, whose source has not released its shared disks yet. */
+/**
+ * A reason of the condition `Prepared`: the VM runs on the target of a live move, whose source has not released the shared
+ * disks yet.
+ */
 export const arrivingReason = 'Arriving';
 
 /** From here on the instance belongs to the target, and the move cannot be cancelled. */
@@ -21,7 +24,7 @@ export function isHeldStill({ status }: Pick<Instance, 'status'>): boolean {
   return findPhaseRule(status?.move?.phase)?.holdsStill === true || status?.renamedTo !== undefined;
 }
 
-/** The shared pool in which its move leaves the root disk, uncopied. */
+/** Returns the shared pool in which the root disk stays during the move, without being copied. */
 export function findKeptPool({ status }: Pick<Instance, 'status'>): string | undefined {
   return status?.move?.pool === undefined ? status?.sharedPool : undefined;
 }
@@ -52,17 +55,17 @@ export function listComingVolumes(move: Move | undefined): readonly string[] {
   return [...(move?.volumes ?? []).map(({ name }) => name), ...(move?.sharedVolumes ?? [])];
 }
 
-/** Whether it is being copied to another member without an instance. Nothing may use or change it meanwhile. */
+/** Whether the volume is being copied to another member without an instance. Nothing may use or change it meanwhile. */
 export function movesAlone({ status }: StorageVolume): boolean {
   return status?.move !== undefined && status.move.instance === undefined && status.move.phase !== 'Failed';
 }
 
-/** A volume that moves takes up its name and its room on both members. */
+/** A moving volume occupies its name and its space on both members. */
 export function isOnOrBoundFor({ status }: StorageVolume, member: string): boolean {
   return status?.member === member || status?.move?.to === member;
 }
 
-/** For people: "moving to n2: copying its disk: 1.2 GiB received". */
+/** Describes a move for display, such as "moving to n2: copying its disk: 1.2 GiB received". */
 export function describeMove({ to, phase = 'Pending', message, live }: Move): string {
   const doing =
     live === true && (phase === 'Stopping' || phase === 'Finishing')
@@ -71,7 +74,10 @@ export function describeMove({ to, phase = 'Pending', message, live }: Move): st
   return [`moving to ${to}`, doing, ...(message === undefined ? [] : [message])].join(': ');
 }
 
-/** Cancels a requested move, or reverses it if the handover comes first. A group that it never reached would bind its next move. */
+/**
+ * Cancels a requested move, or reverses it if the handover comes first. Also resets a cluster group that the instance never
+ * reached, which would constrain its next move.
+ */
 export function buildCancelPatch({ spec, status: { member, clusterGroup } = {} }: Instance): object {
   const isToGroup = spec.placement?.member === undefined && spec.placement?.clusterGroup !== undefined;
   return { spec: { placement: { member, ...(isToGroup ? { clusterGroup: clusterGroup ?? null } : {}) } } };

@@ -25,7 +25,7 @@ export interface ProgramInput {
   };
 }
 
-/** Neither step throws: what went wrong is the answer. A filter answers 1 or 0. */
+/** Neither compiling nor evaluating throws: errors are returned as `problem`. A filter returns 1 or 0. */
 export type CompileExpression = (
   source: string,
   role: 'filter' | 'score',

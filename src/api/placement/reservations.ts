@@ -19,7 +19,7 @@ export interface Reserved {
   readonly diskBytes: Map<string, number>;
 }
 
-/** A limit that was lowered frees nothing while the instance runs with the former one. */
+/** Lowering a limit frees nothing while the instance still runs with the old one. */
 export function claimOfInstance(
   { status }: Instance,
   expanded: Pick<ExpandedInstance, 'devices' | 'resources'>,
@@ -40,7 +40,7 @@ export function claimOfVolume({ spec: { pool, size }, status }: StorageVolume): 
   return { demand, member: status?.member, target: status?.move?.to };
 }
 
-/** What moves takes room on both members. */
+/** A moving object reserves resources on both members. */
 export function listClaimed({ member, target }: Claim): readonly string[] {
   return (target === member ? [member] : [member, target]).filter((name) => name !== undefined);
 }
@@ -50,7 +50,7 @@ export class Reservations {
   readonly #byMember = new Map<string, Reserved>();
   readonly #bytesByPool = new Map<string, number>();
 
-  /** Always the same object, which follows what is counted later. */
+  /** Always returns the same object for a member, so it reflects claims that are counted later. */
   on(member: string): Readonly<Reserved> {
     const known = this.#byMember.get(member);
     if (known !== undefined) return known;
@@ -59,7 +59,7 @@ export class Reservations {
     return reserved;
   }
 
-  /** Each disk counts once: no move copies it. */
+  /** Each disk counts once, because a move does not copy it. */
   inSharedPool(pool: string): number {
     return this.#bytesByPool.get(pool) ?? 0;
   }

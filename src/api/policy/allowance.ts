@@ -1,11 +1,11 @@
 import { systemNamespace } from '../names.ts';
 
-/** For all NICs of a namespace on a network. */
+/** The limits for all NICs of one namespace on one network. */
 export const allowed = { pairs: 10_000, addresses: 50_000 } as const;
 
 /**
- * What the ACLs of each namespace have cost so far. The rules of a network are worked out and loaded as one, so those of a
- * tenant would otherwise hold up everybody's, and the member itself.
+ * Tracks the size of each namespace's ACLs. A network's rules are compiled and loaded as a whole, so without a limit one
+ * tenant could stall the rules of all others, and the member itself.
  */
 export class Allowance {
   readonly #spent = new Map<string, Record<keyof typeof allowed, number>>();

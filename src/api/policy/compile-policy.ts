@@ -17,14 +17,14 @@ export interface PolicySources extends PeerSources {
   readonly acls: readonly NetworkACL[];
 }
 
-/** The ACLs that guard a NIC in one tier, in the order in which they are read. */
+/** The ACLs that apply to a NIC in one tier, in evaluation order. */
 interface Guards {
   readonly acls: readonly NetworkACL[];
   readonly missing: readonly string[];
 }
 
 const defaultPriority = 100;
-/** Of one tier and direction: a member has to load them, and to go through them for each packet. */
+/** Per tier and direction. A member must load all matches, and evaluate them for each packet. */
 export const mostMatches = 1_000;
 
 /** Rules for the NICs in `guarded`, or for all. */
@@ -49,12 +49,15 @@ export function compilePolicy(sources: PolicySources, guarded = sources.nics): C
   return { groups: sorted, sets: peers.sets, problems: [...new Set(problems)] };
 }
 
-/** Whether ACLs and forwards hold on it: on other types the member does not see, or does not route, what NICs send. */
+/**
+ * Whether ACLs and forwards work on the network. On other types, the member does not see or does not route the NICs'
+ * traffic.
+ */
 export function hasPolicies({ spec }: Network): boolean {
   return spec.type === 'bridge' || spec.type === 'ovn';
 }
 
-/** Whether `compilePolicy` could have anything for it; cheap. */
+/** A cheap check for whether `compilePolicy` could produce rules for the NIC. */
 export function isGuarded(
   { namespace, acls, labels }: Pick<PolicyNic, 'acls' | 'labels' | 'namespace'>,
   sources: Pick<PolicySources, 'acls' | 'networkAcls'>,

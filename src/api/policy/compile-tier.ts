@@ -15,7 +15,7 @@ type Rule = (NetworkACLEgressRule | NetworkACLIngressRule) & { readonly peers: r
 
 const strictestFirst: readonly Action[] = ['Drop', 'Reject', 'Allow'];
 
-/** Each of the ACLs says something about the direction. */
+/** Every ACL in `acls` must have a section for `direction`. */
 export function compileTier(acls: readonly NetworkACL[], direction: Direction, tools: TierTools): Tier {
   const rules = acls.flatMap((acl) =>
     listRules(acl, direction).flatMap((rule, index) =>
@@ -42,7 +42,7 @@ export function listRules({ spec }: NetworkACL, direction: Direction): readonly 
     : (spec.egress?.rules ?? []).map((rule) => ({ ...rule, peers: rule.to }));
 }
 
-/** A set that is missing holds nobody for a rule that allows, and everybody for one that forbids. */
+/** Fails closed: a missing address set matches no peer in an Allow rule, and every peer in a Drop or Reject rule. */
 function compileRule(acl: NetworkACL, rule: Rule, origin: string, tools: TierTools): CompiledRule[] {
   const { action, log, ports, peers = [] } = rule;
   const namespaces = { ofAcl: acl.metadata.namespace ?? defaultNamespace, ofNic: tools.namespace };

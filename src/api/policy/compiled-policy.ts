@@ -48,7 +48,7 @@ export interface Match {
   readonly services?: readonly Service[];
 }
 
-/** `icmp` is only of IPv4, `icmpv6` only of IPv6. */
+/** `icmp` applies only to IPv4, and `icmpv6` only to IPv6. */
 export type Service =
   | { readonly protocol: 'icmp' | 'icmpv6'; readonly type?: number; readonly code?: number }
   | { readonly protocol: 'tcp' | 'udp'; readonly first: number; readonly last: number };
@@ -74,7 +74,7 @@ export interface FlatRule extends Omit<CompiledRule, keyof Match> {
   readonly matches: readonly Match[];
 }
 
-/** The same meaning in one list, in which the first match decides. It can be as long as the product of the tiers. */
+/** Converts tiers to an equivalent single list, in which the first match decides. Its length can be the product of theirs. */
 export function flattenTiers([tier, ...later]: readonly Tier[]): readonly FlatRule[] {
   const rest = later.length === 0 ? undefined : flattenTiers(later);
   return (tier ?? []).flatMap(({ action, isLogged, origin, ...match }) =>

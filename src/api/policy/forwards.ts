@@ -32,12 +32,12 @@ export interface ForwardedPorts {
 }
 
 export const acceptedCondition = 'Accepted';
-/** Its reason, where the listen address is a member's or the virtual one. */
+/** The reason of that condition if the listen address is a member's address or the virtual address. */
 export const clusterAddressReason = 'ClusterAddress';
 
 /**
- * Those of the forwards that the network serves. Their status says which instances are ready; their addresses are taken
- * from the NICs, since that of an instance that is gone may be another tenant's by now.
+ * Compiles the forwards that the network serves. Their status lists the ready instances, but the addresses come from the
+ * NICs, because the address of a deleted instance may belong to another tenant by now.
  */
 export function compileForwards(
   network: Network,
@@ -51,12 +51,15 @@ export function compileForwards(
     .toSorted((one, other) => compareText(one.key, other.key));
 }
 
-/** The grant is looked at again: what is taken back ends also while no controller runs. */
+/** Rechecks the grant, so that revoking it takes effect even while no controller is running. */
 export function isServed(forward: NetworkForward, network: Network): boolean {
   return forward.spec.network === network.metadata.name && isAccepted(forward) && isGranted(forward, network);
 }
 
-/** On an address of the cluster, other ports wait for their verdict: they may be those by which it would have to come. */
+/**
+ * On a cluster address, changed ports take effect only once accepted, because they could be the ports through which the
+ * controller's decision must arrive.
+ */
 function isAccepted({ metadata, status }: NetworkForward): boolean {
   const accepted = findCondition(status, acceptedCondition);
   return (
@@ -73,7 +76,7 @@ export function isGranted({ metadata, spec }: NetworkForward, network: Network):
   );
 }
 
-/** The address of the NIC that the forward leads to, if it is one of its targets; ready or not. */
+/** Returns the NIC's address if the NIC is a target of the forward, whether or not it is ready. */
 export function findTargetAddress(
   { metadata, spec }: NetworkForward,
   nic: Pick<PolicyNic, 'addresses' | 'instance' | 'labels' | 'namespace'>,

@@ -5,13 +5,13 @@ import { defaultNamespace } from '../names.ts';
 import { addressesOfPort } from '../network/network.ts';
 import type { PolicyNic } from './compiled-policy.ts';
 
-/** With what the port holds, not what it wishes for: that may be another's. */
+/** Uses the addresses assigned to the port, not those that it requests, which may belong to another port. */
 export function nicOfPort(port: NetworkPort, { status }: Pick<Network, 'status'>): PolicyNic {
   const { name: id, namespace = defaultNamespace, labels = {} } = port.metadata;
   const { instance, acls = [] } = port.spec;
   const { hwaddr, routes = [] } = port.status ?? {};
   const addresses = addressesOfPort(port);
-  // Beside an IPv6 address that is reserved for it, a NIC makes one for itself.
+  // A NIC also autoconfigures IPv6 addresses, in addition to a reserved one.
   const made =
     hwaddr === undefined ? [] : [linkLocalAddress(hwaddr), deriveIpv6(status?.ipv6Address, hwaddr)];
   const otherAddresses = [

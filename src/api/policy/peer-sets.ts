@@ -16,7 +16,7 @@ export interface PeerSources {
   readonly getNamespaceLabels: (namespace: string) => Labels | undefined;
 }
 
-/** Works out the addresses of each peer once, however many rules name it. */
+/** Resolves each peer's addresses once, however many rules name it. */
 export class PeerSets {
   readonly sets = new Map<string, readonly string[]>();
   readonly allowance = new Allowance();
@@ -29,7 +29,10 @@ export class PeerSets {
     this.#nicsIn = Map.groupBy(sources.nics, ({ namespace }) => namespace);
   }
 
-  /** The name of its set; undefined where it names an address set that cannot be used, or its namespace has had enough. */
+  /**
+   * Returns the name of the peer's set, or undefined if its address set is unusable or the namespace has exceeded its
+   * limits.
+   */
   add(peer: Peer, namespaces: { readonly ofAcl: string; readonly ofNic: string }): string | undefined {
     const scope = peer.addressSet === undefined ? namespaces.ofNic : namespaces.ofAcl;
     const isEverywhere = peer.ipBlock !== undefined || peer.namespaceSelector !== undefined;
@@ -70,14 +73,14 @@ export class PeerSets {
   }
 }
 
-/** Each exception can cut a block into a hundred more. */
+/** Memoized, because each exception can split a block into a hundred subnets. */
 const subnetsOfBlock = memoize(({ cidr, except }: NonNullable<Peer['ipBlock']>) =>
   mergeSubnets([cidr], except),
 );
 
 /**
- * None where an entry is wrong: to leave that out could let through whom it was meant to stop. A large set takes a tenth of
- * a second, and is asked for at each launch.
+ * Returns undefined if any entry is invalid, because skipping it could admit a peer that it was meant to block. Memoized,
+ * because a large set takes 100 ms and is needed for every launch.
  */
 const subnetsOf = memoize((set: NetworkAddressSet) =>
   findBadEntry(set) === undefined ? mergeSubnets(set.spec.addresses ?? []) : undefined,

@@ -3,13 +3,13 @@ import type { CephCluster } from '../generated/ceph-cluster.ts';
 import type { CephDisk } from '../generated/ceph-disk.ts';
 import type { StoragePool } from '../generated/storage-pool.ts';
 
-/** Of the one CephCluster. */
+/** The name of the single CephCluster. */
 export const cephName = 'ceph';
 /** In `muster-system`, with the keys `mon` and `admin`. */
 export const cephKeysSecret = 'ceph-keys';
 export const defaultCopies = 3;
 
-/** A secret of cephx around 16 random bytes: its type (AES), a time that nobody reads, and its length. */
+/** Encodes 16 random bytes as a cephx secret, after its type (AES), an unused timestamp and the length. */
 export function encodeCephKey(random: Uint8Array): string {
   return Buffer.from([1, 0, ...Array<number>(8).fill(0), random.length, 0, ...random]).toString('base64');
 }
@@ -22,7 +22,7 @@ export function isCephReady(cluster: CephCluster | undefined): boolean {
   return isTrue(cluster?.status, 'Ready');
 }
 
-/** What keeps a member from leaving. */
+/** Returns the Ceph disks and monitors that prevent a member's removal. */
 export function listCephPartsOn(
   member: string,
   cluster: CephCluster | undefined,
@@ -30,7 +30,7 @@ export function listCephPartsOn(
 ): readonly string[] {
   const monitors = cluster?.status?.monitors ?? [];
   const { monitors: counted = [] } = cluster?.status?.report ?? {};
-  // Until the keeper has told Ceph, it counts on a monitor that has lost its seat. Whose that was, nobody knows any more.
+  // Ceph counts on a dropped monitor until the keeper removes it. Its member is no longer known, so it blocks every member.
   const unseated = counted.filter((name) => monitors.every((seat) => seat.name !== name));
   return [
     ...disks.filter(({ spec }) => spec.member === member).map(({ metadata }) => `disk ${metadata.name}`),
@@ -39,7 +39,10 @@ export function listCephPartsOn(
   ];
 }
 
-/** Why the data could not go to these disks alone; undefined when it could, as far as their number tells. */
+/**
+ * Returns why these disks alone are too few for the configured copies, or undefined. Checks only their number, not their
+ * size.
+ */
 export function findLackOfPlaces(
   cluster: CephCluster | undefined,
   disks: readonly CephDisk[],
@@ -67,7 +70,7 @@ export function findLackWithout(
   return others.length === disks.length ? undefined : findLackOfPlaces(cluster, others);
 }
 
-/** Of some voters, or monitors. */
+/** Whether `some` is a majority of `all` voters or monitors. */
 export function isMajority(some: number, all: number): boolean {
   return some > all / 2;
 }

@@ -14,7 +14,7 @@ export function parseSnapshotWord(word: string): SnapshotWord | undefined {
   return rest.length === 0 ? undefined : { instance, snapshot: rest.join('/') };
 }
 
-/** The object's name: two instances may have snapshots of the same name, and no instance has a dot in its own. */
+/** Returns the Snapshot's object name. Instances may have snapshots of the same name, and instance names contain no dots. */
 export function nameSnapshot({ instance, snapshot }: SnapshotWord): string {
   return `${instance}.${snapshot}`;
 }
@@ -37,7 +37,7 @@ export function selectSnapshots(all: readonly Snapshot[], kind: string): readonl
     .toSorted((a, b) => compareText(timeOf(a), timeOf(b)) || revisionOf(a) - revisionOf(b));
 }
 
-/** What it is called among those of its instance or volume. */
+/** Returns the snapshot's name without the prefix of its instance or volume. */
 export function shortNameOf({ metadata, spec: { of } }: Snapshot): string {
   const prefix = nameSnapshotOf(of, '');
   return metadata.name.startsWith(prefix) ? metadata.name.slice(prefix.length) : metadata.name;

@@ -2,23 +2,26 @@ import { instances, storageVolumes } from '../generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../generated/snapshot.ts';
 import type { OwnerReference } from '../meta.ts';
 
-/** What snapshots are taken of. */
+/** The kinds that can have snapshots. */
 export const snapshotSources = { Instance: instances, StorageVolume: storageVolumes } as const;
 
-/** For people. */
+/** Describes the source for messages. */
 export function nameSource({ kind, name }: SnapshotOf): string {
   return `${kind === 'Instance' ? 'instance' : 'volume'} "${name}"`;
 }
 
-/** The very object that a snapshot is of: another one of that name has other data. Absent until the controller has said it. */
+/**
+ * Returns the exact object that was snapshotted, because another one with its name has other data. Undefined until the
+ * controller has set the owner.
+ */
 export function findSource({ metadata, spec: { of } }: Snapshot): OwnerReference | undefined {
   return metadata.ownerReferences?.find(({ kind, name }) => kind === of.kind && name === of.name);
 }
 
-/** An instance may have the same name as the volume, and a snapshot of the same name, too. */
+/** The prefix avoids a clash with the snapshots of an instance that has the same name as the volume. */
 export function nameVolumeSnapshot(volume: string, snapshot: string): string {
   return `volume-${volume}.${snapshot}`;
 }
 
-/** The reason of a Snapshot that could be taken, but for another one of its `spec.group`. */
+/** The reason of a Snapshot that is only waiting for another one in its `spec.group`. */
 export const waitingForGroupReason = 'WaitingForGroup';

@@ -20,14 +20,14 @@ export interface Way {
 }
 
 interface Journey {
-  /** Absent: outside. */
+  /** Undefined means outside the cluster. */
   readonly from: TraceNic | undefined;
   readonly to: TraceNic | undefined;
   readonly source: string;
   readonly isForwarded: boolean;
 }
 
-/** What lies between two NICs, apart from their ACLs. */
+/** Returns the path between two NICs, ignoring their ACLs. */
 export function findWay(journey: Journey): Way {
   const { from, to, source } = journey;
   if (from === undefined) return { source, steps: to === undefined ? [] : enter(to, journey) };
@@ -45,7 +45,7 @@ export function findWay(journey: Journey): Way {
   return { source: out.source, steps: [...out.steps, ...enter(to, journey)] };
 }
 
-/** Between two networks that are not peers. */
+/** Returns the step that blocks traffic between two networks that are not peers, if any. */
 function findBorder(from: TraceNic, to: TraceNic): TraceStep | undefined {
   const both = [from, to];
   const closed = both.find(({ network }) => network.spec.namespaces !== undefined);
@@ -62,7 +62,7 @@ function refusalOf({ network }: TraceNic): 'dropped' | 'rejected' {
   return network.spec.type === 'ovn' ? 'dropped' : 'rejected';
 }
 
-/** Within the network of the second. */
+/** Returns the steps within the network of `to`. */
 function cross(from: TraceNic, to: TraceNic): readonly TraceStep[] {
   const { network, member } = to;
   const { type } = network.spec;
@@ -145,7 +145,7 @@ function changeBridges(from: TraceNic, to: TraceNic, { source, isForwarded }: Jo
   if (!isForwarded && off !== undefined) return { source, steps: [{ ...unrouted(off), place }] };
   const { hasNat, natAddress } = familySettings(from.network, source);
   const routed = { place, what: `routes it from ${nameOf(from)} to ${nameOf(to)}${hasNat ? ' (NAT)' : ''}` };
-  // The member that translates it has judged it before; another sees only what it has made of it.
+  // The member that does the NAT evaluates its ACLs before translating. Any other member sees only the translated source.
   const translated = natAddress ?? findNodeAddress(to.network, from.member, source);
   const isHidden = hasNat && !isForwarded && from.member !== to.member && spansMembers(to.network);
   const onward = cross({ ...from, isIsolated: false }, to);

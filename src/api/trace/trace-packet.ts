@@ -7,7 +7,7 @@ import { evaluatePacket, type Packet } from '../policy/evaluate-packet.ts';
 import { findWay, type TraceStep } from './find-way.ts';
 import type { TraceNic, TraceWorld } from './trace-world.ts';
 
-/** Up to the step that ends it, if one does. */
+/** The steps of a packet, up to the one that ends its path, if any. */
 export type Trace = readonly TraceStep[];
 
 interface Leg {
@@ -18,8 +18,8 @@ interface Leg {
 }
 
 /**
- * The way that the first packet of a connection would go, by the objects alone; one way for each target of a forward. NICs
- * that are not given are found by the packet's addresses, and who has none is outside.
+ * Computes the path of a connection's first packet from the objects alone, with one trace per target of a forward. NICs
+ * that are not given are looked up by the packet's addresses, and an address without a NIC is outside the cluster.
  */
 export function tracePacket(
   world: TraceWorld,
@@ -68,7 +68,7 @@ function arrive(to: TraceNic | undefined, { destination }: Packet): TraceStep {
     : { place, what: 'is not running', end: 'unreachable' };
 }
 
-/** An address of a network of ours that no NIC has. */
+/** Handles a destination that is in one of the cluster's subnets but belongs to no NIC. */
 function findNobody({ networks }: TraceWorld, { destination }: Packet): readonly TraceStep[] {
   const subnetsOf = ({ status }: (typeof networks)[number]) => [
     status?.ipv4Address ?? '',
@@ -134,7 +134,7 @@ function findForwarded(
           what: `forwards ${destination} to ${address}${entry?.targetPort === undefined ? '' : `, port ${entry.targetPort}`}`,
         },
       }));
-      // A member with a bridge of its own takes its own targets.
+      // If each member has its own bridge, a member prefers its local targets.
       const near = legs.filter(({ to }) => !spansMembers(network) && to?.member === from?.member);
       const nobody = {
         to: undefined,
@@ -147,7 +147,7 @@ function findForwarded(
   return undefined;
 }
 
-/** On a bridge that each member has by itself several may have the address: then the sender's neighbour is meant. */
+/** If each member has its own bridge, several NICs may have the address. The one on the sender's member is preferred. */
 function findNic({ nics }: TraceWorld, address: string, from?: TraceNic): TraceNic | undefined {
   const holders = nics.filter((nic) =>
     [...nic.addresses, ...nic.otherAddresses].some((one) => containsSubnet(one, address)),

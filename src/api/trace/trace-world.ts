@@ -34,7 +34,9 @@ interface NicSources {
   readonly ports: readonly NetworkPort[];
 }
 
-/** Of the instances that are placed. Where the cluster gives out no addresses, they are those that the instance shows. */
+/**
+ * Returns the NICs of all placed instances. If the cluster allocates no addresses, those in the instance's status are used.
+ */
 export function listTraceNics({ instances, networks, ports, profiles }: NicSources): readonly TraceNic[] {
   const [profileOf, networkOf, portOf] = [byKey(profiles), byKey(networks), byKey(ports)];
   return instances.flatMap((instance) => {
