@@ -16,7 +16,7 @@ export interface StreamedCommand extends Pick<Command, 'args' | 'program'> {
 const mostErrorBytes = 2_000;
 const environment = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL: 'C' };
 
-/** What the command writes, and then an error if it failed. It is killed when nobody reads on. */
+/** Yields the command's output, and then throws if the command failed. The command is killed if the caller stops reading. */
 export async function* readCommand(
   sessions: SessionRunner,
   command: StreamedCommand,
@@ -35,7 +35,10 @@ export async function* readCommand(
   if (failure !== undefined) throw failure;
 }
 
-/** Runs the command on what `feed` answers to its output. It fails with whichever side failed first, and has ended by then. */
+/**
+ * Runs the command with the input that `feed` generates from its output. Throws the first error of either side,
+ * after the command has exited.
+ */
 export async function feedCommand(
   sessions: SessionRunner,
   command: StreamedCommand,
@@ -55,7 +58,7 @@ export async function feedCommand(
       fed.resolve(undefined);
     }
   }
-  // A command that stops reading tells why by its exit.
+  // A broken pipe is ignored, because the command's exit reports the cause.
   pipeline(read(), stdin).catch(() => undefined);
   const succeeded = running.ended.then((failure) => {
     if (failure !== undefined) throw failure;
@@ -66,7 +69,7 @@ export async function feedCommand(
 interface Running extends AsyncDisposable {
   readonly session: Session;
   readonly signal: AbortSignal;
-  /** Answers what went wrong; never rejects. */
+  /** Resolves with the error, or undefined on success. Never rejects. */
   readonly ended: Promise<Error | undefined>;
 }
 
@@ -84,7 +87,7 @@ async function start(
       const code = /No space left|quota exceeded/.test(complaint) ? 'NoSpace' : 'CommandFailed';
       return new HostError(code, `${doing}: ${complaint || `${program} exited with ${exitCode}`}`);
     },
-    (error: unknown) => (signal.reason ?? error) as Error, // we throw nothing else
+    (error: unknown) => (signal.reason ?? error) as Error, // only Errors are thrown here
   );
   return {
     session,

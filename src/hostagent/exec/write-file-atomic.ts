@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 const draftSuffix = '.new';
 
-/** The file has its old or its new content, whole, whatever happens in between. */
+/** Replaces a file atomically: after a crash, it has either its old or its new content. */
 export async function writeFileAtomic(
   path: string,
   text: string,
@@ -14,7 +14,7 @@ export async function writeFileAtomic(
   await rename(draft, path);
 }
 
-/** Removes what a process left that was killed while it wrote. Nobody may be writing below the directory. */
+/** Removes the temporary files of writes that were interrupted. No write below the directory may be in progress. */
 export async function removeDrafts(directory: string): Promise<void> {
   for (const entry of await readdir(directory, { recursive: true, withFileTypes: true })) {
     if (entry.isFile() && [draftSuffix, '~'].some((end) => entry.name.endsWith(end)))

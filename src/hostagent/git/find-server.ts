@@ -9,7 +9,7 @@ import { isPublicAddress } from '../image/remote/is-public-address.ts';
 import { isBelow } from '../image/remote/open-url.ts';
 
 export interface GitServer {
-  /** Normalized, so that git parses it as we did. */
+  /** Normalized, so that git parses it the same way as the checks here. */
   readonly url: URL;
   /** The only addresses that git may use for the host name. Empty if the URL has an IP address. */
   readonly addresses: readonly string[];
@@ -17,7 +17,10 @@ export interface GitServer {
   readonly proxied?: { readonly isNamed: boolean };
 }
 
-/** A tenant chooses the url, and this host reaches more than they do (ADR 52): what is not public, an administrator has to name. */
+/**
+ * Resolves and validates the server. A tenant chooses the URL, and this host can reach more than the tenant (ADR
+ * 52), so a server that is not public must be listed by an administrator.
+ */
 export async function findServer({
   spec,
   secret,
@@ -32,7 +35,7 @@ export async function findServer({
     );
   }
   if (!usesProxy(url)) return { url, addresses: await findAddresses(url, isNamed, false) };
-  // Only the proxy needs to be able to resolve a server that an administrator has named.
+  // A server that an administrator has listed needs to be resolvable only by the proxy.
   if (!isNamed) await findAddresses(url, false, true);
   return { url, addresses: [], proxied: { isNamed } };
 }
@@ -63,7 +66,7 @@ async function findAddresses(url: URL, isNamed: boolean, isProxied: boolean): Pr
 
 function parseUrl(text: string): URL {
   const url = URL.parse(text);
-  // Of an ssh:// url the host is taken as it stands, and 0x7f.1 would pass for a name.
+  // The host of an ssh:// URL is not normalized, so an address such as 0x7f.1 would pass for a name.
   const host = url && URL.parse(`http://${url.hostname}`)?.hostname;
   if (url === null || typeof host !== 'string' || !['http:', 'https:', 'ssh:'].includes(url.protocol)) {
     throw new GitError('Misconfigured', `${text} is not an https, http or ssh URL`);
@@ -72,7 +75,7 @@ function parseUrl(text: string): URL {
   return url;
 }
 
-/** With this host's own list of names. */
+/** Uses the system resolver, which includes /etc/hosts. */
 const lookUpAsHost: typeof resolveName = (host) => lookup(host, { all: true });
 
 async function lookUp(host: string, resolve: typeof resolveName, advice: string): Promise<readonly string[]> {

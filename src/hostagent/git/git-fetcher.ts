@@ -18,7 +18,7 @@ const hostBuilders = ['kustomize', 'kubectl'].flatMap((name) => [
   `/usr/bin/${name}`,
 ]);
 
-/** Keeps no clone: it asks which commit is the newest, and fetches only one that is new, without its history. */
+/** Keeps no clone: it asks the server for the newest commit, and makes a shallow fetch only if that commit is new. */
 export function createGitFetcher(
   commands: CommandRunner,
   directory: string,
@@ -29,7 +29,7 @@ export function createGitFetcher(
     async fetch(request, signal) {
       const { spec, known } = request;
       if (known !== undefined && spec.commit === known) return undefined;
-      // What a process that was killed has left.
+      // Removes, once, the leftovers of an earlier process that was killed.
       await (clearing ??= rm(directory, { recursive: true, force: true }).catch(() => undefined));
       await mkdir(directory, { recursive: true, mode: 0o700 });
       const server = await findServer(request);
@@ -59,7 +59,7 @@ function refOf({ branch, tag }: GitRequest['spec']): string {
 }
 
 async function findNewest(jail: GitJail, url: string, ref: string): Promise<string> {
-  // The first is the commit behind a tag that is an object itself.
+  // The first name is the commit that an annotated tag points to.
   const names = [`${ref}^{}`, ref];
   const only = ref === 'HEAD' ? [] : [ref.startsWith('refs/tags/') ? '--tags' : '--heads'];
   const words = ['git', 'ls-remote', ...only, '--', url, ...names];

@@ -34,7 +34,7 @@ export interface GitJail extends AsyncDisposable {
 }
 
 export const limits = { packMiB: 64, outputMiB: 4, memoryMiB: 768, seconds: 60 };
-// Above the range that containers are usually given, and below what some programs take for negative.
+// Above the range that containers usually get, and below 2^31, from which some programs treat IDs as negative.
 const users = { first: 2_000_000_000, end: 2_100_000_000 };
 const authorities = `/etc/ssl/certs${hostAuthorities}`;
 const environment = [
@@ -125,7 +125,7 @@ function explain({ code, message, failed }: HostError, hidden: readonly string[]
   if (failed?.exitCode === undefined && message.includes('bytes of output'))
     return `it exceeds ${limits.outputMiB} MiB`;
   const said = hidden.reduce((text, secret) => text.replaceAll(secret, '***'), failed?.stderrTail ?? message);
-  // git says no more than this when the kernel has ended the process that writes the pack.
+  // git prints only this when the kernel kills the process that writes the pack, at the file size limit.
   if (
     /index-pack died of signal 25|invalid index-pack output/.test(said) &&
     !said.includes('error: object')
@@ -135,7 +135,7 @@ function explain({ code, message, failed }: HostError, hidden: readonly string[]
   if (said.includes('terminal prompts disabled')) return 'the server rejected the username or password';
   if (/returned error: 30\d/.test(said))
     return 'the server sent a redirect, which is not followed: use the target URL, which often ends with .git';
-  // How long git has tried, and kubectl's clock, would be news each time, and be written. Nobody knows our directory.
+  // Removes durations and kubectl's timestamps, which would change the status on every retry, and the jail's internal path.
   const lasting = said.replaceAll(/ after \d+ ms|E\d{4} [\d:.]+ +\d+ \S+\] |\/disk\/tree\//g, '');
   return briefLine(lasting.slice(-600), 600) || 'it failed without a message';
 }

@@ -22,7 +22,7 @@ type Run = (
 const kustomizations = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
 const mostCheckedOut = 10_000;
 
-/** The manifests of the directory in that commit; none where there is no such directory. */
+/** Returns the manifests in the directory at that commit, or none if the directory does not exist. */
 export async function readDirectory(
   jail: GitJail,
   commit: string,
@@ -51,7 +51,7 @@ export async function readDirectory(
         `the directory is a kustomization, and the leader has neither kustomize nor kubectl: ${advice}`,
       );
     }
-    // Bases may lie anywhere in the repository.
+    // The whole repository is checked out, because a kustomization's bases may be anywhere in it.
     const all = (await list()).filter(isFile);
     if (
       all.length > mostCheckedOut ||
@@ -66,7 +66,7 @@ export async function readDirectory(
       isBuilt: true,
     };
   }
-  // To pass over one would prune what it leads to.
+  // Symlinks and submodules are rejected, because skipping one would prune the objects behind it.
   const stranger = entries.find(
     (entry) => !isFile(entry) && isManifest(`${entry.file.slice(prefix.length)}.yaml`),
   );
@@ -111,7 +111,7 @@ async function readFiles(run: Run, entries: readonly Entry[]): Promise<GitConten
   return files;
 }
 
-/** Only ordinary files are written out: links and submodules are missing, and kustomize says so where it wants one. */
+/** Only regular files are checked out. If kustomize needs a symlink or a submodule, it reports that as missing. */
 async function build(
   run: Run,
   files: readonly Entry[],

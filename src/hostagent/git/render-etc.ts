@@ -1,10 +1,13 @@
 import { GitError, type GitRequest } from '../../api/cluster/git.ts';
 import type { GitServer } from './find-server.ts';
 
-/** Where the jail has the CAs of the host. */
+/** The path of the host's CA bundle in the jail. */
 export const hostAuthorities = '/ca-certificates.crt';
 
-/** The whole /etc of the jail, by name of file. Secrets are in these, and in no argument, which everybody on the host can read. */
+/**
+ * Returns the jail's /etc, by file name. Secrets go in these files, never in arguments, which every user of the
+ * host can read.
+ */
 export function renderEtc(
   { spec: { signedBy = [] }, secret }: Pick<GitRequest, 'secret' | 'spec'>,
   { url, addresses }: GitServer,
@@ -13,12 +16,12 @@ export function renderEtc(
   const isPgp = (key: string): boolean => key.startsWith('-----');
   return {
     passwd: `git:x:${user}:${user}::/disk:/bin/sh\n`,
-    // No name server: a second answer could be another one than that which was judged.
+    // No DNS: a second lookup could return another address than the one that was validated.
     'nsswitch.conf': 'passwd: files\nhosts: files\n',
     'host.conf': 'multi on\n',
     hosts: addresses.map((address) => `${address} ${url.hostname}\n`).join(''),
     gitconfig: renderConfig(url, secret),
-    // Goes before those of the repository: a file is what its bytes are.
+    // Overrides the repository's attributes, so that files are checked out byte for byte.
     attributes: '* -text -ident -filter -working-tree-encoding\n',
     'ca.crt': secret['ca.crt'] ?? '',
     'signers.asc': signedBy.filter(isPgp).join('\n'),
@@ -30,7 +33,7 @@ export function renderEtc(
   };
 }
 
-/** What would let somebody else in, in each form that git is given it. */
+/** Returns the credentials to redact from messages, in every encoding that git receives them in. */
 export function listHidden(secret: GitRequest['secret']): readonly string[] {
   const password = secret['password']?.trim() ?? '';
   return password === '' ? [] : [encodeLogin(secret), password];
@@ -91,6 +94,6 @@ function renderSsh(secret: GitRequest['secret']): Readonly<Record<string, string
       'for ssh://, spec.secretName must name a Secret with ssh-privatekey and known_hosts',
     );
   }
-  // Without the last line break ssh calls a key invalid.
+  // ssh rejects a key without a final newline.
   return { identity: `${key.trim()}\n`, known_hosts: knownHosts };
 }

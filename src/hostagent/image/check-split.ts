@@ -5,7 +5,7 @@ import { limitMemory } from '../exec/limit-memory.ts';
 
 const timeoutMs = 5 * 60_000;
 
-// With --ignore-zeros tar reads on behind the end of the archive, and so finds whatever follows it.
+// With --ignore-zeros, tar reads past the end of the archive, and so detects anything appended to it.
 const script = `
 case $(tar --list --file="$1" | grep -m 1 -o -E '^([.]/)*rootfs(/|[.]img$|$)') in
   *.img) echo virtual-machine; exit ;;
@@ -16,9 +16,9 @@ all=$(tar --list --ignore-zeros --file="$1" | wc -l) && [ "$all" = "$(tar --list
 `;
 
 /**
- * The digest of an image does not say where its first file ends, and all namespaces share what is stored under it. So whoever
- * brings a public image first must not be able to cut it in another place. `path` is the file that has the metadata.
- * Answers what a unified image is for.
+ * Checks that an image is split in the right place. Its digest does not cover the boundary between its two files, and all
+ * namespaces share the content stored under a digest, so the first importer of a public image must not be able to move that
+ * boundary. `path` is the file with the metadata. Returns the instance type of a unified image.
  */
 export async function checkSplit(
   commands: CommandRunner,

@@ -9,7 +9,7 @@ const magics: readonly (readonly [VolumeImage['compression'], string])[] = [
   ['squashfs', '68737173'],
 ];
 
-/** By the first `diskHeaderBytes`, as tar itself does where it may seek; names of files say nothing. */
+/** Detects the format from the first `diskHeaderBytes`, as tar does for a seekable file. File names are not reliable. */
 export function detectCompression(start: Buffer): VolumeImage['compression'] {
   const hex = start.toString('hex');
   return (

@@ -9,7 +9,7 @@ export interface PublishedMetadata {
   readonly templates?: readonly ImageTemplate[] | undefined;
 }
 
-/** A tarball with `metadata.yaml`, the first of an image's two files. JSON is YAML. */
+/** Returns a tarball with `metadata.yaml`, the first of an image's two files. The YAML is written as JSON. */
 export function describeMetadata({
   architecture,
   createdAtMs,

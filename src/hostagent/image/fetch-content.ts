@@ -29,8 +29,8 @@ export interface ContentRequest {
 const answerDeadlineMs = 15_000;
 
 /**
- * Asks a member for the `content` sub-resource of an object, and answers as soon as the stream begins. The
- * reader sets the pace; it also has to watch for a stream that stands still. The signal ends both.
+ * Requests an object's `content` subresource from a member, and returns as soon as the stream begins. The reader
+ * sets the pace, and must detect a stalled stream itself. The signal aborts both the request and the stream.
  */
 export async function fetchContent(
   { endpoint, resource, name, fromBytes, clock }: ContentRequest,

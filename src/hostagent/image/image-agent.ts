@@ -31,7 +31,7 @@ type Deps = ImageAgentDeps & ImportDeps;
 const resyncMs = 60_000;
 const progressEveryMs = 10_000;
 
-/** Imports, fetches and removes images, as the API wants them on this member. */
+/** Imports, fetches and removes images on this member, as the API requires. */
 export function createImageAgent(agentDeps: ImageAgentDeps): Reconcile {
   const deps: Deps = {
     ...agentDeps,
@@ -52,7 +52,7 @@ export function createImageAgent(agentDeps: ImageAgentDeps): Reconcile {
     const { digest } = stored.status ?? {};
     const local = digest === undefined ? undefined : await store.find(digest);
     const plan = planImage(stored, memberName, local !== undefined, mayTearDown(stored));
-    // One that has just brought it is about to end by itself, and somebody may wait for its word.
+    // Under `keep`, a job that has just imported the image ends by itself, and a client may be waiting for its result.
     if (plan !== 'import' && plan !== 'keep') await jobs.cancel(key);
     switch (plan) {
       case 'nothing':
@@ -62,7 +62,7 @@ export function createImageAgent(agentDeps: ImageAgentDeps): Reconcile {
       case 'fetch':
         return fetchFromPeer(deps, stored, signal);
       case 'keep': {
-        // It came by another way.
+        // The content arrived by another route, so a pending upload is acknowledged without being read.
         deps.takeUpload(key)?.settle?.();
         const told = await report(deps, stored, { name: memberName, state: 'Ready' }, local, signal);
         await removeUnwanted(deps, signal);
@@ -76,16 +76,16 @@ export function createImageAgent(agentDeps: ImageAgentDeps): Reconcile {
   };
 }
 
-/** One member after the other, in an order of chance, so that not all ask the same one. */
+/** Tries the members that have the image in random order, to spread the load. */
 async function fetchFromPeer(deps: ImageAgentDeps, stored: Image, signal: AbortSignal): Promise<WorkResult> {
   const { events, logger, memberName, random, store } = deps;
-  const { digest = '' } = stored.status ?? {}; // Without one, nothing is fetched.
+  const { digest = '' } = stored.status ?? {}; // A fetch is planned only if there is a digest.
   const holders = holdersOf(stored)
     .filter((name) => name !== memberName)
     .map((name) => ({ name, rank: random() }))
     .toSorted((a, b) => a.rank - b.rank);
   const failures: string[] = [];
-  // A further try does not hide why the last one failed; each such write would also bring on the next try at once.
+  // A retry does not report `Fetching`: that would hide the last error, and the write would trigger the next retry at once.
   const hasFailed = stored.status?.members?.find(({ name }) => name === memberName)?.state === 'Failed';
   let current = stored;
   for (const { name: member } of holders) {
@@ -102,7 +102,7 @@ async function fetchFromPeer(deps: ImageAgentDeps, stored: Image, signal: AbortS
       continue;
     }
     events.record(stored, 'Normal', 'Fetched', `fetched from ${member}, ${image.sizeBytes} bytes`);
-    // A write conflict here is no failed fetch: the image is here, and the next look tells so.
+    // A write conflict here is not a failed fetch: the image is stored, and the next reconcile reports it.
     await report(deps, current, { name: memberName, state: 'Ready' }, image, signal);
     return { recheckMs: resyncMs };
   }
@@ -112,7 +112,7 @@ async function fetchFromPeer(deps: ImageAgentDeps, stored: Image, signal: AbortS
   throw error;
 }
 
-/** Copies whose last object is gone, or has no use for this member. The cache may lag: the API itself is asked. */
+/** Removes content that no Image needs on this member. The cache may lag, so the API is queried first. */
 async function removeUnwanted(deps: Deps, signal: AbortSignal): Promise<void> {
   const { arrivals, clusterApi, images, logger, store } = deps;
   const { begun } = arrivals;
@@ -124,7 +124,7 @@ async function removeUnwanted(deps: Deps, signal: AbortSignal): Promise<void> {
   const wanted = digestsOf(deps, items);
   for (const digest of doomed.filter((one) => !wanted.has(one))) {
     await deps.keepTemplates(digest);
-    // It may bring this very content, which is then found here and not stored again. The next look knows.
+    // An import that has begun since may have found this content and not stored it again. The next reconcile decides.
     if (arrivals.begun !== begun) return;
     logger.info({ digest }, 'deleting an unused image');
     await store.remove(digest);

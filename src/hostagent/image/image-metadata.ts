@@ -32,7 +32,7 @@ export interface ImageTemplate {
 
 const textMap: Schema = { additionalProperties: { type: 'string' } };
 const templateSchema: Schema = { properties: { create_only: { type: 'boolean' }, properties: textMap } };
-/** Keeps `release: 22.10` as it is written. */
+/** The schema keeps a value such as `release: 22.10` a string. */
 const schema: Schema = {
   properties: { properties: textMap, templates: { additionalProperties: templateSchema } },
 };
@@ -44,12 +44,12 @@ const longestName = 256;
 const mostProperties = 100;
 const mostTemplates = 32;
 const longestTemplate = 65_536;
-/** tar runs it for each plain file, and for no link: one pass over the archive reads all templates. */
+/** tar runs this for each regular file and skips links, so one pass over the archive reads all templates. */
 const printFile = '--to-command=printf "%s " "${TAR_FILENAME##*/}"; base64 -w0; echo';
-/** The end of the year 9999: what is later has no form in RFC 3339. */
+/** The end of the year 9999. RFC 3339 cannot represent later dates. */
 const latestSeconds = 253_402_300_800;
 
-/** Reads `metadata.yaml` and the templates out of a tarball: one that has the root file system as well, or only this. */
+/** Reads `metadata.yaml` and the templates from a unified tarball or a metadata tarball. */
 export async function readImageMetadata(
   commands: CommandRunner,
   path: string,
@@ -89,7 +89,7 @@ function withText(template: ImageTemplate, lines: readonly string[]): ImageTempl
   );
 }
 
-/** Takes over what is text; anything else in it is for other programs. Templates are without their text yet. */
+/** Keeps only the string properties; other values are for other programs. The templates are returned without their text. */
 export function parseImageMetadata(text: string): ImageMetadata {
   const document = readYaml(text);
   const { architecture, creation_date: created, properties, templates } = document;

@@ -12,8 +12,8 @@ import { HostError } from '../exec/host-error.ts';
 export type CheckSize = (sizeBytes: number) => void;
 
 /**
- * Ends a download as soon as it exceeds the namespace's quota. The API server checks the reported size again, which
- * covers imports that run at the same time.
+ * Returns a check that ends a download as soon as it exceeds the namespace's quota. The API server checks the
+ * reported size again, which covers concurrent imports.
  */
 export async function readImageQuota(
   clusterApi: Pick<ClusterApi, 'list'>,

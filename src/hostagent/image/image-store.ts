@@ -70,10 +70,10 @@ export interface ImageStoreDeps {
   readonly directory: string;
 }
 
-/** Without the path: the data directory may be moved. */
+/** Omits the path, because the data directory may be moved. */
 type Manifest = Omit<StoredImage, 'file'> & Pick<VolumeImage, 'compression'>;
 
-/** A cloud image says nothing about itself; VMs are served on one architecture. */
+/** A plain cloud image has no metadata, and VMs are supported on only one architecture. */
 const ofPlainDisk: ImageMetadata = { architecture: 'x86_64', properties: {} };
 
 const draftPrefix = '.new-';
@@ -92,7 +92,7 @@ export function createImageStore(deps: ImageStoreDeps): ImageStore {
   async function find(digest: string): Promise<StoredImage | undefined> {
     try {
       const manifest = await readFile(join(pathOf(digest), manifestFile), 'utf8');
-      return fromManifest(pathOf(digest), JSON.parse(manifest) as Manifest); // written below
+      return fromManifest(pathOf(digest), JSON.parse(manifest) as Manifest); // this module wrote the file
     } catch (error) {
       if (systemCodeOf(error) === 'ENOENT') return undefined;
       throw hostErrorFrom(error, `reading image ${digest}`);
@@ -106,7 +106,7 @@ export function createImageStore(deps: ImageStoreDeps): ImageStore {
       if (!digestPattern.test(digest)) return undefined;
       const image = await find(digest);
       if (image === undefined) return undefined;
-      // Opened before the answer begins: it may be removed while it is read.
+      // The files are opened before the response begins, because the image may be removed while it is read.
       const names = image.metadataBytes === undefined ? [contentFile] : [metadataFile, contentFile];
       const files = await Promise.all(names.map((name) => open(join(pathOf(digest), name), 'r')));
       const starts = [fromBytes, Math.max(0, fromBytes - (image.metadataBytes ?? 0))];
@@ -118,7 +118,7 @@ export function createImageStore(deps: ImageStoreDeps): ImageStore {
 
     async list() {
       const names = await listDirectory(directory);
-      // A disk that is mounted here has a directory of its own, lost+found.
+      // Filters out lost+found, which exists if a disk is mounted here.
       return names.map((name) => `sha256:${name}`).filter((digest) => digestPattern.test(digest));
     },
 
@@ -129,13 +129,13 @@ export function createImageStore(deps: ImageStoreDeps): ImageStore {
       if (known !== undefined) return known;
       const receiving = (async () =>
         (await find(digest)) ?? (await receive(deps, source, digest, find, signal)))();
-      // Before anything is awaited: the next caller has to see it.
+      // Registered before any await, so that the next caller sees it.
       underway.set(digest, receiving);
       return receiving.finally(() => underway.delete(digest));
     },
 
     async remove(digest) {
-      // Renamed first, so that nobody finds half of it.
+      // Renamed first, so that a partly deleted image is never found.
       const doomed = join(directory, `${draftPrefix}${randomUUID()}`);
       try {
         await rename(pathOf(digest), doomed);
@@ -206,7 +206,7 @@ async function receive(
     await writeFileAtomic(join(draft, manifestFile), JSON.stringify(manifest));
     const target = pathIn(deps.directory, digest);
     await rename(draft, target).catch(async (error: unknown) => {
-      // The same content came by another way in the meantime.
+      // A concurrent import may have stored the same content.
       if ((await find(digest)) === undefined) throw error;
     });
     return fromManifest(target, manifest);
@@ -230,7 +230,7 @@ async function* readAll(files: readonly FileHandle[], starts: readonly number[])
   }
 }
 
-/** Refuses what would name another directory. */
+/** Rejects a malformed digest, which could name another directory. */
 function pathIn(directory: string, digest: string): string {
   const hex = digestPattern.exec(digest)?.[1];
   if (hex === undefined) throw new HostError('NotSupported', `using "${digest}" as a digest`);
@@ -238,8 +238,8 @@ function pathIn(directory: string, digest: string): string {
 }
 
 /**
- * What is stored is what was measured: the file is never read a second time to check it. The first `metadataBytes` go into a
- * file of their own.
+ * Hashes the bytes as it writes them, so the file need not be read again for verification. The first
+ * `metadataBytes` go into a separate file.
  */
 async function writeAndDigest(
   content: Readable,
@@ -252,7 +252,7 @@ async function writeAndDigest(
   let spaceBytes = 0;
   await using metadata =
     metadataBytes === 0 ? undefined : await open(join(directory, metadataFile), 'w', 0o600);
-  // Nobody else gets to the directory that it is in. Unpacking programs run as containers' root, and open what they are given.
+  // World-readable, because unpacking programs run as a container's root and reopen the file. Its directory is private.
   await using rest = await open(join(directory, contentFile), 'w', 0o644);
   await pipeline(
     content,
@@ -275,7 +275,9 @@ async function writeAndDigest(
   return { digest: `sha256:${hash.digest('hex')}`, sizeBytes };
 }
 
-/** How much may be written before somebody looks again. The database may lie on the same disk, and comes first. */
+/**
+ * Returns how many bytes may be written before the next check. Space is reserved for the database, which may share the disk.
+ */
 async function findFreeSpace(directory: string): Promise<number> {
   const { bavail, bsize } = await statfs(directory);
   const leftBytes = bavail * bsize - keptFreeBytes;

@@ -11,8 +11,8 @@ export interface ImportFile {
   readonly file: string;
 }
 
-// Whoever may put files there need not be who may read the host: a link would be read as root, and a named pipe would
-// be waited for.
+// A user who may put files there need not be allowed to read the host's files. A symlink would be followed as
+// root, and a named pipe would block.
 const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
 /** Opens a file in the namespace's own directory, or one that an earlier release shared with all namespaces. */

@@ -24,7 +24,7 @@ import {
 } from './rejected-sources.ts';
 import { report as notify, reportFailure } from './report-image.ts';
 
-/** Finds what the image comes from. `wantedDigest` chooses among several versions. */
+/** Opens the image's source. `wantedDigest` selects one of several versions. */
 export type OpenSource = (
   image: Image,
   wantedDigest: string | undefined,
@@ -33,7 +33,7 @@ export type OpenSource = (
 ) => Promise<ImageSource>;
 
 export interface ImageSource extends ContentSource, IdentifiedSource {
-  /** What the source says about the image. It overrides the properties in the image's own metadata. */
+  /** Properties from the source, which override those in the image's own metadata. */
   readonly properties?: Readonly<Record<string, string>> | undefined;
   /** The expected digest, if the source provides one. */
   readonly digest?: string | undefined;
@@ -56,7 +56,7 @@ export interface ImportDeps extends AgentTools {
   readonly rejections: Rejections;
 }
 
-/** Contents that are here to their last byte: what they are is wanted before any object says so. */
+/** Counts the imports whose content is fully received. That content must be kept although no Image refers to it yet. */
 interface Arrivals {
   begun: number;
   running: number;
@@ -68,9 +68,9 @@ interface Failure {
   readonly retryAtMs: number;
 }
 
-// Somebody may be about to put the file there.
+// The user may be about to copy the file there.
 const missingFileRecheckMs = 5_000;
-// What is done by then needs no word about its progress.
+// An import that finishes within this time reports no progress.
 const firstLookMs = 1_000;
 const progressEveryMs = 10_000;
 export const longestImportMs = 3 * 3_600_000;
@@ -81,7 +81,7 @@ const permanentRecheckMs = 3_600_000;
 export const mostReports = 5;
 const lastFileRetryMs = 60_000;
 
-/** Begins to bring the image from its source, or says how far that is. */
+/** Starts the import job, or reports its progress. */
 export async function importImage(
   deps: ImportDeps,
   stored: Image,
@@ -107,14 +107,14 @@ export async function importImage(
       return { recheckMs: progressEveryMs };
     }
     await jobs.cancel(key);
-    // What the last one has brought stands in the API, and perhaps not in the cache yet. That will wake us.
+    // The last job's result may be in the API but not yet in the cache. The cache update will trigger another reconcile.
     const current = await clusterApi.get(resource, stored.metadata, signal);
     if (!isSameRequest(stored, current) || current.status?.digest !== stored.status?.digest) return undefined;
     jobs.ensure(request, (reportProgress, until) => bring(deps, current, reportProgress, until));
     return { recheckMs: firstLookMs };
   } catch (error) {
     signal.throwIfAborted();
-    // What the API refuses, such as a write that came too late, is no failed import: it is tried again without a word.
+    // An API error, such as a write conflict, is not a failed import. It is retried without being reported.
     if (isApiError(error)) throw error;
     const isMissing = isHostError(error, 'NotFound');
     const retryMs =
@@ -193,7 +193,7 @@ export function addImage(
   return downloadUnlessRejected(rejections, { image: stored, source }, add, signal);
 }
 
-/** From its beginning to its end, no content is removed here. */
+/** Prevents the removal of any content on this member, from `begin` until it is disposed. */
 export function holdArrival(arrivals: Arrivals) {
   const own = { running: 0 };
   const begin = (): void => {
@@ -203,7 +203,7 @@ export function holdArrival(arrivals: Arrivals) {
   };
   return {
     begin,
-    /** The same source, with whose last byte it begins. */
+    /** Wraps the source so that `begin` is called after its last byte. */
     watch: (source: ImageSource): ImageSource => ({
       ...source,
       open: async (signal) => (await source.open(signal)).once('end', begin),
@@ -214,7 +214,7 @@ export function holdArrival(arrivals: Arrivals) {
   };
 }
 
-/** A namespace need not bring once more what another of its images is, such as the one that this is a copy of. */
+/** Reuses the content of another Image in the namespace, such as the original of a copy. Returns whether it did. */
 async function takeFromBeside(
   deps: ImportDeps,
   stored: Image,
@@ -234,7 +234,7 @@ async function takeFromBeside(
   const known = await deps.store.find(wanted);
   if (known === undefined || findWrongType(stored, known) !== undefined) return false;
   checkSize(known.sizeBytes);
-  // Those of a product are not stored with the content.
+  // The requirements of a remote's product are not stored with the content, so they come from the other Images.
   const requirements = twins.flatMap(({ status }) => Object.entries(pickRequirements(status?.properties)));
   const properties = { ...known.properties, ...Object.fromEntries(requirements) };
   await report(
@@ -247,7 +247,7 @@ async function takeFromBeside(
   return true;
 }
 
-/** Others have written into it meanwhile, which must not be for nothing. */
+/** Reports the finished import. Retries on a conflict, so that a concurrent write to the Image does not waste the import. */
 async function report(
   deps: ImportDeps,
   stored: Image,

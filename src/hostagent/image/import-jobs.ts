@@ -1,10 +1,10 @@
 import { parseKey } from '../../api/resource.ts';
 import { createJobs, type Jobs } from '../jobs.ts';
 
-// For each namespace: a server that keeps somebody waiting, or an archive, holds up nobody else's images.
+// The limit is per namespace, so that a slow server or archive does not delay other namespaces' images.
 const mostAtOnce = 2;
 
-/** Works on images, by their keys. Each namespace has turns of its own. */
+/** Runs image jobs by key, with a separate concurrency limit for each namespace. */
 export function createImportJobs(signal: AbortSignal): Jobs {
   const all = new Map<string, Jobs>();
   const jobsFor = (key: string): Jobs => {

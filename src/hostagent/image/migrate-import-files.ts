@@ -8,7 +8,7 @@ import { listDirectory } from '../exec/list-directory.ts';
 import { isSharedList, recordSharedFiles } from './shared-import-files.ts';
 
 const namespace = 'default';
-/** The temporary name of a file called "default", which has to make way for the directory. */
+/** The temporary name for a file called "default", whose name the directory needs. */
 const displacedName = '.default.migrating';
 
 /**
@@ -30,7 +30,7 @@ export async function migrateImportFiles(directory: string, logger: Logger): Pro
     });
   for (const name of files.keys()) {
     const file = join(directory, name);
-    // A file that stays fails only its own import, which is no reason to keep the member down.
+    // A file that cannot be moved fails only its own import, so the member still starts.
     await moveInto(target, file, name === displacedName ? namespace : name).catch((error: unknown) => {
       logger.warn(
         { file, cause: describeError(error) },

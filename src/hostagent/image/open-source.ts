@@ -52,7 +52,7 @@ export function createSourceOpener(deps: SourceDeps): OpenSource {
     const server = requireRemote(deps.web.listRemotes(), remote);
     if (server.spec.protocol === 'oci')
       return openRegistrySource(deps, { image, server, digest }, report, signal);
-    // It stays what it was, whichever member looks for it later.
+    // The recorded architecture takes precedence, so that it stays the same whichever member updates the image.
     const architecture = toDebianArchitecture(image.status?.architecture ?? deps.architecture);
     const type = image.spec.type ?? 'container';
     const wanted = { remote: server, alias, architecture, digest, type, current: image.status?.digest };
@@ -142,7 +142,7 @@ function requireRemote(remotes: readonly ImageRemote[], name: string): ImageRemo
   throw new HostError('NotSupported', `ImageRemote ${name} not found; available: ${names}`);
 }
 
-/** All of them as one stream. */
+/** Concatenates the files into one stream. */
 function openFiles(
   web: Web,
   files: readonly WantedFile[],

@@ -6,7 +6,7 @@ import { HostError, isHostError } from '../exec/host-error.ts';
 import type { Content } from './fetch-content.ts';
 import type { ContentSource } from './image-store.ts';
 
-/** Asks a member for the content of an image, from that byte on. */
+/** Requests an image's content from a member, starting at `fromBytes`. */
 export type FetchContent = (
   member: string,
   image: ObjectName,
@@ -28,10 +28,10 @@ const progressEveryMs = 10_000;
 const stalledAfterMs = 30_000;
 const resumeMs = 1_000;
 const mostCuts = 20;
-// Another member may have it, too.
+// The limit of attempts without progress. It is low, because another member may have the image too.
 const mostInVain = 3;
 
-/** What another member has of an image. After a cut it goes on from there: the digest shows whether the pieces fit. */
+/** Reads an image from another member, and resumes after a broken connection. The digest verifies the joined pieces. */
 export function peerSource(deps: PeerDeps, stored: Image, member: string): ContentSource {
   return {
     description: `member ${member}`,
@@ -59,7 +59,7 @@ async function* receiveAll(deps: PeerDeps, fetch: Fetch, signal: AbortSignal): A
   }
 }
 
-/** Until its end, or until it is cut off. */
+/** Reads from one connection, until the content ends or the connection breaks. */
 async function* receive(
   { clock, fetchContent, logger }: PeerDeps,
   fetch: Fetch,

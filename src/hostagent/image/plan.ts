@@ -7,7 +7,7 @@ import {
   holdersOf,
 } from '../../api/image/image-source.ts';
 
-/** What this member does next about one image. */
+/** This member's next action for one image. */
 export type ImagePlan = 'fetch' | 'import' | 'keep' | 'nothing' | 'remove';
 
 export function planImage(
@@ -28,18 +28,18 @@ function planArrival(image: Image, memberName: string, isSource: boolean): Image
   const { status = {} } = image;
   const hasHolder = holdersOf(image).some((name) => name !== memberName);
   if (status.digest !== undefined && hasHolder) return 'fetch';
-  // The file may still be there when the source member's copy was lost and nobody else has one.
+  // If the source member has lost its copy and no other member has one, the original source may still exist.
   if (isSource) return 'import';
   return status.digest === undefined ? 'nothing' : 'fetch';
 }
 
 const retryUpdateMs = 15 * 60_000;
 
-/** Whether this member has to ask the remote for a newer version now. An interval of 0 leaves that to people. */
+/** Whether this member should check for a newer version now. An interval of 0 disables automatic checks. */
 export function isUpdateDue(image: Image, memberName: string, nowMs: number, intervalMs: number): boolean {
   const { metadata, spec, status = {} } = image;
   if (importerOf(image) !== memberName || metadata.deletionTimestamp !== undefined) return false;
-  // Only the member of a snapshot can read it, and the controller makes that one the importer.
+  // Only a snapshot's member can read it, so this waits until the controller has made that member the importer.
   const isImporterKnown =
     spec.source.snapshot === undefined ||
     findCondition(status, 'Ready')?.observedGeneration === metadata.generation;

@@ -23,7 +23,7 @@ export interface PublishDeps {
   readonly templates: Pick<KeptTemplates, 'find'>;
 }
 
-/** An image with the disk of a snapshot on this host, as two files: what is said of it, and its root file system. */
+/** Creates an image source from a snapshot on this host, as two files: the metadata and the root file system. */
 export async function publishSnapshot(
   deps: PublishDeps,
   namespace: string,
@@ -76,7 +76,7 @@ export async function publishSnapshot(
   };
 }
 
-/** It is the same system still, as far as anybody knows. */
+/** Returns the status of the instance's Image. The snapshot is assumed to still contain the same operating system. */
 function findOrigin(
   { instances, images }: PublishDeps,
   namespace: string,

@@ -6,7 +6,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { isHostError } from '../exec/host-error.ts';
 import { NotFetchedError } from './not-fetched-error.ts';
 
-/** What was downloaded is unusable, and would be again. */
+/** The downloaded content is unusable, and downloading it again would not help. */
 export class PermanentFailure extends Error {
   override readonly name = 'PermanentFailure';
 }

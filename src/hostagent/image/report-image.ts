@@ -4,7 +4,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { commitDraft, say, withoutPart, withPart, type AgentTools } from '../agent-tools.ts';
 import type { StoredImage } from './image-store.ts';
 
-/** Writes what went wrong, and an Event when it is news. */
+/** Writes the failure to the status, and records an Event if the message has changed. */
 export async function reportFailure(
   deps: AgentTools,
   stored: Image,
@@ -28,7 +28,7 @@ export async function reportFailure(
   );
 }
 
-/** Writes what this member has of it, and what the image is where nobody has said so yet. */
+/** Writes this member's entry, and also the image's details if the status has no digest yet. */
 export async function report(
   deps: AgentTools,
   stored: Image,
@@ -46,7 +46,7 @@ export async function report(
   return commitDraft(deps, resource, stored, draft, signal);
 }
 
-/** Every field is named, also what this version lacks: nothing of an earlier one may stay. */
+/** Sets every field, even to undefined, so that no value of an earlier version remains. */
 export function describeContent(image: StoredImage): ImageStatus {
   const { digest, sizeBytes, metadataBytes, architecture, createdAt, properties } = image;
   const templates = image.templates?.map(({ path }) => path);

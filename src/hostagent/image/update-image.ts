@@ -21,7 +21,10 @@ export interface UpdateDeps extends ImportDeps {
   readonly updateIntervalMs: () => number;
 }
 
-/** Looks for a newer version when that is due; true while it does. The old one serves until the new one is here and checked. */
+/**
+ * Checks for a newer version if due, and returns true while that runs. The old version is used until the new one
+ * is verified.
+ */
 export async function updateImage(deps: UpdateDeps, stored: Image, signal: AbortSignal): Promise<boolean> {
   const { clock, clusterApi, jobs, memberName, updateIntervalMs, wake } = deps;
   const isDue = (image: Image): boolean => isUpdateDue(image, memberName, clock.now(), updateIntervalMs());
@@ -41,7 +44,7 @@ export async function updateImage(deps: UpdateDeps, stored: Image, signal: Abort
     await commitDraft(deps, resource, stored, draft, signal);
     return true;
   }
-  // The result of the last look may not be in the cache yet.
+  // The result of the last check may not be in the cache yet.
   const current = await clusterApi.get(resource, stored.metadata, signal);
   if (current === undefined || !isDue(current)) return false;
   jobs.ensure(request, (notify, until) => bringNewest(deps, current, notify, until));
@@ -78,7 +81,7 @@ async function bringNewest(
   }
 }
 
-/** False when the Image has become another, or wants something else by now. */
+/** Reports the result of an update. Returns false if the Image was deleted or replaced, or its spec has changed. */
 async function report(
   deps: UpdateDeps,
   { metadata, spec }: Image,
@@ -98,7 +101,7 @@ async function report(
       ...draft.status,
       checkedAt: formatTimestamp(clock.now()),
       refreshed: spec.refresh,
-      // What the others have is no copy of this version: they fetch it from here, and say so again.
+      // The other members have the old version. They fetch the new one from here, and then add their entries again.
       ...(newer && { ...describeContent(newer), members: [{ name: memberName, state: 'Ready' }] }),
     };
     say(draft, draft.status, 'UpToDate', saying, clock.now());

@@ -30,7 +30,7 @@ export function createUploads(clock: Clock): Uploads {
       offers.set(key, offered);
       for (const report of listeners) report(key);
       const cancel = clock.after(patienceMs, () => {
-        // It was taken, and what is offered now is somebody else's.
+        // This upload has been taken, so any current offer belongs to another client.
         if (offers.get(key) !== offered) return;
         offers.delete(key);
         settle(new HostError('Busy', `importing ${key}: this member is not expecting an upload`));

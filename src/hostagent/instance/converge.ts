@@ -62,7 +62,7 @@ const steps: readonly ((deps: ConvergeDeps, pass: Pass, signal: AbortSignal) => 
   initializeStoppedDisk,
 ];
 
-// Define, start, and one more to verify the result.
+// One round to define, one to start, and one to verify the result.
 const roundsMax = 3;
 const joinedRecheckMs = 200;
 
@@ -100,7 +100,7 @@ export async function converge(
     pass.observed = await driver.observe(hostName, signal);
   updateBootOrder(deps, pass);
   const recheckMs = await reportStatus(deps, pass, failure, signal);
-  // The queue's own backoff decides when a failure is tried again.
+  // Rethrown, so that the queue's backoff schedules the retry.
   if (failure !== undefined) throw failure as Error;
   return { recheckMs: joinedDisk === undefined ? recheckMs : Math.min(recheckMs, joinedRecheckMs) };
 }
@@ -117,7 +117,7 @@ async function observeInstance(deps: StrayDeps, pass: Pass, signal: AbortSignal)
     return isFree;
   };
   const isFree = await look();
-  // Also one that is deleted, and whose disk could not be reached then.
+  // Also detects a deleted instance whose disk could not be reached at the time.
   const hasOthers = strays.has(hostName) || (await records.listOf(hostName)).some((other) => other !== id);
   if (isFree && !hasOthers) return;
   await lookAfterStrays(deps, hostName, stored, signal);
@@ -147,7 +147,8 @@ async function updateLifecycle({ readHostBoot }: LifecycleDeps, pass: Pass): Pro
 /** Sets `pass.rootfs` if the disk is ready, and otherwise its progress or the reason why it is blocked. */
 async function prepareRootDisk(deps: RootDiskDeps, pass: Pass, signal: AbortSignal): Promise<void> {
   if (pass.resolution.kind !== 'resolved') return;
-  // A VM that has moved live runs with the disks that it has open. A start, or a change to them, has to wait.
+  // A live-migrated VM keeps running on the disks that it has open. A start or a disk change waits until the
+  // source releases them.
   if (pass.disk?.joined !== undefined) {
     if (pass.observed?.state === 'Running') pass.rootfs = pass.disk.joined.rootfs;
     else pass.progress = awaitingRelease;

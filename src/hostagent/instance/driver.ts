@@ -34,8 +34,8 @@ export interface InstanceDriver {
   readUsage(name: string): Promise<InstanceUsage | undefined>;
 
   /**
-   * Gives a defined instance the values of its inputs, before a start and whenever they may have changed. They are kept on a
-   * tmpfs only. Undefined discards them, for an instance that has stopped.
+   * Gives a defined instance the values of its inputs, before a start and whenever they may have changed. They
+   * are stored only on a tmpfs. Pass undefined to discard them after the instance has stopped.
    */
   supply(name: string, values: InputValues | undefined, signal: AbortSignal): Promise<void>;
 
@@ -98,7 +98,7 @@ export interface MachineMemory {
   isLeaving(name: string): boolean;
   /**
    * Kills the VM if the `send` of this `run` completed, and the VM has not run since and is not overdue. Returns
-   * whether it ended that way.
+   * whether the VM was ended in this way.
    */
   endSent(name: string, run: string, signal: AbortSignal): Promise<boolean>;
   /** Replaces a defined VM's disk and memory with what the source sends. The VM is then frozen, with its NICs disconnected. */
@@ -138,7 +138,9 @@ export interface LogOptions {
 
 /** Paths are absolute, as the instance sees them. */
 export type FileWork =
-  /** A `FileEntry` in the form that `parseFileEntry` reads, closed by a NUL; then the bytes or, of a directory, one for each entry. */
+  /**
+   * Outputs a NUL-terminated `FileEntry` (see `parseFileEntry`), then the file's bytes or a `FileEntry` per directory entry.
+   */
   | { readonly action: 'get'; readonly path: string }
   /** Like `get`, but a symlink is not followed, and its bytes are its target. */
   | { readonly action: 'look'; readonly path: string }
@@ -146,19 +148,19 @@ export type FileWork =
   | { readonly action: 'symlink'; readonly path: string; readonly target: string }
   /** SFTP on standard input and output. */
   | { readonly action: 'sftp'; readonly path: '/'; readonly isReadOnly: boolean }
-  /** Standard input becomes the file, as a whole or not at all. `update` and `mkdir` keep the owner and mode of what exists. */
+  /** Writes standard input to the file atomically. `update` and `mkdir` keep the owner and mode of an existing entry. */
   | {
       readonly action: 'mkdir' | 'put' | 'update';
       readonly path: string;
       readonly owner: FileOwner;
-      /** The IDs of `owner` that must be set. Any other is skipped if it cannot be. */
+      /** The IDs of `owner` that must be set. A failure to set any other is ignored. */
       readonly required?: readonly ('group' | 'user')[];
       readonly makesParents: boolean;
     }
   | { readonly action: 'delete'; readonly path: string; readonly isRecursive: boolean }
-  /** As a tar archive. */
+  /** Outputs a tar archive. */
   | { readonly action: 'pack'; readonly path: string }
-  /** Into this directory, which is made; all of it can be given to one owner. The mode is for regular files only. */
+  /** Unpacks into this directory, and creates it. `owner` applies to all entries, but its mode only to regular files. */
   | { readonly action: 'unpack'; readonly path: string; readonly owner?: Partial<FileOwner> };
 
 export interface FileOwner {
@@ -168,21 +170,21 @@ export interface FileOwner {
 }
 
 export type InstanceStep =
-  /** Writes down what the instance is. Takes effect at its next start. */
+  /** Stores the instance's definition, which takes effect at its next start. */
   | { readonly action: 'define'; readonly spec: InstanceSpec }
-  /** Resolves when its first process runs; it stays up when this process ends. */
+  /** Resolves when the instance's first process runs. The instance outlives musterd. */
   | {
       readonly action: 'start';
       readonly name: string;
       readonly attachments: Attachments;
-      /** Of a container, in place of its `cloudInit`. Empty if its disk has a complete seed. */
+      /** For a container: replaces its `cloudInit`. Empty if its disk has a complete seed. */
       readonly cloudSeed?: CloudSeed;
-      /** Of a container: see `exitCode` of the observation. */
+      /** For a container: see `InstanceObservation.exitCode`. */
       readonly recordsExit?: true;
     }
-  /** Has what runs keep the limits that are written down. */
+  /** Applies the stored limits to the running instance. */
   | { readonly action: 'update'; readonly name: string }
-  /** Gives a device to what runs; it has it again after a reboot of its own. */
+  /** Hot-plugs a device, which stays attached when the guest reboots. */
   | {
       readonly action: 'plug';
       readonly name: string;
@@ -190,10 +192,10 @@ export type InstanceStep =
       readonly attachments: readonly Attachment[];
     }
   | { readonly action: 'unplug'; readonly name: string; readonly device: DeviceSpec }
-  /** None of its processes gets any further until it is thawed. */
+  /** Suspends all of the instance's processes until it is thawed. */
   | { readonly action: 'freeze'; readonly name: string }
   | { readonly action: 'thaw'; readonly name: string }
-  /** Asks it to shut down, and does not wait. One that is frozen is thawed for that. */
+  /** Requests a shutdown without waiting for it. A frozen instance is thawed first. */
   | { readonly action: 'requestStop'; readonly name: string }
   | { readonly action: 'kill'; readonly name: string }
   /** Leaves no process, mount, interface, cgroup or file. Refuses a running instance as `InUse`. */
@@ -224,7 +226,7 @@ export interface InstanceSpec extends InputsSpec, KernelSpec {
   /** Unique on this host: see `instanceHostName`. */
   readonly name: string;
   readonly uid: string;
-  /** Rises with each placement; a host never starts an instance for an epoch older than it has seen. */
+  /** Increases with each placement. A host never starts an instance with an older epoch than it has seen. */
   readonly epoch: number;
   readonly hostname: string;
   /** Absolute path of the root file system. */
@@ -255,7 +257,10 @@ export interface InstanceSpec extends InputsSpec, KernelSpec {
   readonly guestData?: GuestData;
 }
 
-/** Where an instance's inputs come from. It is written to the host's disk, so the values travel apart, as `InputValues`. */
+/**
+ * The sources of an instance's inputs. This is written to the host's disk, so the values are passed separately
+ * as `InputValues`.
+ */
 export interface InputsSpec {
   readonly env?: readonly InstanceEnv[];
   readonly envFrom?: readonly InstanceEnvFrom[];
@@ -284,7 +289,7 @@ export interface InputFile {
   readonly gid: number;
 }
 
-/** In LXD's keys. */
+/** Uses LXD's configuration keys. */
 export interface GuestData {
   readonly config: Readonly<Record<string, string>>;
   readonly devices: Readonly<Record<string, Readonly<Record<string, string>>>>;
@@ -357,7 +362,7 @@ export interface InstanceObservation {
   readonly runsWith?: InstanceSpec;
   /** A container was started with a cloud-init seed, whether or not its spec has `cloudInit`. */
   readonly hasCloudSeed?: true;
-  /** Of a stopped container that was started with `recordsExit`. 0 after a poweroff, and 128 plus the signal that killed it. */
+  /** Set for a stopped container that was started with `recordsExit`: 0 after a poweroff, or 128 plus the fatal signal. */
   readonly exitCode?: number;
   /** A running VM lacks some of its `spec.files`, or their latest content. `failure` is that of the last attempt. */
   readonly pendingFiles?: { readonly failure: string | undefined };

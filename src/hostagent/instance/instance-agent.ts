@@ -69,7 +69,7 @@ const deletionSteps: readonly Step[] = [
   removeDeleted,
 ];
 
-/** Makes this host match one instance that is placed on it. */
+/** Reconciles one instance that is placed on this member. */
 export function createInstanceAgent(deps: InstanceAgentDeps): Reconcile {
   return async (key, signal) => {
     deps.ownReports.forget(key);
@@ -106,7 +106,7 @@ function mayRemove({ informers, memberName }: InstanceAgentDeps, { metadata }: I
   return metadata.finalizers?.includes(instanceFinalizer) === true;
 }
 
-/** From another cluster. */
+/** Whether the instance is being live-migrated here from another cluster. */
 function isComingLive(instance: Instance | undefined): boolean {
   return isWanted(instance) && findLiveRequest(instance)?.step === 'Receive' && !isHeldStill(instance);
 }

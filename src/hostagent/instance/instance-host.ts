@@ -29,7 +29,7 @@ export interface AppArmorSupport {
 
 export const appArmorDirectory = '/sys/kernel/security/apparmor';
 
-/** Which hierarchy a controller is in; absent when the kernel offers none. */
+/** The cgroup version of each controller. Absent if the kernel does not offer that controller. */
 export interface CgroupControllers {
   readonly cpu?: 'v1' | 'v2';
   readonly cpuset?: 'v1' | 'v2';
@@ -41,7 +41,7 @@ export interface CgroupControllers {
 
 const seccompProfile = '/usr/share/lxc/config/common.seccomp';
 
-/** Finds out once what this host offers to containers. */
+/** Detects, once, the host features that containers depend on. */
 export async function readInstanceHost(): Promise<InstanceHost> {
   const [subuid, subgid, mounts, unified, appArmor, cpus] = await Promise.all([
     readText('/etc/subuid'),
@@ -108,6 +108,6 @@ async function readText(path: string): Promise<string> {
   try {
     return await readFile(path, 'utf8');
   } catch {
-    return ''; // not there on this kind of host, which is an answer
+    return ''; // the file does not exist on hosts without that feature
   }
 }

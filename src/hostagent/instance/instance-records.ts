@@ -40,17 +40,17 @@ export interface DiskRecord {
   readonly joined?: JoinedDisks | undefined;
 }
 
-/** The disks of a VM that a live move has brought, for as long as its source may still have the shared ones open. */
+/** The disks of a VM that arrived by a live move, while the source may still have the shared ones open. */
 export interface JoinedDisks {
   /** The `status.move.attempt`. The memory of any other attempt does not fit the disks. */
   readonly attempt: string;
   readonly atMs: number;
   readonly rootfs: string;
-  /** As they will be once they are this member's. */
+  /** The volumes as they will be once this member owns them. */
   readonly volumes: readonly StorageVolume[];
 }
 
-/** A record that is there and cannot be understood. It still says that something was made. */
+/** `unreadable` is a record that exists but is corrupt. It still proves that something was created. */
 export type FoundRecord = InstanceRecord | 'unreadable';
 
 /** Records by instance ID, which is also the volume's name. The ID contains the uid, so instances with the same name differ. */
@@ -68,7 +68,7 @@ export interface InstanceRecords {
 
 export function createInstanceRecords(directory: string, logger: Pick<Logger, 'warn'>): InstanceRecords {
   const store = createRecordStore<InstanceRecord>(join(directory, 'instances'));
-  // We are their only writer: the directory is listed once.
+  // This process is the only writer, so the directory is listed only once.
   const listIds = readOnce(async () => new Set(await store.list()));
 
   async function get(id: string): Promise<FoundRecord | undefined> {
@@ -101,7 +101,7 @@ export function createInstanceRecords(directory: string, logger: Pick<Logger, 'w
     },
     async put(record, hostName) {
       const id = volumeName(hostName, record.uid);
-      // As it is read again: without what is undefined.
+      // Compared after a JSON round trip, which drops undefined fields.
       if (isDeepStrictEqual(await get(id), JSON.parse(JSON.stringify(record)))) return;
       await store.put(id, record);
       (await listIds()).add(id);
@@ -118,7 +118,9 @@ function isRecord(value: unknown): value is InstanceRecord {
   return typeof record?.uid === 'string' && typeof record.object?.metadata === 'object';
 }
 
-/** What it takes to bring an object back: its request, and the status that no other look can find out. */
+/**
+ * Keeps what is needed to recreate the object: its metadata, its spec, and the status fields that cannot be observed again.
+ */
 export function rememberObject({ apiVersion, kind, metadata, spec, status }: Instance): Instance {
   const {
     managedFields: _managedFields,
@@ -132,7 +134,7 @@ export function rememberObject({ apiVersion, kind, metadata, spec, status }: Ins
   return { ...{ apiVersion, kind, metadata: kept, spec }, status: { member, epoch, type, sharedPool } };
 }
 
-/** The object as it was, for who wants it back. */
+/** Rebuilds the Instance object from its record. */
 export function restoreObject({ object, disk }: InstanceRecord): Instance {
   return { ...object, status: { ...object.status, imageDigest: disk?.imageDigest } };
 }

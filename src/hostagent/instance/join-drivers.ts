@@ -2,7 +2,7 @@ import { HostError } from '../exec/host-error.ts';
 import type { InstanceDriver } from './driver.ts';
 import type { MachineDriver } from './qemu/qemu-driver.ts';
 
-/** Containers and VMs as one driver. A name is of one kind at a time, which its definition decides. */
+/** Combines the container and VM drivers. A name belongs to one of them at a time, depending on its definition. */
 export function joinDrivers(containers: InstanceDriver, machines: MachineDriver): InstanceDriver {
   const of = (name: string): InstanceDriver | MachineDriver => (machines.has(name) ? machines : containers);
   const lacking = (name: string, what: string): Promise<never> =>

@@ -2,7 +2,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 
-/** An instance's name on this host. Neither part can hold an underscore. */
+/** Returns an instance's name on this host. Neither the namespace nor the name can contain an underscore. */
 export function instanceHostName(namespace: string, name: string): string {
   return `${namespace}_${name}`;
 }
@@ -19,17 +19,19 @@ export function parseInstanceHostName(
   return { namespace, name };
 }
 
-/** Carries the uid: a volume of an earlier instance of the same name must never be taken for this one's. */
+/**
+ * Includes a hash of the UID, so that the volume of an earlier instance with the same name is never mistaken for this one's.
+ */
 export function volumeName(hostName: string, instanceUid: string): string {
   return `${hostName}_${sha256Hex(instanceUid).slice(0, 12)}`;
 }
 
-/** In the place of an instance's name on this host, and never one: those have no more than two parts. */
+/** A StorageVolume's counterpart of `instanceHostName`. It has three parts, so it cannot collide with an instance's name. */
 export function storageVolumeName(namespace: string, name: string): string {
   return `volume_${namespace}_${name}`;
 }
 
-/** The instance's name on this host. */
+/** Returns the owning instance's name on this host. */
 export function ownerOfVolume(name: string): string {
   return name.replace(/_[^_]*$/, '');
 }

@@ -16,7 +16,7 @@ export interface Pass {
   plan: InstancePlan;
   /** See `findHold`. */
   readonly hold?: string | undefined;
-  /** Takes the place of these fields of the status, and is written with the next report. */
+  /** Overrides these fields of the status, and is written with the next report. */
   lifecycle?: Lifecycle;
   /** Absent if the instance has no inputs, and runs with none. */
   inputs?: ResolvedInputs;

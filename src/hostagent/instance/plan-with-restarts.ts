@@ -34,10 +34,13 @@ interface Looked {
   readonly lifecycle?: Lifecycle | undefined;
 }
 
-// Of one of which we do not know what its spec says.
+// Used when the instance's spec cannot be resolved.
 const usualStopGraceMs = 30_000;
 
-/** The plan for what is known now. Without a resolution, what was written down last still can be stopped. */
+/**
+ * Plans from the current facts. If the spec cannot be resolved, it uses the stored definition, so the instance
+ * can still stop.
+ */
 export function planWithRestarts(
   { clock, restarts }: PlanDeps,
   { stored, hostName, disk, resolution, observed, hold, lifecycle }: Looked,
@@ -52,7 +55,7 @@ export function planWithRestarts(
   const restart = isUp ? findRestart(stored, observed) : undefined;
   const desired: DesiredInstance = {
     spec: isUp && !mayRefuseStop(stored) ? withoutTiedMemory(spec, observed.runsWith) : spec,
-    // Nothing is started whose parts are not there; what runs goes on.
+    // An instance with missing dependencies is not started, but keeps running if it already runs.
     isRunning:
       restart === undefined &&
       !(isUp && findLivenessFailure(stored, observed) !== undefined) &&
@@ -68,7 +71,7 @@ export function planWithRestarts(
   return planInstance(desired, observed, clock.now());
 }
 
-/** The Operation that asks to end this run. The next run has another name, so it is carried out once. */
+/** Returns the Operation that asks to restart the observed run. The next run has another name, so it applies only once. */
 export function findRestart(
   { status }: Instance,
   observed: InstanceObservation | undefined,
@@ -102,12 +105,12 @@ export function isWantedUp({
   return shouldRun(withLifecycle({ stored, lifecycle })) && !isHeld(stored) && hold === undefined;
 }
 
-/** Only that of its owner: an evacuation would wait for ever. */
+/** Only a stop that the owner requested may be refused. An evacuation would wait forever. */
 function mayRefuseStop(stored: Instance): boolean {
   return !shouldRun(stored) && !isHeld(stored) && !isStopForced(stored);
 }
 
-/** For people, and without numbers that change with every look. */
+/** Returns a status message, without numbers that would change on every reconcile. */
 export function describeWait(
   { clock, restarts }: PlanDeps,
   { observed, plan, resolution, stored }: Looked,
@@ -137,7 +140,7 @@ export function stopGraceOf(resolution: Resolution): number {
   return resolution.kind === 'resolved' ? resolution.parts.stopGraceMs : usualStopGraceMs;
 }
 
-/** Stopped, started once in this boot of the host, and nobody asked it to stop. */
+/** Whether the instance was started since the host booted, and has stopped without a stop request. */
 export function hasEndedByItself(
   observed: InstanceObservation | undefined,
 ): observed is InstanceObservation & { readonly startedAtMs: number } {
@@ -159,7 +162,7 @@ function noteExit(
   return restarts.noteExit(observed.uid, observed.startedAtMs, clock.now());
 }
 
-/** Of what runs, the devices that are not ready now stay as they are. */
+/** Builds the spec of a running instance whose resolution is blocked. Devices that are not ready stay as they are. */
 function buildMeanwhile(
   known: Pick<Looked, 'hostName' | 'stored'>,
   resolution: Resolution,

@@ -20,7 +20,7 @@ export interface InstancePlan<Step extends PlannedStep = PlannedStep> {
   readonly wait?: { readonly reason: InstanceWait; readonly ms: number; readonly message?: string };
 }
 
-/** A step of the driver. What the devices become on this host is found out by whoever carries it out. */
+/** A driver step without its attachments, which the caller prepares when it applies the step. */
 export type PlannedStep =
   | Exclude<InstanceStep, { readonly action: 'plug' | 'start' }>
   | { readonly action: 'plug'; readonly name: string; readonly device: DeviceSpec }
@@ -30,11 +30,11 @@ type EndingStep = Extract<InstanceStep, { readonly action: 'delete' | 'kill' | '
 
 export type InstanceWait = 'BackingOff' | 'Changing' | 'Draining' | 'Queued' | 'Stopping';
 
-// A supervisor that cleans up, or a reboot, takes a few hundred milliseconds.
+// The supervisor's cleanup, or a reboot, takes a few hundred milliseconds.
 const changingRecheckMs = 200;
 const stoppingRecheckMs = 500;
 
-/** What is observed has to be this very instance, or one that lost its state. */
+/** `observed` must be this same instance, or one that has lost its state. */
 export function planInstance(
   desired: DesiredInstance,
   observed: InstanceObservation | undefined,
@@ -55,7 +55,7 @@ function planRunState(
   if (observed?.state === 'Changing') return changing([]);
   if (observed?.state === 'Running') {
     if (observed.hasCrashed === true) return planStop(observed, 0, nowMs);
-    // Asked to stop and wanted again: what has begun is carried to its end, then it starts.
+    // A requested stop is completed even if the instance is wanted again. It starts afterwards.
     const staysUp = isRunning && observed.stopRequestedAtMs === undefined;
     return staysUp ? { steps: planChanges(desired, observed) } : planShutdown(observed, stopGraceMs, nowMs);
   }
@@ -65,7 +65,7 @@ function planRunState(
   return { steps: [{ action: 'start', name: spec.name }] };
 }
 
-/** Also one that gets no time is asked first: otherwise its end would be taken for a crash. */
+/** Requests a stop even without a grace period, because the exit would otherwise be mistaken for a crash. */
 function planShutdown(
   observed: InstanceObservation,
   graceMs: number,
@@ -76,7 +76,7 @@ function planShutdown(
   return { ...plan, steps: [{ action: 'requestStop', name: observed.name }, ...plan.steps] };
 }
 
-/** What can be changed while it runs. */
+/** Plans the changes that can be applied to a running instance. */
 function planChanges(
   { spec, isFrozen }: DesiredInstance,
   observed: InstanceObservation,
@@ -91,7 +91,7 @@ function planChanges(
   ];
 }
 
-/** Stops and deletes, by as many looks as it takes. An empty plan without a wait: nothing is left. */
+/** Stops and deletes the instance over several reconciles. An empty plan without a wait means that it is gone. */
 export function planRemoval(
   observed: InstanceObservation | undefined,
   stopGraceMs: number,
@@ -101,7 +101,7 @@ export function planRemoval(
   return planEnd(observed, stopGraceMs, nowMs);
 }
 
-/** Stops it, by as many looks as it takes. A plan without a wait: it does not run. */
+/** Stops the instance over several reconciles. A plan without a wait means that it is not running. */
 export function planEnd(
   observed: InstanceObservation | undefined,
   stopGraceMs: number,
@@ -111,7 +111,7 @@ export function planEnd(
   return observed?.state === 'Running' ? planStop(observed, stopGraceMs, nowMs) : { steps: [] };
 }
 
-/** Like `planEnd`, for an instance that may start here again: its end is not taken for a crash. */
+/** Like `planEnd`, for an instance that may start here again: its exit is not mistaken for a crash. */
 export function planInterruption(
   observed: InstanceObservation | undefined,
   stopGraceMs: number,
@@ -125,10 +125,10 @@ export function planInterruption(
 function planStop(observed: InstanceObservation, graceMs: number, nowMs: number): InstancePlan<EndingStep> {
   const { name, stopRequestedAtMs } = observed;
   const wait = { reason: 'Stopping', ms: stoppingRecheckMs } as const;
-  // Without a state there is no place for when it was asked.
+  // An instance without stored state gets no grace period, because the time of the request cannot be recorded.
   const allowedMs = observed.spec === undefined || observed.hasCrashed === true ? 0 : graceMs;
   const dueMs = (stopRequestedAtMs ?? nowMs) + allowedMs;
-  // So much more than was allowed: the clock was set back meanwhile, and that may be by years.
+  // If far more than the grace period remains, the clock has been set back, possibly by years.
   const leftMs = dueMs - nowMs > 2 * allowedMs ? 0 : dueMs - nowMs;
   if (leftMs <= 0) return changing([{ action: 'kill', name }]);
   if (stopRequestedAtMs === undefined) return { steps: [{ action: 'requestStop', name }], wait };

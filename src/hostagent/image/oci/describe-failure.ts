@@ -29,7 +29,7 @@ function advise(said: string): string {
     : '';
 }
 
-/** Without the time of day, which would change the status at each try. */
+/** Returns the last line without its timestamp, which would change the status on every retry. */
 function readLastLine(stderr: string): string {
   const last = stderr.trim().split('\n').at(-1) ?? '';
   const message = last.replace(/^time="[^"]*" level=\w+ msg="(.*)"$/, '$1').replaceAll('\\"', '"');

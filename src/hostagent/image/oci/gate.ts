@@ -70,7 +70,7 @@ export async function openGate(order: GateOrder): Promise<Gate> {
         use(far, url);
       })
       .catch((error: unknown) => {
-        seen.trouble = error as Error; // nothing else is thrown
+        seen.trouble = error as Error; // only Errors are thrown here
         near.destroy();
       });
   };
@@ -86,12 +86,12 @@ export async function openGate(order: GateOrder): Promise<Gate> {
       });
     });
   const listeners = new Map([[portOf(main) === 3_128 ? 3_129 : 3_128, createHttpListener()]]);
-  // For its own loopback skopeo asks no proxy.
+  // skopeo bypasses the proxy for loopback addresses, so the gate also listens on the server's port.
   if (/^(localhost|127\.[\d.]+)$/.test(main.hostname)) {
     const tunnel = (near: Socket): void => serve(near, main, true, ({ socket }) => near.pipe(socket));
     listeners.set(portOf(main), main.protocol === 'http:' ? createHttpListener() : createServer(tunnel));
   }
-  // The path of a socket has room for about a hundred bytes.
+  // The sockets are bound through a directory descriptor, because a socket path is limited to about 100 bytes.
   const place = await open(directory, 'r');
   const close = async (): Promise<void> => {
     closed.abort();

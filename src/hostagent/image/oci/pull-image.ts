@@ -17,7 +17,7 @@ import { readCpuLevel } from './read-cpu-level.ts';
 import { chooseManifest, toArchitecture, type Reference } from './reference.ts';
 import { openWorkshop, type Registry, type Workshop, type WorkshopDeps } from './workshop.ts';
 
-/** The property of an Image that says which manifest it was made from. */
+/** The Image property that records the manifest that the image was created from. */
 export const manifestProperty = 'oci.digest';
 
 export interface RegistryRequest {
@@ -43,8 +43,8 @@ export type FindInRegistry = (
 ) => Promise<RegistryImage>;
 
 /**
- * As root of a user namespace, in the workshop's directory; the config comes on standard input. Nothing is written through a name that
- * the layers have made. What has no time of its own gets none, so that the same manifest makes the same tarball again.
+ * Runs as root of a user namespace, in the workspace, with the config on standard input. It never writes through a path that
+ * the layers created. Files without a timestamp of their own get time 0, so that a manifest always yields the same tarball.
  */
 const unpackScript = `cd "$1"; umask 022; export GOMAXPROCS=1
 cat >config; printf %s "$2" >metadata.yaml; touch -d '2 seconds ago' begun
@@ -94,7 +94,7 @@ async function findManifest(
   return chosen ?? `sha256:${sha256Hex(raw)}`;
 }
 
-/** By its digest: the tag may have moved since it was looked at. */
+/** Pulls by digest, because the tag may have moved since it was resolved. */
 async function* pull(
   deps: WorkshopDeps,
   { registry, reference, manifest }: RegistryRequest & { readonly manifest: string },
@@ -106,7 +106,7 @@ async function* pull(
   const { directory, ids } = workshop;
   await refuseForeignBlobs(workshop, `${reference.repository}@${manifest}`, signal);
   const layout = 'oci:/disk/layout:image';
-  // umoci reads no zstd, and no manifest of Docker's.
+  // umoci supports neither zstd nor Docker's manifest format.
   const forms = [
     '--quiet',
     '--remove-signatures',
@@ -173,7 +173,7 @@ function readWith<T>(doing: string, json: string, read: (document: unknown) => T
   }
 }
 
-/** The texts of the disk's `applicationFile` and of metadata.yaml. */
+/** Returns the contents of the disk's `applicationFile` and of metadata.yaml. */
 function describeImage(image: unknown, name: string, manifest: string) {
   const { os, architecture, variant, created, config: given } = asObject(image);
   if (os !== 'linux' || typeof architecture !== 'string' || !/^\w{1,32}$/.test(architecture))
@@ -204,6 +204,6 @@ function reportFetched(
       await clock.sleep(1_000, over.signal);
     }
   };
-  pollProgress().catch(() => undefined); // it is over
+  pollProgress().catch(() => undefined); // it rejects when it is aborted
   return { [Symbol.dispose]: () => over.abort() };
 }

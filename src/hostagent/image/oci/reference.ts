@@ -12,7 +12,7 @@ export interface Reference {
 const digestPattern = /^sha256:[0-9a-f]{64}$/;
 const stepPattern = /^[a-z0-9](?:[a-z0-9._-]*[a-z0-9])?$/;
 
-/** What an alias such as nginx:1.27 means in the registry at this url. It never leads out of that url's directory. */
+/** Resolves an alias such as nginx:1.27 in the registry at `url`. The result is always below that URL's path. */
 export function parseReference(url: string, alias: string): Reference {
   const [, path = '', tag = ':latest', digest] =
     /^([^:@]+)(:\w[\w.-]{0,127})?(@sha256:[0-9a-f]{64})?$/.exec(alias) ?? [];
@@ -24,7 +24,7 @@ export function parseReference(url: string, alias: string): Reference {
   return { repository: `${host}${pathname.replace(/\/*$/, '/')}${path}`, version: digest ?? tag };
 }
 
-/** The kernel's name of each architecture, and what registries call it. */
+/** Maps the kernel's name of each architecture to the name that registries use. */
 const platforms: ReadonlyMap<string, readonly [architecture: string, variant?: string]> = new Map([
   ['x86_64', ['amd64']],
   ['i686', ['386']],
@@ -40,8 +40,8 @@ export function toArchitecture(name: string, variant: unknown): string {
 }
 
 /**
- * Of an index, returns the digest of its image for Linux on this architecture; undefined if the document is an image itself.
- * `cpuLevel` is the x86-64 level of the host.
+ * Returns the digest of an index's Linux image for this architecture, or undefined if the document is not an
+ * index. `cpuLevel` is the x86-64 level of the host.
  */
 export function chooseManifest(document: unknown, architecture: string, cpuLevel = 2): string | undefined {
   const manifests = isJsonObject(document) ? document['manifests'] : undefined;
@@ -75,7 +75,9 @@ function namePlatform(platform: unknown): string {
   return [os, architecture, variant].filter((part) => typeof part === 'string' && part !== '').join('/');
 }
 
-/** BuildKit repeats the media type of an image's config there. */
+/**
+ * An image type does not count as an artifact, because BuildKit sets `artifactType` to the media type of the image's config.
+ */
 function isArtifact(type: unknown): boolean {
   return typeof type === 'string' && !/\.image(\.config)?\.v1\+json$/.test(type);
 }
@@ -87,7 +89,7 @@ function listVariants(name: string, variant: string | undefined, cpuLevel: numbe
   return variant === undefined ? ['', 'v1'] : [variant, '', `${variant}.0`, variant.slice(1)];
 }
 
-/** All that skopeo is told of a Secret: the entries of this registry. A helper that it names would be run as a program. */
+/** Returns skopeo's auth file, with only this registry's login from the Secret. skopeo would execute any credential helper. */
 export function chooseCredentials(dockerConfig: string | undefined, url: string): string {
   const auths = Object.entries(dockerConfig === undefined ? {} : readAuths(dockerConfig));
   const found = auths.find(([server]) => hostOf(server) === hostOf(url))?.[1];
@@ -120,7 +122,7 @@ function readAuths(text: string): Readonly<Record<string, unknown>> {
   );
 }
 
-/** Docker Hub has several names, and logins are written under any of them. */
+/** Docker Hub has several host names, and a login may be stored under any of them. */
 function hostOf(server: string): string {
   const [host = ''] = server.replace(/^https?:\/\//, '').split('/');
   return host.toLowerCase().replace(/^(index|registry-1)\.docker\.io$/, 'docker.io');

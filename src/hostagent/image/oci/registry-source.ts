@@ -23,11 +23,11 @@ interface RegistrySourceDeps {
 interface Wanted {
   readonly image: Image;
   readonly server: ImageRemote;
-  /** Undefined: the newest. */
+  /** Undefined selects the newest version. */
   readonly digest: string | undefined;
 }
 
-/** What an Image's tag stands for at this moment, or the version that it has been before, if that is wanted. */
+/** Opens the version that the Image's tag currently points to or, if `digest` is set, the version that was imported before. */
 export async function openRegistrySource(
   { web, registries, architecture }: RegistrySourceDeps,
   { image, server, digest }: Wanted,
@@ -56,7 +56,7 @@ export async function openRegistrySource(
     report,
     signal,
   );
-  // What it becomes is known only of the manifest that it was made from.
+  // The resulting digest is known in advance only for the manifest that the Image was created from.
   const same = manifest === known ? status.digest : undefined;
   return {
     description: `${name}, manifest ${manifest}`,

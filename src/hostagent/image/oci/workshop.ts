@@ -43,7 +43,7 @@ export interface Workshop extends AsyncDisposable {
   run(doing: string, command: Command, signal: AbortSignal): Promise<string>;
 }
 
-// Above what containers are usually given, and below the users of git.
+// Above the range that containers usually get, and below the users of the Git jails.
 const idBlocks = { first: 23_000, end: 30_000, size: 65_536 };
 const authorities = '/etc/ssl/certs/ca-certificates.crt';
 const keptFreeBytes = 1024 ** 3;
@@ -99,7 +99,7 @@ export async function openWorkshop(deps: WorkshopDeps, registry: Registry): Prom
   };
 }
 
-/** Also what a musterd has left that was killed. */
+/** Also removes the workspaces that a killed musterd has left behind. */
 export async function removeWorkshop(commands: CommandRunner, home: string): Promise<void> {
   const command = { program: diskProgram, args: ['remove', home], timeoutMs: 15 * 60_000 };
   await commands.run(command, new AbortController().signal);
@@ -109,11 +109,11 @@ interface Watched {
   readonly doing: string;
   readonly command: Command;
   readonly gate: Gate;
-  /** When the workshop was opened. */
+  /** The free space when the workspace was opened. */
   readonly freeBytes: number;
 }
 
-/** A layer of a megabyte may unpack to a terabyte, and the database may lie on the same disk. */
+/** Enforces the space limits while the command runs: a 1 MB layer can unpack to 1 TB, and the database may share the disk. */
 async function runWatched(
   { clock, commands, directory, mostBytes = 32 * 1024 ** 3 }: WorkshopDeps,
   { doing, command, gate, freeBytes }: Watched,
@@ -142,7 +142,7 @@ async function runWatched(
   ];
   const troubleBefore = gate.findTrouble();
   try {
-    // The import as a whole has a deadline.
+    // No timeout is needed, because the whole import has a deadline.
     return await commands.run({ ...command, program: 'prlimit', args, timeoutMs: Infinity }, until);
   } catch (error) {
     if (!isHostError(error) || error.failed === undefined) throw error;

@@ -14,13 +14,13 @@ export interface JsonRequest {
 
 interface Copy<T> {
   readonly value: T;
-  /** Of a conditional request. Empty if the server sends no validators. */
+  /** The headers for a conditional request. Empty if the server sends no validators. */
   readonly headers: Readonly<Record<string, string>>;
   readonly fetchedAtMs: number;
   cancelExpiry?: () => void;
 }
 
-/** After decompression. */
+/** The size limit after decompression. */
 const mostBytes = 128 * mebibyte;
 const trustedMs = 60_000;
 const keptMs = 3_600_000;

@@ -19,13 +19,13 @@ const resumeMs = 1_000;
 
 interface Place {
   received: number;
-  /** By which the server knows whether the file is still the same. */
+  /** The validator for `If-Range`, by which the server checks that the file is unchanged. */
   mark: string | undefined;
 }
 
 /**
- * A file, piece by piece. After a cut it goes on from there, if its server can tell that it is the same file still; else it
- * fails, and whoever wants it begins again.
+ * Yields a file in chunks. After a broken connection it resumes, if the server can confirm that the file is
+ * unchanged. Otherwise it throws, and the caller must start again.
  */
 export async function* download(
   web: Web,
@@ -50,7 +50,7 @@ export async function* download(
   }
 }
 
-/** Until its end, or until it is cut off. */
+/** Reads from one connection, until the file ends or the connection breaks. */
 async function* receive(
   web: Web,
   wanted: WantedFile,
@@ -85,7 +85,7 @@ async function* receive(
 
 /** Returns a text that changes when the server's file does, without downloading the file. */
 export async function identifyFile(web: Web, url: string, signal: AbortSignal): Promise<string> {
-  // Not HEAD, for which a signed URL is not valid.
+  // Uses GET, because a signed URL is not valid for HEAD.
   const answer = await openUrl(web, url, { headers: { range: 'bytes=0-0' }, signal });
   answer.body.destroy();
   return identityOf(answer);

@@ -12,7 +12,7 @@ const readList = createCachedJson((products) => ({
   'virtual-machine': readProducts(products, 'virtual-machine'),
 }));
 
-/** All images that a remote has for one type of instance. Unless `web.isFresh`, the answer may be a minute old. */
+/** Lists a remote's images for one instance type. Unless `web.isFresh` is set, the result may be a minute old. */
 export async function listRemoteImages(
   web: Web & { readonly isFresh?: boolean },
   remote: ImageRemote,
@@ -36,7 +36,9 @@ export async function listRemoteImages(
   return lists.flat();
 }
 
-/** What a list names lies below the remote: it cannot have us ask anybody else. */
+/**
+ * Resolves a path from a remote's list. It must be below the remote's URL, so that a list cannot direct requests elsewhere.
+ */
 export function findFile({ metadata, spec }: ImageRemote, path: string): string {
   const url = URL.parse(path, directoryUrl(spec.url).href);
   if (url !== null && isBelow(url, spec.url)) return url.href;

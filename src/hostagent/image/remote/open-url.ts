@@ -19,8 +19,8 @@ const answerMs = 60_000;
 const missing: readonly number[] = [401, 403, 404, 410];
 
 /**
- * Requests a file, and returns when its body begins. Any user who can write an Image chooses the URL, and this host reaches
- * more than they do. So only URLs below a remote may have an address that is not public, after a redirect too.
+ * Requests a file, and returns when its body begins. Any user who can write an Image chooses the URL, and this host can
+ * reach more than that user. So only URLs below a remote may have a non-public address, even after a redirect.
  */
 export async function openUrl(web: Web, wanted: string, request: UrlRequest): Promise<OutboundResponse> {
   let url = new URL(wanted);
@@ -34,10 +34,10 @@ export async function openUrl(web: Web, wanted: string, request: UrlRequest): Pr
   throw new NotFetchedError(`fetching ${wanted}: its server redirects too often`);
 }
 
-/** Whether a url lies in the directory of another one. */
+/** Whether a URL is below the directory of another URL. */
 export function isBelow(url: URL, directory: string): boolean {
   const base = directoryUrl(directory);
-  // A slash in disguise may lead out of the directory once the server has read it.
+  // An encoded slash or backslash could lead out of the directory once the server decodes it.
   return url.href.startsWith(base.href) && !/%2f|%5c/i.test(url.pathname);
 }
 
@@ -57,7 +57,7 @@ function isExpected({ status }: OutboundResponse, { headers = {} }: UrlRequest):
 function findRedirect(url: URL, { status, headers }: OutboundResponse): URL {
   const next = redirectStatuses.includes(status) ? URL.parse(headers['location'] ?? '', url.href) : null;
   if (next === null) {
-    // Without TLS, a proxy's own response cannot be told from the server's.
+    // Without TLS, a proxy's own response is indistinguishable from the server's.
     const proxy = url.protocol === 'http:' ? findProxy(url) : undefined;
     const who = proxy === undefined ? 'its server' : `its server, or the proxy ${proxy.origin},`;
     const doing = `fetching ${url.href}: ${who} answered ${status}`;

@@ -28,7 +28,7 @@ type Fields = Readonly<Record<string, unknown>>;
 // The same files under the names that LXD and Incus look for.
 const metadataTypes = ['lxd.tar.xz', 'incus.tar.xz'];
 const unifiedTypes = ['lxd_combined.tar.gz', 'incus_combined.tar.gz'];
-/** What a root file system is called, best first, and what its digest together with the metadata is called. */
+/** The file types of a root file system in order of preference, each with the field that holds its combined digest. */
 const rootTypes = {
   container: [
     ['squashfs', 'combined_squashfs_sha256'],
@@ -46,7 +46,7 @@ const mostRequirements = 32;
 
 export type ImageType = keyof typeof rootTypes;
 
-/** Where an index says that lists of images are. */
+/** Returns the paths of the image lists in an index. */
 export function findProductPaths(index: unknown): readonly string[] {
   return valuesOf(fieldsOf(index)['index'])
     .filter(({ datatype }) => datatype === 'image-downloads')
@@ -54,7 +54,7 @@ export function findProductPaths(index: unknown): readonly string[] {
     .filter((path) => path !== '');
 }
 
-/** Every version that is complete. What else the list has is for other programs, or other releases. */
+/** Returns every version that has all its files. Other entries are for other programs or other releases. */
 export function readProducts(products: unknown, type: ImageType = 'container'): readonly RemoteImage[] {
   return valuesOf(fieldsOf(products)['products']).flatMap((product) => {
     const common = {
@@ -78,7 +78,7 @@ export function readProducts(products: unknown, type: ImageType = 'container'): 
   });
 }
 
-/** Longer keys and values are no requirement that Muster knows, and would only fill the Image. */
+/** Longer keys and values match no requirement that Muster knows, and would only bloat the Image. */
 function readRequirements(requirements: unknown): Pick<RemoteImage, 'properties'> {
   const entries = Object.entries(fieldsOf(requirements))
     .map(([key, value]) => [key, typeof value === 'boolean' ? String(value) : asText(value)] as const)

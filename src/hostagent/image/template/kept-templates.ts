@@ -18,7 +18,7 @@ export function createKeptTemplates(
   const kept = createRecordStore<readonly ImageTemplate[]>(join(recordsDirectory, 'templates'));
   return {
     async find(digest) {
-      // A disk that began empty has a word in its place.
+      // A disk that was created empty has a placeholder instead of a digest.
       if (digest === undefined || !/^sha256:[0-9a-f]{64}$/.test(digest)) return undefined;
       const image = await store.find(digest);
       return image === undefined ? kept.get(digest) : (image.templates ?? []);

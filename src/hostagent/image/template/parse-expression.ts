@@ -1,11 +1,11 @@
-/** Maps and not objects: a template must not find anything that JavaScript has put there. */
+/** Uses Maps rather than objects, so that a template cannot reach JavaScript's built-in properties. */
 export type TemplateValue = ReadonlyMap<string, TemplateValue> | boolean | string | undefined;
 export type Variables = ReadonlyMap<string, TemplateValue>;
 export type Expression = (variables: Variables) => TemplateValue;
 
 type Combine = (left: TemplateValue, right: TemplateValue) => TemplateValue;
 
-/** A template that cannot be filled in; the message says which part of it. */
+/** A template cannot be rendered. The message names the offending part. */
 export class TemplateError extends Error {
   override readonly name = 'TemplateError';
 }
@@ -41,7 +41,7 @@ const filters: ReadonlyMap<string, Combine> = new Map<string, Combine>([
   ['default', (value, fallback) => (isTruthy(value) ? value : fallback)],
   ['lower', (value) => toText(value).toLowerCase()],
   ['upper', (value) => toText(value).toUpperCase()],
-  // Nothing is escaped in the first place.
+  // A no-op, because output is never escaped.
   ['safe', (value) => value],
 ]);
 
@@ -54,7 +54,7 @@ export function toText(value: TemplateValue): string {
   return typeof value === 'string' ? value : '';
 }
 
-/** What stands between `{{` and `}}`, or after `if`. `charge` is told every value that is worked on. */
+/** Parses the text between `{{` and `}}`, or after `if`. `charge` is called with every operand, to limit the work. */
 export function parseExpression(source: string, charge: (value: TemplateValue) => TemplateValue): Expression {
   if (source.length > longestExpression) {
     throw new TemplateError(`an expression is longer than ${longestExpression} characters`);

@@ -7,7 +7,7 @@ import {
   type Variables,
 } from './parse-expression.ts';
 
-/** Its kind is empty for plain text, `{{` for a value, or the first word of a tag. */
+/** `kind` is empty for plain text, `{{` for a value, or the first word of a tag. */
 interface Piece {
   readonly kind: string;
   readonly content: string;
@@ -16,18 +16,19 @@ interface Piece {
 type Render = (variables: Variables) => string;
 
 interface Reading {
-  /** The next one last. */
+  /** In reverse order, so that `pop` returns the next piece. */
   readonly pieces: Piece[];
   readonly charge: (value: TemplateValue) => TemplateValue;
 }
 
-// Whoever may write an Image chooses the template, and musterd fills it in: this is some milliseconds of work.
+// Limits rendering to a few milliseconds, because it runs in musterd and any user who can write an Image chooses
+// the template.
 const mostCharacters = 2_000_000;
 const charactersPerStep = 50;
 const deepest = 32;
 const closings: Readonly<Record<string, string>> = { '{{': '}}', '{%': '%}', '{#': '#}' };
 
-/** Fills in a template in the part of Pongo2 that images use: values, `if`, `for` and comments. Throws a TemplateError. */
+/** Renders a template in the subset of Pongo2 that images use: values, `if`, `for` and comments. Throws a TemplateError. */
 export function renderTemplate(text: string, variables: Variables): string {
   let spent = 0;
   const charge = (value: TemplateValue): TemplateValue => {
@@ -64,7 +65,7 @@ function toPiece(mark: string, inner: string): Piece {
   return { kind: word, content: inner.slice(word.length).trim() };
 }
 
-/** Up to one of the tags in `ends`; without any, up to the end of the text. */
+/** Parses up to one of the tags in `ends`, or to the end of the text if `ends` is empty. */
 function parseBlock(
   reading: Reading,
   ends: readonly string[],

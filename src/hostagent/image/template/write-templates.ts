@@ -27,8 +27,8 @@ const markPath = '/var/lib/muster/instance-id';
 const longestWritingMs = 60_000;
 
 /**
- * Fills in the templates of its image on the disk of an instance that is about to start. One that cannot be written is a
- * Warning and no reason to stay down: the instance has to run to be repaired.
+ * Renders the image's templates onto the disk of an instance that is about to start. A template that cannot be
+ * written causes a Warning but does not block the start, because the instance must run to be repaired.
  */
 export async function writeTemplates(
   { clock, driver, events, informers, templates }: TemplateDeps,
@@ -42,7 +42,7 @@ export async function writeTemplates(
   // The host never opens the file system of a guest.
   if (spec.type === 'virtual-machine' || driver.files === undefined) return undefined;
   const origin = informers.images.get(formatKey({ namespace, name: spec.image ?? '' }));
-  // A disk may have come here after its Image was updated. Then the present version is the closest to be had.
+  // A disk may have arrived after its Image was updated. The current version's templates are then the closest available.
   const known = (await templates.find(record?.imageDigest)) ?? (await findPresent(templates, origin));
   if (known?.length === 0) return undefined;
   const expansion = expandInstance(stored, (name) => informers.profiles.get(formatKey({ namespace, name })));
@@ -72,7 +72,7 @@ export async function writeTemplates(
   return undefined;
 }
 
-/** Undefined while they are on their way. */
+/** Returns the templates of the Image's current version, or undefined while that is being copied to this member. */
 async function findPresent(
   templates: TemplateDeps['templates'],
   origin: Image | undefined,
@@ -80,13 +80,14 @@ async function findPresent(
   return origin?.status?.templates === undefined ? [] : templates.find(origin.status.digest);
 }
 
-/** The copy of an instance that never ran has not had those for `create` either. */
+/** Returns the triggers for an instance's first start. A copy of an instance that never ran also needs `create`. */
 function listFirstTriggers(
   { metadata, spec, status }: Instance,
   origin: Image | undefined,
   hasRun: boolean,
 ): readonly string[] {
-  // Those for `create` would overwrite what its owner has made of them. Most images write the host name on `copy` alone.
+  // `create` templates would overwrite the owner's edits. `copy` is added because most images write the host
+  // name only for it.
   if (status?.renamedFrom !== undefined && hasRun) return ['rename', 'copy'];
   const former = metadata.annotations?.[restoredFromAnnotation];
   if (former !== undefined && hasRun) return former === metadata.name ? [] : ['copy'];
@@ -106,7 +107,7 @@ async function writeOne(
   await disk.write(path, renderTemplate(text, toVariables({ ...about, trigger, path, properties })));
 }
 
-/** By the names that LXD gives to templates; `container` is what older images call the instance. */
+/** Uses LXD's variable names. Older images refer to the instance as `container`. */
 function describeInstance(
   { metadata, spec }: Instance,
   { config, devices, security }: ExpandedInstance,
