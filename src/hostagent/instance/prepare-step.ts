@@ -17,7 +17,7 @@ export type PrepareStepDeps = TemplateDeps &
   SeedDeps &
   StartObstacleDeps & { readonly bootOrder: BootOrder; readonly devices: DeviceDrivers };
 
-/** Makes ready what a step needs. Undefined when it has to wait, as the plan of the pass then says. */
+/** Prepares a step's attachments and files. Returns undefined if the step must wait, with the reason in `pass.plan`. */
 export async function prepareStep(
   deps: PrepareStepDeps,
   pass: Pass,

@@ -28,12 +28,12 @@ export type RemoveDeletedDeps = RemoveDeps &
     readonly strays: StrayList;
   };
 
-// It is going to be deleted: there is nothing that a clean shutdown would save.
+// No grace period: the instance is being deleted, so a clean shutdown would save nothing.
 const deletionGraceMs = 0;
-// Its end is told; who removes an instance without an agent has to ask.
+// The agent is woken when the removal job ends, but a caller without an agent has to poll.
 const diskRecheckMs = 200;
 
-/** An instance that is being deleted: the finalizer goes when nothing of it is left on this host. */
+/** Removes an instance that is being deleted, and drops its finalizer when nothing of it is left on this host. */
 export async function removeDeleted(
   deps: RemoveDeletedDeps,
   stored: Instance,
@@ -53,7 +53,7 @@ export async function removeDeleted(
     await reportFailure(deps, stored, describeError(error), signal);
     throw error;
   }
-  // Its source still has a copy, and ends the move when it has heard of the deletion.
+  // The move's source still has a copy, and ends the move once it sees the deletion.
   if (isHandedOver(stored.status?.move)) return undefined;
   const draft = structuredClone(stored);
   draft.metadata.finalizers = finalizers.filter((finalizer) => finalizer !== instanceFinalizer);
@@ -82,8 +82,8 @@ async function reportFailure(
 }
 
 /**
- * Removes an instance whose deletion the API or a person has asked for. That is written down before the first step: whatever
- * happens to who has said it, what is left here may go, also later.
+ * Removes an instance whose deletion the API or an operator has requested. The request is recorded before the
+ * first step, so that leftovers can be removed later even if the object or the requester is gone.
  */
 export async function removeForGood(
   deps: RemoveDeps,
@@ -101,12 +101,12 @@ export async function removeForGood(
     signal,
   );
   if (waitMs !== undefined) return waitMs;
-  // Its disk is in a pool that cannot be reached: nobody but the record will say later that it may go.
+  // The record remains if the disk's pool is unreachable. Only the record can authorize the removal later, so write it now.
   if (!isWritten && (await records.get(id)) !== undefined) await records.put(deleted, hostName);
   return undefined;
 }
 
-/** False on a full disk: it may be this very instance that fills it, so that nothing else makes room. */
+/** Returns false on a full disk. This instance may be what fills it, so its removal must go ahead. */
 async function putUnlessFull(
   records: InstanceRecords,
   record: InstanceRecord,
@@ -122,8 +122,8 @@ async function putUnlessFull(
 }
 
 /**
- * Removes one instance with its disk, and leaves another one of the same name alone. Undefined when nothing is left; else
- * when to look again. A disk in a pool that cannot be reached is removed when it is back: the record of it stays.
+ * Removes one instance and its disk, but not another instance with the same name. Returns undefined when done, or the delay
+ * until the next check. If the disk's pool is unreachable, the record stays, and the disk is removed when the pool is back.
  */
 export async function removeFromHost(
   deps: RemoveDeps,

@@ -27,13 +27,13 @@ export interface StopInstancesDeps {
 }
 
 export const defaultStopOrder: StopOrder = { priority: 0, graceMs: 30_000 };
-// However long each may take: nobody who owns an instance can keep a host from shutting down.
+// The overall limit, regardless of grace periods, so that an instance's owner cannot block the host's shutdown.
 const mostMs = 10 * 60_000;
-// To be gone after it was killed.
+// How long an instance may take to exit after it was killed.
 const killedMs = 20_000;
 const recheckMs = 200;
 
-/** By their names on this host. */
+/** The result is keyed by the instances' names on this host. */
 export function listStopOrders(
   instances: readonly Instance[],
   profiles: readonly Profile[],
@@ -51,8 +51,8 @@ export function listStopOrders(
 }
 
 /**
- * Stops everything that runs on this host, also what the cluster does not know. Those that started last, by their boot priority, go
- * first; those of one priority together. Resolves when none is left that can be stopped, with whether all were.
+ * Stops every instance on this host, including those that the cluster does not know. Instances stop in reverse
+ * boot order, and those with the same priority stop together. Returns whether all of them stopped.
  */
 export async function stopInstances(
   deps: StopInstancesDeps,
@@ -63,7 +63,7 @@ export async function stopInstances(
     name,
     ...(orders.get(name) ?? defaultStopOrder),
   }));
-  // Side by side: a tenant who took all the time would have the instances of others killed without a shutdown.
+  // Namespaces stop in parallel. Otherwise one tenant could use up the time, and other tenants' instances would be killed.
   const namespaces = Map.groupBy(known, ({ name }) => parseInstanceHostName(name)?.namespace);
   const results = await Promise.all([...namespaces.values()].map((own) => stopInOrder(deps, own, signal)));
   return results.every(Boolean);
@@ -105,7 +105,7 @@ async function findGraceMs(
   const observed = await driver.observe(name, signal);
   if (observed?.spec?.machine === undefined) return shutdownMs;
   if (mayBeTwin(observed, await records.get(volumeName(name, observed.uid)))) return 0;
-  // Killed while it is saved, it would have neither its memory nor a clean disk.
+  // A VM that is killed while saving its memory would have neither its memory nor a clean disk.
   return observed.spec.keepsMemory === true ? mostMs : shutdownMs;
 }
 

@@ -9,12 +9,12 @@ import { prepareStep, type PrepareStepDeps } from './prepare-step.ts';
 
 export type TakeStepsDeps = PrepareStepDeps & Uses<'disks' | 'memberName'> & Watches<'members'>;
 
-/** Of what runs. Each of them is of use without the others. */
+/** The live changes of a running instance. They are independent of each other. */
 const changes: ReadonlySet<PlannedStep['action']> = new Set(['freeze', 'plug', 'thaw', 'unplug', 'update']);
 
 /**
- * Takes the steps of the pass's plan. False when some had to be left out, which the pass then says; what failed is thrown. One
- * change that cannot be made holds up no other.
+ * Applies the steps of the pass's plan. Returns false if some were skipped, with the reason in the pass, and
+ * throws the first failure. A live change that fails does not block the others.
  */
 export async function takeSteps(deps: TakeStepsDeps, pass: Pass, signal: AbortSignal): Promise<boolean> {
   const troubles: DeviceTrouble[] = [];
@@ -22,7 +22,7 @@ export async function takeSteps(deps: TakeStepsDeps, pass: Pass, signal: AbortSi
   const failedDevices = new Set<string>();
   for (const planned of pass.plan.steps) {
     const device = 'device' in planned ? planned.device.id : '';
-    // It could not be taken out, to be plugged in as it is now.
+    // The device could not be unplugged, so it cannot be plugged in again with its new settings.
     if (failedDevices.has(device)) continue;
     try {
       const entry = deps.disks.gate.enter(listDisks(pass, planned));
@@ -48,7 +48,7 @@ export async function takeSteps(deps: TakeStepsDeps, pass: Pass, signal: AbortSi
   return trouble === undefined;
 }
 
-/** Those that the instance begins to use with this step, as `StartGate` calls them. */
+/** Returns the disks that the instance starts to use with this step, by their names in `StartGate`. */
 function listDisks({ hostName, resolution }: Pass, planned: PlannedStep): readonly string[] {
   const pathsOf = (device: DeviceSpec): readonly string[] => ('base' in device ? [device.base] : []);
   if (planned.action === 'plug') return pathsOf(planned.device);

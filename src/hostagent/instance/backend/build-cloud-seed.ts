@@ -16,7 +16,7 @@ export function buildCloudSeed(
   const id = earlier === undefined ? uid : JSON.stringify(earlier);
   return {
     'meta-data': `instance-id: ${id}\nlocal-hostname: ${name}\n`,
-    // Without this file there is no seed.
+    // cloud-init ignores a seed without this file.
     'user-data': userData ?? '#cloud-config\n',
     ...(vendorData === undefined ? {} : { 'vendor-data': vendorData }),
     ...(networkConfig === undefined ? {} : { 'network-config': networkConfig }),

@@ -1,6 +1,6 @@
 import type { InstanceSpec } from '../driver.ts';
 
-/** Before there were other devices than NICs. */
+/** The format of releases that supported no devices other than NICs. */
 interface EarlierSpec extends Omit<InstanceSpec, 'devices'> {
   readonly nics: readonly {
     readonly hostName: string;
@@ -11,7 +11,7 @@ interface EarlierSpec extends Omit<InstanceSpec, 'devices'> {
   }[];
 }
 
-/** What was written down on this host, also by an earlier release. Undefined for what is no definition. */
+/** Parses a stored definition, including one from an earlier release. Returns undefined if the value is not a definition. */
 export function readSpec(value: unknown): InstanceSpec | undefined {
   const spec = value as Partial<EarlierSpec & InstanceSpec> | null | undefined;
   if (typeof spec?.uid !== 'string' || typeof spec.name !== 'string') return undefined;

@@ -7,7 +7,7 @@ export interface FileEntry extends FileOwner {
   readonly modifiedMs: number;
 }
 
-/** The words of `native/muster-session/files.h`. */
+/** Returns the arguments that `native/muster-session/files.h` defines. */
 export function describeFileWork(work: FileWork): readonly string[] {
   switch (work.action) {
     case 'append':
@@ -48,14 +48,14 @@ function describeOverrides({ user, group, mode }: Partial<FileOwner>): readonly 
   return [`${user ?? '-'}`, `${group ?? '-'}`, mode?.toString(8) ?? '-'];
 }
 
-/** A line as `native/muster-session/files.h` has it, without its end. */
+/** Parses one entry, without its terminator, in the format of `native/muster-session/files.h`. */
 export function parseFileEntry(line: string): FileEntry {
   const [, type, mode = '', user, group, size, time, name = ''] =
     /^(directory|file|other|symlink) ([0-7]+) (\d+) (\d+) (-?\d+) (-?\d+) (.*)$/s.exec(line) ?? [];
   if (type === undefined) throw new Error('a malformed directory entry');
   return {
     name,
-    type: type as FileEntry['type'], // one of those in the expression
+    type: type as FileEntry['type'], // the regular expression allows only these
     mode: parseInt(mode, 8),
     user: Number(user),
     group: Number(group),

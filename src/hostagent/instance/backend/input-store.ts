@@ -27,7 +27,7 @@ export class InputStore {
     this.environmentFile = join(this.directory, 'environment');
   }
 
-  /** A part that `given` lacks keeps its previous value. Returns the result. */
+  /** Stores the values and returns the result. A part that `given` lacks keeps its previous value. */
   async write(commands: CommandRunner, given: InputValues, signal: AbortSignal): Promise<InputValues> {
     if (!(await this.#isMounted())) {
       await mkdir(this.directory, { recursive: true, mode: 0o700 });
@@ -55,9 +55,9 @@ export class InputStore {
 
   async read(): Promise<InputValues | undefined> {
     try {
-      return JSON.parse(await readFile(join(this.directory, valuesFile), 'utf8')) as InputValues; // written above
+      return JSON.parse(await readFile(join(this.directory, valuesFile), 'utf8')) as InputValues; // this class wrote the file
     } catch (error) {
-      // The message of a SyntaxError would quote values.
+      // A SyntaxError is not rethrown, because its message would quote secret values.
       if (systemCodeOf(error) === 'ENOENT' || error instanceof SyntaxError) return undefined;
       throw error;
     }
@@ -77,16 +77,16 @@ export class InputStore {
   }
 }
 
-// Every user of an instance can list the name, and could test guesses of a password against a plain digest.
+// The name is an HMAC, because any user in the instance can list it, and could test password guesses against a plain digest.
 const generationKey = randomBytes(32);
 
-/** The name of the directory that has these files. */
+/** Returns the name of the directory that holds this version of the files. */
 export const nameGeneration = memoize(
   (files: readonly InputFile[]): string =>
     `..${createHmac('sha256', generationKey).update(JSON.stringify(files)).digest('hex').slice(0, 16)}`,
 );
 
-/** Lays the referenced files over a seed, and adds the SSH keys to its meta-data. */
+/** Overlays the referenced files on a seed, and adds the SSH keys to its meta-data. */
 export function withSeedInputs<Seed extends CloudSeed>(seed: Seed, inputs: InputValues['seed']): Seed {
   if (inputs === undefined) return seed;
   const keys = `${seed['meta-data']?.toString().trimEnd() ?? ''}\npublic-keys: ${JSON.stringify(inputs.sshKeys)}\n`;

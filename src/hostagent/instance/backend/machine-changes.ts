@@ -4,13 +4,13 @@ import type { DeviceSpec } from '../../device/driver.ts';
 import type { InstanceSpec } from '../driver.ts';
 import { hasOnlyOtherMtu } from './other-mtu.ts';
 
-/** What a machine is built with room for: so many CPUs in all, and so much memory more than it starts with. */
+/** A VM's hotplug capacity: the total number of CPUs, and the memory that can be added to its boot memory. */
 export const hotplugLimits = { cpuCount: 16, memorySlots: 16, memoryBytes: 32 * 1024 ** 3 } as const;
 
-// Linux takes added memory in blocks of this size.
+// Linux hot-adds memory in blocks of this size.
 const memoryBlockBytes = 128 * 1024 ** 2;
 
-/** As much of what is wanted as a running machine can become, and in words what has to wait for its next start. */
+/** Returns the closest spec that a running VM can reach live, and descriptions of the changes that need a restart. */
 export function findReachable(
   runsWith: InstanceSpec,
   wanted: InstanceSpec,
@@ -20,7 +20,7 @@ export function findReachable(
   const { cpuCount: cpus = machineDefaults.cpus, memoryBytes: bytes = machineDefaults.memoryBytes } =
     wanted.limits;
   const added = bytes - memoryBytes;
-  // A guest is told the MTU when it finds the NIC, and never again.
+  // A guest reads the MTU only when it first detects the NIC.
   const kept = wanted.devices.map(
     (device) => runsWith.devices.find((had) => hasOnlyOtherMtu(had, device)) ?? device,
   );

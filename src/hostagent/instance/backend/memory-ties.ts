@@ -1,7 +1,7 @@
 import { HostError } from '../../exec/host-error.ts';
 import type { InstanceSpec } from '../driver.ts';
 
-/** Devices whose state is neither in the machine's memory nor in its volume, in words. */
+/** Describes the devices whose state is neither in the VM's memory nor in its volume. */
 export function listTies({ devices }: Pick<InstanceSpec, 'devices'>): readonly string[] {
   return devices.flatMap((device) => {
     if (device.type === 'drive') return [`the disk ${device.name}`];
@@ -11,7 +11,7 @@ export function listTies({ devices }: Pick<InstanceSpec, 'devices'>): readonly s
   });
 }
 
-/** A guest that went on later or elsewhere would remember things of them that are no longer so. */
+/** Throws if the VM has such devices, because a guest that resumed later or elsewhere would hold stale state about them. */
 export function refuseTies(spec: Pick<InstanceSpec, 'devices'>, doing: string): void {
   const ties = listTies(spec);
   if (ties.length > 0)
@@ -21,7 +21,7 @@ export function refuseTies(spec: Pick<InstanceSpec, 'devices'>, doing: string): 
     );
 }
 
-/** For a stop that cannot be refused: it is forced, or the member is evacuated or shuts down. */
+/** Drops `keepsMemory` if such devices exist. For stops that cannot be refused: forced, evacuation or host shutdown. */
 export function withoutTiedMemory(spec: InstanceSpec, runsWith = spec): InstanceSpec {
   const { keepsMemory: _keeps, ...plain } = spec;
   return [spec, runsWith].flatMap(listTies).length === 0 ? spec : plain;

@@ -2,8 +2,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { DeviceSpec, NicSpec } from '../../device/driver.ts';
 
 /**
- * Whether it is the same NIC on a network of ours, with another MTU. That is no reason to take it out: its addresses would go with
- * it, and one change of a Network would do that to all its instances.
+ * Whether only the MTU of a NIC on a managed network differs. Such a NIC is not replugged, because it would lose
+ * its addresses, and one change of a Network would do that to all its instances.
  */
 export function hasOnlyOtherMtu(had: DeviceSpec | undefined, wanted: DeviceSpec): wanted is NicSpec {
   if (had?.type !== 'nic' || wanted.type !== 'nic' || wanted.wiring !== undefined) return false;

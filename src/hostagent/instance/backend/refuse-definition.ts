@@ -1,7 +1,7 @@
 import { HostError } from '../../exec/host-error.ts';
 import type { InstanceSpec } from '../driver.ts';
 
-/** What every driver refuses to write over what it knows: somebody else's instance, and a placement of before. */
+/** Throws if a definition would overwrite that of another instance with the same name, or one with a newer epoch. */
 export function refuseDefinition(known: InstanceSpec, spec: InstanceSpec): void {
   if (known.uid !== spec.uid) {
     throw new HostError(

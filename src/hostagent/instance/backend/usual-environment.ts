@@ -1,4 +1,4 @@
-/** As LXD has them, so that what runs by `lxc exec` runs here. Nothing comes from files of the instance. */
+/** LXD's defaults, so that commands that work with `lxc exec` work here. Nothing is read from the instance's files. */
 export const usualEnvironment = {
   PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin',
   LANG: 'C.UTF-8',

@@ -13,9 +13,9 @@ import { buildNetworkConfig, planSeed, seedFileNames } from './plan-seed.ts';
 export type SeedDeps = Uses<'clock' | 'driver' | 'events' | 'records'>;
 
 /**
- * Holds the instance ID of the seed, and so says that the container gets one without `spec.cloudInit`. Disks from before
- * feature level 4 lack it: cloud-init may never have run there, and would replace their SSH host keys and network settings.
- * The file is on the disk so that it follows every move, snapshot, export and backup.
+ * Holds the seed's instance ID. A container with this file gets a seed even without `spec.cloudInit`. Disks from
+ * before feature level 4 lack it: cloud-init may never have run there, and would replace their SSH host keys and
+ * network settings. The file is on the disk so that it follows every move, snapshot, export and backup.
  */
 const idPath = '/var/lib/muster/cloud-init-id';
 const defaultIdSuffix = '-default';
@@ -30,7 +30,7 @@ export async function assignCloudInitId(deps: SeedDeps, pass: Pass, signal: Abor
   if (newFrom === undefined || !('pool' in record)) return;
   using deadline = limit(deps, signal);
   const disk = open(deps, pass, deadline.signal);
-  // It differs from the ID that goes with `spec.cloudInit`, so that cloud-init applies user data that is added later.
+  // This ID differs from the one used with `spec.cloudInit`, so that cloud-init applies user data that is added later.
   const isAskedFor =
     newFrom === 'image' &&
     pass.resolution.kind === 'resolved' &&
@@ -64,11 +64,11 @@ export async function prepareSeed(
   // Otherwise removing `spec.cloudInit` would change the ID, and cloud-init would run again.
   if (cloudInit !== undefined && id !== undefined && id !== uid) await writeId(deps, pass, disk, uid);
   const base = buildCloudSeed({ name, uid: id ?? uid }, { networkConfig: buildNetworkConfig(devices) });
-  // It once had `spec.cloudInit`, whose ID must keep replacing that of the image's own seed.
+  // The container once had `spec.cloudInit`, whose ID must keep replacing that of the image's own seed.
   const formerId =
     id?.endsWith(defaultIdSuffix) === false ? { 'meta-data': base['meta-data'] ?? '' } : undefined;
   const requested = cloudInit ?? (olderSeed === undefined ? formerId : { ...olderSeed, ...formerId });
-  // The guest socket serves the whole seed, also one that is complete on the disk.
+  // The guest socket serves the whole seed, even if the disk has a complete one.
   return planSeed({
     requested: requested ?? (guestData && {}),
     onDisk: await readSeed(disk),

@@ -55,7 +55,7 @@ export function createInstanceDisks({
   onTrouble,
   endUsers,
 }: InstanceDisksDeps): InstanceDisks {
-  /** What the job that replaces a volume is called. */
+  /** The description of the job that is replacing each volume. */
   const replacements = new Map<string, string>();
 
   /** The pool from which the spare copy of a volume was removed, until `removeSpare` has reported that. */
@@ -99,7 +99,7 @@ export function createInstanceDisks({
     try {
       const observed = await driver.observe(pool, signal, 'recent');
       const missing = explainMissing(pool, observed);
-      // A disk that is not mounted holds no volumes, and that says nothing about them.
+      // If the pool's disk is not mounted, its empty volume list does not mean that the volumes are gone.
       if (missing !== undefined) throw new HostError('Unavailable', missing);
       return observed;
     } catch (error) {
@@ -109,8 +109,8 @@ export function createInstanceDisks({
   }
 
   /**
-   * One broken disk must not keep the instances of all others from being deleted: what is in a pool that cannot be
-   * reached is looked at when it is back, which the pool agent tells.
+   * Skips unreachable pools, so that one broken disk does not block the deletion of instances on other disks.
+   * The pool agent triggers another reconcile when such a pool is back.
    */
   async function lookAround(names: readonly string[], signal: AbortSignal) {
     const looks = await Promise.allSettled(
@@ -173,7 +173,7 @@ export function createInstanceDisks({
       if (driver.join === undefined)
         throw new HostError('NotSupported', `joining ${volume}: pool ${name} does not support live moves`);
       return driver.join(pool, volume, signal).catch((cause: unknown) => {
-        // The target of an earlier attempt closes it soon, or counts as gone.
+        // Retryable: the target of an earlier attempt will close the disk soon, or be considered gone.
         throw isHostError(cause, 'InUse')
           ? new HostError('Unavailable', `joining ${volume}`, { cause })
           : cause;
@@ -306,7 +306,7 @@ export function createInstanceDisks({
 
     async remove(volume, poolName, signal, { isForAll, isForsaken } = { isForAll: false }) {
       const removal = { on: volume, doing: removing, wake: () => onEnd?.(volume) };
-      // Its name may be gone already, and not what it holds.
+      // The volume's name may already be gone while its data is still being removed.
       if (jobs.find(removal) !== undefined) return 'UnderWay';
       await jobs.cancel(volume);
       await jobs.cancel(spareOf(volume));
@@ -321,7 +321,7 @@ export function createInstanceDisks({
         .flatMap(({ driver, pool, observed }) =>
           planVolumeRemoval(volume, observed).map((step) => ({ driver, pool, step })),
         );
-      // Its IDs are allocated before it is created and released after it is removed, and a crash can come in between.
+      // The volume's IDs are allocated before its creation and released after its removal, so a crash can leave them behind.
       if (work.length === 0 && isComplete) await ids?.release(volume);
       if (work.length === 0) return isComplete ? 'Done' : 'Unreachable';
       jobs.ensure(removal, async (_report, until) => {
@@ -346,7 +346,7 @@ export function createInstanceDisks({
   };
 }
 
-/** Makes a volume of one snapshot of another member or pool. */
+/** Creates a volume from a snapshot on another member or in another pool. */
 async function copyRemote(
   { driver, pool }: LocatedPool,
   {

@@ -9,7 +9,7 @@ interface EndDiskUsersDeps extends Pick<AgentTools, 'events'>, Pick<InstanceInfo
   readonly driver: InstanceDriver;
 }
 
-/** Kills what runs with a volume that can no longer be read or written. They are started again as after any crash. */
+/** Kills the instances that use a volume that can no longer be read or written. They restart as after any crash. */
 export async function endDiskUsers(
   { driver, events, instances }: EndDiskUsersDeps,
   path: string,
@@ -18,7 +18,7 @@ export async function endDiskUsers(
   for (const name of await listVolumeUsers(driver, path, signal)) {
     const key = parseInstanceHostName(name);
     const stored = key && instances.get(formatKey(key));
-    // An exit without a request would delete it. The request counts even if the instance cannot answer.
+    // An ephemeral instance is deleted if it exits without a stop request. The request counts even if it cannot respond.
     if (stored?.spec.ephemeral === true)
       await driver.apply({ action: 'requestStop', name }, signal).catch(() => undefined);
     await driver.apply({ action: 'kill', name }, signal);

@@ -8,8 +8,8 @@ export interface DiskFacts {
 }
 
 /**
- * Whether an instance's disk is used, made, or missed. Missing is not absent: as soon as anybody remembers that it was
- * made, a new one would be an empty one in the place of somebody's data.
+ * Decides whether to use an instance's disk, create it, or report it as missing. If the record or the status shows that the
+ * disk was created, it is never created again, because an empty disk would replace the user's data.
  */
 export function evaluateDisk({ isThere, record, toldDigest }: DiskFacts): 'make' | 'missing' | 'use' {
   if (isThere) return 'use';

@@ -4,7 +4,10 @@ import type { DiskRecord } from '../instance-records.ts';
 import type { InstanceParts } from '../spec/resolve-instance.ts';
 import type { RestoreDeps } from './restore-disk.ts';
 
-/** The digest that an instance which follows its Image has yet to be rebuilt from. What is not known to be older is never thrown away. */
+/**
+ * Returns the digest that an instance with `rebuildOnImageUpdate` must be rebuilt from, or undefined. A disk is
+ * replaced only if it is known to come from another version of the image.
+ */
 export function findUpdate(
   { rebuildOnImageUpdate, hold }: Instance['spec'],
   disk: Pick<DiskRecord, 'imageDigest' | 'isMade'> | undefined,
@@ -17,8 +20,8 @@ export function findUpdate(
 }
 
 /**
- * Nobody has asked for this moment, and what it writes into volumes stays: so it gets its time to shut down, which a rebuild by
- * hand does not give it. Answers what is waited for, if anything.
+ * Shuts the instance down gracefully before an automatic rebuild, unlike a manual one: the user did not choose the time, and
+ * the instance's writes to volumes persist. Returns a progress message while waiting, and otherwise undefined.
  */
 export async function shutDownForUpdate(
   {

@@ -28,11 +28,11 @@ export interface InstanceDisks {
   ): string;
   /** Runs one pass of a transfer. Call it from a job. */
   receive(pool: string, reception: Reception, signal: AbortSignal, report: ReportProgress): Promise<void>;
-  /** Copies it with its snapshots into another pool of this host, in a job; returns the progress. A failed copy is removed. */
+  /** Copies a volume and its snapshots to another local pool in a job, and returns the progress. A failed copy is removed. */
   copyToPool(volume: string, copy: PoolCopy, request: Omit<SnapshotRequest, 'around'>): string;
   /**
-   * Removes the spare copy that a move has left in this pool, in a job that holds up no work on the volume itself. Returns the
-   * progress, or undefined once the copy or its pool is gone. Throws if the last try has failed.
+   * Removes the spare copy that a move has left in this pool, in a job that does not block work on the volume itself.
+   * Returns the progress, or undefined once the copy or its pool is gone. Throws if the last attempt failed.
    */
   removeSpare(volume: string, pool: string, wake: () => void): string | undefined;
   isRemovingSpare(volume: string): boolean;
@@ -116,7 +116,7 @@ export interface RemovalScope {
   readonly isForsaken?: boolean;
 }
 
-/** `Unreachable`: a pool in which it may be cannot be looked at now. */
+/** `Unreachable`: a pool that may contain the disk cannot be read now. */
 export type DiskRemoval = 'Done' | 'UnderWay' | 'Unreachable';
 
 export const making = 'creating its disk';

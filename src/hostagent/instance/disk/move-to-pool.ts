@@ -37,7 +37,7 @@ export async function moveToPool(
   const to = parts.pool.metadata.name;
   const wake = (): void => deps.wake(hostName);
   if (!(await isMoveDue(deps, stored, known, to))) return undefined;
-  // The record has room for one spare copy, and a removal must not run into the next copy.
+  // The record can hold only one spare copy, and its removal must finish before the next copy starts.
   if (sparePool !== undefined && (sparePool !== to || disks.isRemovingSpare(volume))) {
     const progress = disks.removeSpare(volume, sparePool, wake);
     if (progress !== undefined) return progress;
@@ -65,7 +65,7 @@ export async function moveToPool(
   return disks.copyToPool(volume, copy, { doing, wake, after });
 }
 
-/** Removes the spare copy in the background unless a move is due, and returns the record as it is then. A failure only warns. */
+/** Removes the spare copy in the background unless a move is due, and returns the updated record. A failure only warns. */
 export async function dropSpare(
   deps: PoolMoveDeps,
   { stored, hostName, volume, known, parts, remember }: PoolMove,

@@ -31,7 +31,7 @@ import { explicitSizeOf, spaceOf, rootSizeOf } from './root-size.ts';
 import { dropSpare, moveToPool } from './move-to-pool.ts';
 import { shouldRun } from '../../../api/instance/should-run.ts';
 
-// That the status has a digest tells everybody that the disk was made.
+// The placeholder for a disk without an image. Any digest in the status signals that the disk was created.
 const noImageDigest = 'none';
 
 export interface PrepareDiskDeps extends RestoreDeps, SnapshotOriginDeps {
@@ -44,11 +44,11 @@ export interface PrepareDiskDeps extends RestoreDeps, SnapshotOriginDeps {
 
 export type PreparedDisk =
   | { readonly kind: 'ready'; readonly rootfs: string; readonly disk: DiskRecord }
-  /** It is being made. The end of that brings the instance back here. */
+  /** The disk is being created. The end of the job requeues the instance. */
   | { readonly kind: 'preparing'; readonly progress: string; readonly isJustBegun?: boolean }
   | Extract<Resolution, { kind: 'blocked' }>;
 
-/** Finds the root disk of an instance, or makes it if it never was. What was made is written down before and after. */
+/** Finds an instance's root disk, or creates it if it never existed. The record is written before and after the creation. */
 export async function prepareDisk(
   deps: PrepareDiskDeps,
   stored: Instance,
@@ -59,7 +59,7 @@ export async function prepareDisk(
   const { disks, records } = deps;
   const { pool, imageDigest, isPrivileged, rootBytes } = parts;
   const volume = volumeName(hostName, uidOf(stored));
-  // The request for it may have been taken back. What started now would lose its files when the job ends.
+  // Waits even if the restore or rebuild was withdrawn: an instance started now would lose its files when the job ends.
   const replacement = disks.findReplacement(volume);
   if (replacement !== undefined) return { kind: 'preparing', progress: replacement };
   const record = await records.get(volume);
@@ -84,14 +84,15 @@ export async function prepareDisk(
     const forgetLimit = (): Promise<void> => remember({ ...known, sizeBytes: undefined });
     const order = { stored, hostName, volume, pool: poolName, restore, forgetLimit };
     const rememberRestored = async (): Promise<void> => {
-      // It has the limit that the snapshot had. Where today's does not fit, the next pass tries that again, and not the restore.
+      // The disk now has the snapshot's limit. The restore is recorded first, so that if the current limit does
+      // not fit, the next pass retries only the limit.
       await remember({ ...known, restored: restore, sizeBytes: undefined });
       await disks.limit(poolName, volume, rootBytes, signal);
       await remember({ ...known, restored: restore, sizeBytes: rootBytes });
     };
     return restoreDisk(deps, { ...order, remember: rememberRestored }, signal);
   }
-  // A look into some pools is dear, and would hold up the job.
+  // Listing some pools is expensive, and would delay the job.
   const isBeingMade = known?.isMade === false && disks.isBusy(volume) && disks.isAtWork(volume, making);
   const rootfs = isBeingMade ? undefined : await disks.find(poolName, volume, signal);
   const verdict = evaluateDisk({ isThere: rootfs !== undefined, record, toldDigest });
@@ -99,7 +100,7 @@ export async function prepareDisk(
     const madeFrom = known?.imageDigest ?? toldDigest ?? imageDigest;
     const restored = known?.isMade === true ? known.restored : stored.spec.restore;
     const rebuilt = known?.isMade === true ? known.rebuilt : stored.spec.rebuild;
-    const isCopy = known?.isMade === false && stored.spec.from !== undefined; // with the limit of what it is one of
+    const isCopy = known?.isMade === false && stored.spec.from !== undefined; // a copy inherits its source's limit
     const isRenamed = known?.isMade === false && stored.spec.renamedFrom !== undefined;
     const isDue = isCopy || known?.sizeBytes !== rootBytes;
     const isSized =
@@ -133,7 +134,7 @@ export async function prepareDisk(
     ...(idCount === undefined ? {} : { idCount }),
     sizeBytes: rootSizeOf(parts),
     disk: spaceOf(parts),
-    // Its files belong to root itself.
+    // A privileged container's files are owned by the host's root.
     ...(isPrivileged ? { isShared: true } : {}),
   });
   return { kind: 'preparing', progress, isJustBegun: record === undefined };
@@ -143,7 +144,7 @@ function trustIf(isTrusted: boolean, from: DiskOrigin): DiskOrigin {
   return isTrusted && from.kind === 'image' ? { ...from, image: { ...from.image, isTrusted } } : from;
 }
 
-/** Until then it runs on as it is, and is started again when it ends. */
+/** Whether the new image is on this member. Until then, the instance keeps its disk and is restarted as usual. */
 async function isUpdateHere(
   { disks }: PrepareDiskDeps,
   stored: Instance,
@@ -161,7 +162,10 @@ interface PoolChoice {
   readonly named: string;
 }
 
-/** A disk stays where it was made or is being made, whatever pool a profile names by now: nobody would look for it there again. */
+/**
+ * A disk stays in the pool where it was or is being created, even if a profile now names another: it would be
+ * orphaned there.
+ */
 async function choosePool(
   disks: InstanceDisks,
   { stored, volume, known, named }: PoolChoice,
@@ -169,7 +173,7 @@ async function choosePool(
 ): Promise<string> {
   if (known === undefined || known.pool === named) return named;
   if (known.isMade || stored.spec.renamedFrom !== undefined || disks.isBusy(volume)) return known.pool;
-  // That the first pool is broken may be just why another one is named.
+  // Errors are ignored, because the first pool being broken may be the reason why another one is named.
   const found = await disks.find(known.pool, volume, signal).catch(() => undefined);
   return found === undefined ? named : known.pool;
 }
@@ -229,7 +233,7 @@ interface FoundOrigin {
   readonly idCount?: number | undefined;
 }
 
-/** What the disk begins with: the image, or a snapshot of another instance. */
+/** Returns the source of a new disk: the image, or a snapshot of another instance. */
 async function findOrigin(
   deps: PrepareDiskDeps,
   { metadata: { namespace = 'default' }, spec }: Instance,
@@ -275,7 +279,7 @@ function diskOf(record: FoundRecord | undefined): DiskRecord | undefined {
   return record === 'unreadable' ? undefined : record?.disk;
 }
 
-/** Of a disk that is gone: only that of a backup, and only when somebody has said so. */
+/** A missing disk is replaced only from a backup, and only if a user has requested that (`status.recovery`). */
 async function findReplacement(
   deps: PrepareDiskDeps,
   stored: Instance,
@@ -286,7 +290,7 @@ async function findReplacement(
   const image = await deps.disks.findImage(recovery.digest);
   if (image === undefined) return { kind: 'blocked', ...describeAwaitedBackup(recovery.backup) };
   const idCount = Number(image.properties[idCountProperty]);
-  // It is still of the image that it was made from: with another digest, one that follows its image would be rebuilt.
+  // The disk keeps its original image digest. With another one, `rebuildOnImageUpdate` would rebuild it.
   return {
     kind: 'found',
     from: { kind: 'image', digest: image.digest, image: { ...image.file, isOfOneHost: true } },

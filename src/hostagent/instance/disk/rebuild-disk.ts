@@ -17,11 +17,11 @@ interface RebuildOrder {
   readonly volume: string;
   readonly known: DiskRecord;
   readonly parts: InstanceParts;
-  /** Writes down that it is done, before anything is started on it. */
+  /** Records the completed rebuild, before anything starts on the disk. */
   readonly remember: (disk: DiskRecord) => Promise<void>;
 }
 
-/** Either witness is enough to say that it was done: the database may have been restored from an older backup. */
+/** A rebuild counts as done if either the record or the status has it, because the database may come from an older backup. */
 export function isRebuildDue(stored: Instance, disk: Pick<DiskRecord, 'isMade' | 'rebuilt'>): boolean {
   const { rebuild } = readDiskRequests(stored);
   return (
@@ -36,7 +36,7 @@ export function findRebuildObstacle(stored: Instance, parts: InstanceParts): Blo
   return { kind: 'blocked', reason: 'ProtectedFromDeletion', message };
 }
 
-/** Gives the instance a new root disk from its image. It runs on with the old one until the image is here. */
+/** Replaces the instance's root disk with a new one from its image. The instance keeps running until the image is here. */
 export async function rebuildDisk(
   deps: RebuildDeps,
   order: RebuildOrder,
@@ -61,7 +61,7 @@ export async function rebuildDisk(
   const { digest } = image;
   const file = { ...image.file, isTrusted: parts.isPrivileged };
   const from = withUnpackLimit({ kind: 'image', digest, image: file } as const, explicitSizeOf(parts));
-  // The new disk has no limit yet, and may be in its place also if the job fails.
+  // The new disk has no limit yet, and may be in place even if the job fails.
   await remember({ ...known, sizeBytes: undefined });
   const progress = disks.changeSnapshot(
     known.pool,
@@ -70,7 +70,7 @@ export async function rebuildDisk(
       doing,
       wake: () => wake(hostName),
       async after() {
-        // Also one that nobody has asked for by a word has to tell a standby copy that it is of the disk before.
+        // An automatic rebuild has no request value, but `rebuilt` must still change, to mark a standby copy as outdated.
         const rebuilt = rebuild ?? digest;
         await remember({ ...known, imageDigest: digest, sizeBytes: undefined, rebuilt, newFrom: 'image' });
         events.record(stored, 'Normal', 'Rebuilt', `rebuilt its root disk from image ${name}`);

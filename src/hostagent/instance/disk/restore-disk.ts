@@ -20,7 +20,7 @@ export interface RestoreDeps extends Pick<AgentTools, 'events'> {
   readonly wake: (hostName: string) => void;
 }
 
-/** The snapshot to which the disk has yet to go back; only what is written down here as made is ever thrown away. */
+/** Returns the restore request that is still pending. Only a disk that this host has recorded as created is overwritten. */
 export function findRestore(
   stored: Pick<Instance | StorageVolume, 'spec' | 'status'>,
   disk: Partial<Pick<DiskRecord, 'isMade' | 'restored'>> | undefined,
@@ -44,7 +44,7 @@ export interface RestoreOrder {
   readonly remember: () => Promise<void>;
 }
 
-/** Stops the instance, since what it does now is lost anyway, and gives it the disk of the snapshot. */
+/** Kills the instance, whose current state is discarded anyway, and restores its disk from the snapshot. */
 export async function restoreDisk(
   { disks, driver, events, informers, isDraining, wake }: RestoreDeps,
   { stored, hostName, volume, pool, restore, forgetLimit, remember }: RestoreOrder,
@@ -81,7 +81,7 @@ export async function restoreDisk(
   return { kind: 'preparing', progress };
 }
 
-/** Ends an instance whose disk is about to be replaced. True once it does not run. */
+/** Kills an instance whose disk is about to be replaced. Returns true once it is not running. */
 export async function killFor(
   { driver, events, isDraining }: Pick<RestoreDeps, 'driver' | 'events' | 'isDraining'>,
   { stored, hostName }: Pick<RestoreOrder, 'hostName' | 'stored'>,
@@ -93,7 +93,7 @@ export async function killFor(
   const observed = await driver.observe(hostName, signal);
   if (observed?.state === 'Running' && !(await isDraining(observed))) {
     events.record(stored, 'Normal', reason, `stopped before ${doing}`);
-    // Asked first, so that its end is not taken for one of its own.
+    // A stop is requested first, so that the exit is not mistaken for a crash.
     await driver.apply({ action: 'requestStop', name: hostName }, signal);
     await driver.apply({ action: 'kill', name: hostName }, signal);
   }

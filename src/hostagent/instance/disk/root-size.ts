@@ -2,7 +2,7 @@ import { machineDefaults } from '../../../api/instance/machines.ts';
 import { spaceForDisk, type DiskSpace } from '../../storage/space-for-disk.ts';
 import type { InstanceParts } from '../spec/resolve-instance.ts';
 
-/** Of a VM, whose memory may be saved beside its disk. */
+/** Returns the space that a VM needs, including its memory, which may be saved beside its disk. Undefined for a container. */
 export function spaceOf({ machine, limits }: InstanceParts): DiskSpace | undefined {
   if (machine === undefined) return undefined;
   const { diskBytes = machineDefaults.diskBytes, memoryBytes = machineDefaults.memoryBytes } = limits;

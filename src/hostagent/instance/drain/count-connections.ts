@@ -6,7 +6,7 @@ const listening = '0A';
 /** FIN_WAIT2, TIME_WAIT and CLOSE: the client has everything that the instance sent. */
 const finished: ReadonlySet<string> = new Set(['05', '06', '07']);
 
-/** Reads `/proc/net/tcp`: the number of open connections from other hosts to the target ports. */
+/** Returns the number of open connections from other hosts to the target ports, given the contents of `/proc/net/tcp`. */
 export function countConnections(table: string, isTargetPort: IsTargetPort | undefined): number {
   const sockets = [...table.matchAll(socketLine)].map(([, local, port = '', remote, state = '']) => ({
     port: Number.parseInt(port, 16),

@@ -47,7 +47,7 @@ export class Drains {
     void deps.forwards.synced.then(() => (this.#isCacheFilled = true));
   }
 
-  /** Whether the instance may have to be drained. Reads only caches. Its status counts too: they are empty after a restart. */
+  /** Whether the instance may need draining. Reads only caches, and also its status, because the caches start out empty. */
   concerns(stored: Instance): boolean {
     if (isStopForced(stored)) return false;
     if (this.#drains.has(hostNameOf(stored))) return true;
@@ -56,7 +56,10 @@ export class Drains {
     );
   }
 
-  /** Undefined if it may stop now. Otherwise the caller must report it as not ready, which removes it from the forwards. */
+  /**
+   * Returns undefined if the instance may stop. Otherwise the caller must report it as not ready, to remove it
+   * from forwards.
+   */
   async wait(stored: Instance, observed: InstanceObservation | undefined): Promise<DrainWait | undefined> {
     if (!isServing(observed) || !this.concerns(stored)) return undefined;
     const drain = this.#follow(stored, observed);
@@ -68,8 +71,8 @@ export class Drains {
   }
 
   /**
-   * The instance has stopped, or keeps running after all. A reboot from inside keeps the deadlines: a tenant could otherwise
-   * delay an evacuation indefinitely.
+   * Call this when the instance has stopped, or keeps running after all. A reboot from inside keeps the
+   * deadlines: a tenant could otherwise delay an evacuation indefinitely.
    */
   forget(hostName: string, observed?: InstanceObservation): void {
     if (observed?.state !== 'Changing') this.#drains.delete(hostName);

@@ -21,7 +21,7 @@ export function findSender(forwards: readonly NetworkForward[], name: string): s
   return undefined;
 }
 
-/** The longest grace period of the forwards that have open connections. Without the table of sockets, all may have. */
+/** Returns the longest grace period of the forwards with open connections. Without `sockets`, all TCP forwards count. */
 export function findGraceMs(forwards: readonly NetworkForward[], sockets: string | undefined): number {
   const busy = forwards.filter((forward) => {
     const ranges = listForwardedPorts(forward)?.filter(({ protocol }) => protocol === 'tcp');

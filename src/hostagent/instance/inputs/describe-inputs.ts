@@ -1,7 +1,7 @@
 import { seedFields, type InputFields } from '../../../api/instance/inputs.ts';
 import type { InputsSpec } from '../driver.ts';
 
-/** The part of an instance's input fields that a running instance cannot follow. It has references, and no value of theirs. */
+/** Returns the input fields that cannot change in a running instance. The result has references, but none of their values. */
 export function describeInputs({ cloudInit = {}, env, envFrom, files }: InputFields): InputsSpec {
   const seedInputs = Object.fromEntries(
     ([...seedFields.map(([field]) => `${field}From` as const), 'sshKeys'] as const).flatMap((field) =>

@@ -40,7 +40,7 @@ export class InputSources {
     this.#signal = signal;
   }
 
-  /** Returns the instance's present values, and follows their sources until `release`. */
+  /** Returns the instance's current values, and watches their sources until `release`. */
   async resolve(
     instance: Instance,
     getProfile: (name: string) => Profile | undefined,

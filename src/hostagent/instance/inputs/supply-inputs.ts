@@ -14,7 +14,7 @@ export async function readInputs({ inputSources }: InputDeps, pass: Pass): Promi
   if ([known?.parts.inputs, observed?.spec, observed?.runsWith].some(hasInputs)) pass.inputs = inputs;
 }
 
-/** A running instance gets the present values, and one that has stopped leaves none on the host. */
+/** Gives a running instance the current values, and removes those of a stopped instance from the host. */
 export async function supplyInputs({ driver }: InputDeps, pass: Pass, signal: AbortSignal): Promise<void> {
   const { hostName, inputs, observed } = pass;
   if (observed?.state === 'Stopped') await driver.supply(hostName, undefined, signal);

@@ -12,7 +12,7 @@ export interface LivenessRun {
 
 interface Probe {
   readonly run: LivenessRun;
-  /** Infinity while it runs. */
+  /** Infinity while the probe runs. */
   dueMs: number;
   failures: number;
   problem?: string | undefined;

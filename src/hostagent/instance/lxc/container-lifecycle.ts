@@ -27,7 +27,7 @@ export interface ContainerLifecycleDeps extends ContainerObserverDeps, PrepareBo
   readonly clock: Clock;
 }
 
-/** Defines, starts, stops and deletes containers. Each step can be taken again after it was cut off. */
+/** Defines, starts, stops and deletes containers. Each step can be repeated after an interruption. */
 export class ContainerLifecycle {
   readonly #deps: ContainerLifecycleDeps;
 
@@ -38,7 +38,8 @@ export class ContainerLifecycle {
   async define(spec: InstanceSpec): Promise<void> {
     const state = await this.#deps.states.load(spec.name);
     if (state === undefined) {
-      // What lost its state may be running: as after a start that was cut off, liblxc is asked.
+      // A container whose state file is lost may be running. It is recorded like an interrupted start, so that
+      // liblxc is queried.
       const isThere = await this.#deps.observer.isThere(spec.name);
       const attachments = attachmentsOf(spec);
       const start = { atMs: this.#deps.clock.now(), bootId: '', spec, attachments, isOpen: true };
@@ -86,26 +87,27 @@ export class ContainerLifecycle {
       // cloud-init looks for the socket early in the boot.
       await this.#deps.guests.update(name);
       started = await this.#deps.cgroup.whileStarting(async () => {
-        // Left behind when the monitor was killed; liblxc refuses to start into cgroups that exist.
+        // Removes the cgroups that a killed monitor has left behind, because liblxc refuses to start into existing cgroups.
         await this.#deps.cgroup.remove(name, state.cgroups ?? []);
         return this.#deps.tools.start(name, signal, step.recordsExit);
       });
     } catch (error) {
-      // An interface that an earlier try left behind would fail every later one.
+      // An interface that a failed attempt leaves behind would make every later attempt fail.
       await this.#deps.tools.removeLinks(linksOf(spec), signal);
-      // It never ran, so it has not ended either: what is told of it stays the reason, and not how often it was tried.
+      // The container never ran, so this is not an exit. The status should keep showing the error, not a restart count.
       const info = await this.#deps.tools.info(name, signal).catch(() => undefined);
       if (info?.state === 'STOPPED') await this.#deps.states.note(name, { spec });
       throw error;
     }
-    // With the first of them the cgroup of all is recreated. What goes wrong here is told by who asks for it.
+    // The first container recreates the parent cgroup, so its limits are set again. Other callers report any
+    // problems with them.
     await Promise.all([
       this.limitTogether(),
       this.#deps.observer.noteStarted(name, { spec, start }, started),
     ]);
   }
 
-  /** The directory of a volume says whose it is; what is in it may be stored with the ids that it has inside. */
+  /** Reads the ID map from the owner of the volume's directory, and whether the files are stored with unshifted IDs. */
   async readIds(
     { name, rootfs }: InstanceSpec,
     signal: AbortSignal,

@@ -21,7 +21,7 @@ export interface ContainerObserverDeps {
   readonly running: RunningContainers;
 }
 
-/** Finds out how a container stands: from its state file and its processes, and from liblxc where those leave a doubt. */
+/** Determines a container's state from its state file and its processes, and queries liblxc if those are inconclusive. */
 export class ContainerObserver {
   readonly #deps: ContainerObserverDeps;
   readonly #starting = new Set<string>();
@@ -30,7 +30,7 @@ export class ContainerObserver {
     this.#deps = deps;
   }
 
-  /** liblxc calls a container stopped until it has begun to start it. A look must not take that for the end of the start. */
+  /** liblxc reports a container as stopped until the start has begun. An observation must not mistake that for an exit. */
   expectStart(name: string): Disposable {
     this.#starting.add(name);
     return { [Symbol.dispose]: () => void this.#starting.delete(name) };
@@ -47,7 +47,7 @@ export class ContainerObserver {
     const state = await this.#deps.states.load(name);
     if (state === undefined) return this.#observeHalfMade(name, signal);
     const { spec, stopRequestedAtMs } = state;
-    // An end that was seen before the host booted is no crash that has just happened.
+    // An exit that was observed before the host rebooted must not count as a recent crash.
     const isBygone = state.start?.isOpen === false && state.start.bootId !== (await readBootId());
     const start = isBygone ? undefined : state.start;
     const known = {
@@ -70,7 +70,7 @@ export class ContainerObserver {
     return this.#askLiblxc(state, known, signal);
   }
 
-  /** Its state was never written, or cannot be read: liblxc still knows whether it runs. */
+  /** For a container whose state file was never written or cannot be read. liblxc still knows whether it runs. */
   async #observeHalfMade(name: string, signal: AbortSignal): Promise<InstanceObservation | undefined> {
     if (!(await this.isThere(name))) return undefined;
     const { state, pid } = await this.#deps.tools.info(name, signal);
@@ -79,14 +79,16 @@ export class ContainerObserver {
     return pid === undefined ? { ...known, state: 'Changing' } : { ...known, state: 'Running', pid };
   }
 
-  /** The process we knew is gone, or we never learned of one: a start was cut off, or it reboots, or it ended. */
+  /**
+   * For a container whose init is gone or was never recorded: its start was interrupted, it is rebooting, or it has exited.
+   */
   async #askLiblxc(
     state: LxcState,
     known: Omit<InstanceObservation, 'pid' | 'state'>,
     signal: AbortSignal,
   ): Promise<InstanceObservation> {
     const { init: _ended, monitor, start, ...rest } = state;
-    // With its first process and its monitor gone, nobody is left who could boot it again.
+    // If both init and the monitor are gone, the container cannot be rebooting, so liblxc need not be queried.
     if (monitor === undefined || (await isAlive(monitor))) {
       const isStarting = this.#starting.has(known.name);
       const info = await this.#deps.tools.info(known.name, signal);
@@ -110,7 +112,7 @@ export class ContainerObserver {
     await this.#deps.states.note(name, { ...(await this.#deps.states.load(name)), ...state });
   }
 
-  /** It has begun, or has booted by itself since the last look. Undefined when it does not run. */
+  /** Records a container that has started or rebooted since the last observation. Returns undefined if it is not running. */
   async noteRunning(
     name: string,
     state: LxcState,
@@ -124,7 +126,8 @@ export class ContainerObserver {
       identifyParent(init.pid),
       locateCgroup(init.pid, this.#deps.cgroup.of(name)),
     ]);
-    // Above what it can reach, and before it is written down: a start that was cut off comes by here again.
+    // The limit is set above the cgroup that the container can write, and before the state is saved, so that an
+    // interrupted start repeats it.
     await limitCgroupsBelow(cgroups);
     const isFirst = state.init === undefined;
     const start = isFirst ? state.start : state.start && withLimitsOfBoot(state.start);
@@ -150,7 +153,7 @@ export class ContainerObserver {
   }
 }
 
-/** It has booted by itself: liblxc has entered what it was told at the start. */
+/** After a reboot from inside, liblxc has applied the limits of the original start again. */
 function withLimitsOfBoot(start: LxcStart): LxcStart {
   return { ...start, spec: { ...start.spec, limits: start.bootLimits ?? start.spec.limits } };
 }

@@ -1,11 +1,11 @@
-/** Beside the container's configuration: when it last booted, in seconds since the host did, and which boot of a row that was. */
+/** A file beside the container's configuration: the host's uptime at its last boot, and the number of rapid boots in a row. */
 export const bootsFile = 'last-boot';
 
 /**
- * liblxc boots a container again as soon as it asks for that. One that does nothing else takes a good part of a
- * CPU, which is the host's and not what the container is allowed. So it is refused the eleventh boot of a row
- * with less than ten seconds between them, and ends: when it is started again is then for the restart policy to say.
- * These lines of its boot script start no program. On a full disk nothing is counted, and a container boots all the same.
+ * Boot script lines that stop a reboot loop. liblxc reboots a container immediately on request, and a loop uses
+ * much of a CPU that is charged to the host, not to the container. So the eleventh boot in a row with less than
+ * ten seconds between boots fails, and the restart policy decides when the container starts again. These lines
+ * start no program. On a full disk nothing is counted, and the container still boots.
  */
 export const countBootsLines = `boots="\${0%/*}/${bootsFile}"
 IFS=. read -r now _ </proc/uptime

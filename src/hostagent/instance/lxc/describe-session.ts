@@ -5,7 +5,7 @@ import { InputStore } from '../backend/input-store.ts';
 import { usualEnvironment } from '../backend/usual-environment.ts';
 import type { FileWork, InstanceProgram, InstanceSpec } from '../driver.ts';
 
-/** Whoever asks has the last word, then the instance, then its application. */
+/** Environment variables take precedence in this order: the caller's, the instance's, the application's. */
 export function describeSession(
   directory: string,
   { name, environment, env, envFrom }: Pick<InstanceSpec, 'env' | 'envFrom' | 'environment' | 'name'>,

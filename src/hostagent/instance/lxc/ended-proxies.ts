@@ -20,7 +20,7 @@ export async function listProxies(
       const id = findServedId(attachment);
       if (id === undefined) return [];
       const pid = Number(await readFile(lockOf({ id }, directory), 'utf8').catch(() => ''));
-      // Of a proxy, an earlier release has not written it down.
+      // Earlier releases did not record a proxy's PID.
       return pid > 0 || attachment.kind === 'directory' ? [{ id, pid }] : [];
     });
   return (await Promise.all(looks)).flat();
@@ -31,14 +31,14 @@ function findServedId(attachment: Attachment): string | undefined {
   return attachment.kind === 'proxy' || attachment.kind === 'tpm' ? attachment.id : undefined;
 }
 
-/** Those whose process is gone, though the container runs. */
+/** Returns the helpers whose process has exited while the container still runs. */
 export async function findEndedProxies(
   attachments: Attachments,
   directory: string,
 ): Promise<readonly ProxyProcess[]> {
   const looks = (await listProxies(attachments, directory)).map(async (proxy) => {
     const command = await readFile(`/proc/${proxy.pid}/cmdline`, 'utf8').catch(() => '');
-    // Another process may have the number by now.
+    // The PID may have been reused.
     return command.includes(lockOf(proxy, directory)) ? undefined : proxy;
   });
   return (await Promise.all(looks)).filter((ended) => ended !== undefined);

@@ -4,8 +4,8 @@ import { parseDeviceNumber } from '../../device/node.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 
 /**
- * The numbers, such as `8:0`, of the disk that a directory lies on, as cgroups want them: of the whole disk, not of a partition.
- * Undefined where it lies on none, as on a network's file system.
+ * Returns the device numbers, such as `8:0`, of the disk that holds a directory. cgroups need the whole disk,
+ * not a partition. Returns undefined if there is no such disk, as for a network file system.
  */
 export async function findDisk(
   commands: CommandRunner,
@@ -14,7 +14,7 @@ export async function findDisk(
 ): Promise<string | undefined> {
   const args = ['--noheadings', '--raw', '--output', 'SOURCE', '--target', directory];
   const source = await commands.run({ program: 'findmnt', args }, signal);
-  // Of btrfs it names the subvolume as well: /dev/sdb[/instances/web]
+  // For btrfs, the output includes the subvolume: /dev/sdb[/instances/web]
   const device = source.trim().replace(/\[.*$/, '');
   const found = device.startsWith('/') ? await stat(device) : undefined;
   if (found?.isBlockDevice() !== true) return undefined;

@@ -77,7 +77,7 @@ export async function checkFileDirectory(
 export async function updateInputFiles(store: InputStore, { directories }: InputValues): Promise<void> {
   const file = join(store.directory, mountsFile);
   if (!(await isThere(file))) return;
-  const { paths, ranges } = JSON.parse(await readFile(file, 'utf8')) as FileMounts; // written above
+  const { paths, ranges } = JSON.parse(await readFile(file, 'utf8')) as FileMounts; // this module wrote the file
   for (const path of paths) {
     const { files } = directories.find((one) => one.path === path) ?? { files: [] };
     if (files !== undefined) await publish(store, baseOf(store, path), files, ranges);

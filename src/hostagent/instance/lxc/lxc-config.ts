@@ -38,7 +38,7 @@ export interface LxcPlaces {
   readonly launch?: Pick<Launch, 'stopSignal'> | undefined;
 }
 
-/** The whole configuration file of one container; nothing is included from elsewhere but the seccomp list. */
+/** Returns a container's complete configuration file. It refers to no other configuration except the seccomp profile. */
 export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: LxcPlaces): string {
   const entries: readonly (readonly [string, string])[] = [
     ['lxc.uts.name', spec.hostname],
@@ -55,7 +55,7 @@ export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: L
     ['lxc.mount.auto', 'proc:mixed sys:mixed cgroup:mixed'],
     ['lxc.mount.entry', 'mqueue dev/mqueue mqueue nosuid,nodev,noexec,create=dir,optional 0 0'],
     ...lxcfsEntries(places),
-    // Most of these mean nothing in a user namespace; dropped so that a program sees at once that it cannot.
+    // Most of these have no effect in a user namespace. Dropping them lets a program detect that up front.
     ['lxc.cap.drop', withheldCapabilities.join(' ').toLowerCase()],
     ...seccompEntries(host, places),
     ...(places.appArmorLabel === undefined ? [] : [['lxc.apparmor.profile', places.appArmorLabel] as const]),
@@ -81,7 +81,7 @@ export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: L
   return entries.map((entry) => formatEntry(...entry)).join('') + formatRawLines(spec);
 }
 
-/** They come last, so that they override the other entries. */
+/** The `raw.lxc` lines come last, so that they override the other entries. */
 export function formatRawLines({ rawLxc = [] }: Pick<InstanceSpec, 'rawLxc'>): string {
   return rawLxc.map((line) => `${line}\n`).join('');
 }
@@ -139,8 +139,8 @@ function startEntries({ launch }: LxcPlaces): readonly (readonly [string, string
 }
 
 /**
- * Who makes a user namespace may mount proc and sysfs only where some of each is to be seen whole, and liblxc covers parts of the
- * usual ones. No more than what everybody on the host may can be done with these.
+ * A nested user namespace may mount proc and sysfs only if a fully visible mount of each exists, and liblxc covers parts of
+ * the usual ones. These extra mounts allow no more than any unprivileged user of the host can do.
  */
 const uncovered = [
   ['lxc.mount.entry', 'proc dev/.lxc/proc proc create=dir,optional 0 0'],
@@ -148,8 +148,8 @@ const uncovered = [
 ] as const;
 
 /**
- * Root of the host could make a node of any disk, and write to it. What is left are those that every program expects, terminals,
- * fuse and tun. Each key means something on one version of cgroups, and nothing on the other.
+ * A privileged container's root could create a node for any disk and write to it. So only the standard devices, terminals,
+ * fuse and tun are allowed. Each of these keys applies to one cgroup version, and is ignored on the other.
  */
 const versions = ['lxc.cgroup', 'lxc.cgroup2'] as const;
 const allowedDevices = [
@@ -181,7 +181,7 @@ function keepBlanks(value: string): string {
   return /\s$/.test(value) ? `"${value}"` : value;
 }
 
-/** A line break in a value would be a second entry, written by whoever wrote the value. */
+/** A line break is rejected, because it would let the value's author inject a second entry. */
 function formatEntry(key: string, value: string): string {
   if (/[\n\r\0]/.test(value))
     throw new HostError('NotSupported', `writing ${key}: its value has a line break`);
@@ -189,8 +189,8 @@ function formatEntry(key: string, value: string): string {
 }
 
 /**
- * Of earlier releases, whose containers have it run when they reboot: with our bridge, then the container's name, `net`, `up`,
- * `veth` and the host's interface.
+ * Containers that earlier releases started run this script when they reboot. Its arguments are the bridge, the
+ * container's name, `net`, `up`, `veth` and the host-side interface.
  */
 export function buildAttachNicScript(portsDirectory: string): string {
   return `#!/bin/sh

@@ -59,7 +59,7 @@ export interface LxcDriverDeps {
 export async function createLxcDriver(deps: LxcDriverDeps): Promise<InstanceDriver> {
   const { directory } = deps;
   await mkdir(directory, { recursive: true });
-  // Each container's root, which is another user each, must pass; what is in here has its own mode.
+  // Each container's root is a different user, and must traverse this directory. Its contents have their own modes.
   await chmod(directory, 0o711);
   await writeFileAtomic(join(directory, attachNicName), buildAttachNicScript(deps.portsDirectory), 0o700);
   return new LxcDriver(deps);
@@ -100,7 +100,7 @@ class LxcDriver implements InstanceDriver {
   async list(): Promise<readonly string[]> {
     const entries = await readdir(this.#deps.directory, { withFileTypes: true });
     const names = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
-    // A disk that is mounted here has a directory of its own, lost+found.
+    // Filters out lost+found, which exists if a disk is mounted here.
     return names.filter((name) => parseInstanceHostName(name) !== undefined);
   }
 
@@ -114,7 +114,7 @@ class LxcDriver implements InstanceDriver {
     const init = (await this.#states.load(name))?.init;
     if (init === undefined || !(await isAlive(init))) return [];
     const addresses = await this.#processes.readAddresses(init.pid, signal);
-    // The process id may have changed hands while we looked.
+    // The PID may have been reused during the query.
     return (await isAlive(init)) ? addresses : [];
   }
 

@@ -4,14 +4,14 @@ export interface LxcInfo {
   readonly pid?: number;
 }
 
-/** Reads what `muster-lxc` prints. */
+/** Parses the output of `muster-lxc`. */
 export function parseLxcInfo(text: string): LxcInfo {
   const [state = '', first] = text.trim().split(' ');
   const pid = Number(first);
   return Number.isSafeInteger(pid) && pid > 0 ? { state, pid } : { state };
 }
 
-/** The first reason in liblxc's own log; what follows it is only the way back up. */
+/** Returns the first error in liblxc's log. Later lines only show it propagating up the call stack. */
 export function parseLxcFailure(log: string): string | undefined {
   const line = log.split('\n').find((candidate) => / ERROR /.test(candidate));
   if (line === undefined) return undefined;

@@ -41,7 +41,7 @@ export interface LxcStart {
 
 const fileName = 'state.json';
 
-/** Undefined when there is none, or none that can be understood: a step of ours was cut off, or the disk has erred. */
+/** Returns undefined if the file is missing or corrupt, as after an interrupted step or a disk error. */
 export async function readLxcState(directory: string): Promise<LxcState | undefined> {
   try {
     return parseState(JSON.parse(await readFile(join(directory, fileName), 'utf8')));
@@ -51,7 +51,7 @@ export async function readLxcState(directory: string): Promise<LxcState | undefi
   }
 }
 
-/** What is written below is whole or absent; a file of zeros or of another program's is neither. */
+/** Muster writes the file atomically, but it may still have been zeroed, or written by another program. */
 function parseState(value: unknown): LxcState | undefined {
   const state = value as Partial<LxcState> | null;
   const spec = readSpec(state?.spec);
@@ -59,12 +59,12 @@ function parseState(value: unknown): LxcState | undefined {
   const { start, ...rest } = state;
   const startedWith = readSpec(start?.spec);
   if (start === undefined || startedWith === undefined) return { ...rest, spec };
-  // Earlier releases had NICs alone, and wrote down no more of them.
+  // Earlier releases supported only NICs, and recorded no attachments.
   const attachments = (start as Partial<LxcStart>).attachments ?? attachmentsOf(startedWith);
   return { ...rest, spec, start: { ...start, spec: startedWith, attachments } };
 }
 
-/** Of what runs and has no record of its own: NICs are all that follows from the definition. */
+/** Derives the attachments of a running container that has none recorded. Only NICs can be derived from the definition. */
 export function attachmentsOf({ devices }: InstanceSpec): Attachments {
   const nics = devices.filter((device) => device.type === 'nic');
   return Object.fromEntries(nics.map((nic) => [nic.id, [attachmentOf(nic)]]));

@@ -5,7 +5,7 @@ import { readLxcState, writeLxcState, type LxcState } from './lxc-state.ts';
 
 type OnChange = (name: string, state: LxcState) => void;
 
-/** The state files, as last read or written: we are their only writer. */
+/** A cache of the state files. This process is their only writer. */
 export class LxcStates {
   readonly #directory: string;
   readonly #known = new Map<string, LxcState>();
@@ -16,12 +16,12 @@ export class LxcStates {
     this.#directory = directory;
   }
 
-  /** Those that were read since this process began. */
+  /** Returns the states that this process has read or written so far. */
   list(): ReadonlyMap<string, LxcState> {
     return this.#known;
   }
 
-  /** Calls back when there is one more, or one has changed; the answer ends it. */
+  /** Calls back when a state is added or changed. Returns a function that unsubscribes. */
   subscribe(onChange: OnChange): () => void {
     this.#subscribers.add(onChange);
     return () => this.#subscribers.delete(onChange);
@@ -40,8 +40,9 @@ export class LxcStates {
   }
 
   /**
-   * What was only seen can be found out again. On a full disk it stays unwritten: what fills it has to be able to go.
-   * It is dropped when `seen`, the state with which the look began, has been replaced since.
+   * Saves a state that can be observed again. On a full disk it is kept only in memory, so that a container that
+   * fills the disk can still be removed. The write is skipped if `seen`, the state at the start of the
+   * observation, has been replaced since.
    */
   note(name: string, state: LxcState, seen?: LxcState): Promise<void> {
     return this.#turns.run(name, async () => {

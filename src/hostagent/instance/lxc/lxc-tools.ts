@@ -23,10 +23,10 @@ export interface LxcTools {
 
 const program = join(findReleaseRoot(import.meta.url), 'build', 'muster-lxc');
 const startTimeoutMs = 60_000;
-// What has not ended by then waits for a disk that hangs, and must not keep others waiting; it is tried again.
+// A container that has not exited by then is blocked on a hung disk. The kill is retried, so that it does not block others.
 const killTimeoutMs = 15_000;
 const logFileName = 'lxc.log';
-/** What `plugDevices` says when it fails. */
+/** Receives the error output of `plugDevices`. */
 export const complaintsFile = 'devices.log';
 /** Written by the monitor of a container that was started with `recordsExit`. */
 export const exitCodeFile = 'exit-code';
@@ -70,7 +70,7 @@ export function createLxcTools(commands: CommandRunner, lxcPath: string): LxcToo
       await commands
         .run({ program: 'ip', args, input: { kind: 'text', text } }, signal)
         .catch((error: unknown) => {
-          // Links that are not there are the normal case, and ip answers them with an exit code.
+          // Usually the links no longer exist, and ip then exits with an error.
           if (!isHostError(error, 'CommandFailed')) throw error;
         });
     },
@@ -108,7 +108,7 @@ async function keepOneOlder(log: string): Promise<void> {
 
 async function explainFailure(error: unknown, name: string, directory: string): Promise<HostError> {
   const read = (file: string): Promise<string> => readFile(join(directory, file), 'utf8').catch(() => '');
-  // liblxc knows only that a program of ours has failed.
+  // The hook's own output is preferred, because liblxc logs only that a hook has failed.
   const reason = (await read(complaintsFile)).trim() || parseLxcFailure(await read(logFileName));
   const doing = `starting container ${name}${reason === undefined ? '' : `: ${reason}`}`;
   return new HostError(isHostError(error) ? error.code : 'CommandFailed', doing, { cause: error });

@@ -29,7 +29,7 @@ export interface PlugPlaces {
   readonly volume: string;
 }
 
-/** What gives a container one thing. `pid` is its first process. */
+/** Returns the command that plugs one attachment into a container. `pid` is the container's first process. */
 export function plugCommand(
   attachment: Attachment,
   pid: string,
@@ -94,7 +94,7 @@ function plugNicCommand(nic: NicAttachment, pid: string, ports: string): Command
   return { program: plugProgram, args: ['nic', pid, ...listNicWords(nic, ports)] };
 }
 
-/** Gives both ends of a NIC that is plugged in the MTU that it has by now. */
+/** Returns the commands that set the new MTU on both ends of an attached NIC. */
 export function listMtuCommands({ id, mtu = 1_500, name }: NicSpec, pid: string): readonly Command[] {
   const setOn = (link: string) => ['link', 'set', 'dev', link, 'mtu', `${mtu}`];
   return [
@@ -111,7 +111,7 @@ function listNicWords(nic: NicAttachment, ports: string): readonly string[] {
   return altName === undefined ? words : [...words, altName];
 }
 
-/** Of what is no NIC. */
+/** Returns the command that unplugs an attachment other than a NIC. */
 export function unplugCommand(
   attachment: Exclude<Attachment, { kind: 'nic' }>,
   pid: string,
@@ -134,15 +134,15 @@ function hasSocketFile({ listen }: ProxyAttachment): boolean {
   return listen.startsWith('unix:') && !listen.startsWith('unix:@');
 }
 
-/** Held by the process that serves a proxy, a TPM or a file system, whose id is in it. */
+/** Returns the lock file of the process that serves a proxy, a TPM or a file system. It contains that process's PID. */
 export function lockOf({ id }: Pick<ProxyAttachment, 'id'>, directory: string): string {
   return join(directory, `${id}.lock`);
 }
 
 /**
- * liblxc runs it whenever the container boots, also by itself: it has its namespaces then, and its first process has not begun.
- * So a container always boots with the devices that it has now, and not with those of its start. liblxc runs it again when the
- * container has ended, while its namespaces are still there: what the host has lent it is taken out of them.
+ * Returns the hook script that attaches a container's devices. liblxc runs it at every boot, including reboots from inside,
+ * after creating the namespaces and before starting init. A container therefore always boots with its current devices.
+ * liblxc runs it again when the container has exited but its namespaces still exist, to take back the host's resources.
  */
 export function buildBootScript(attachments: Attachments, places: PlugPlaces, complaints: string): string {
   const commands = Object.values(attachments)
@@ -181,12 +181,12 @@ function formatCommand({ program, args }: Command): string {
   return [program, ...args].map(quote).join(' ');
 }
 
-/** What is mounted in another comes after that. */
+/** The sort key. It puts a nested mount after its parent. */
 function targetOf(attachment: Attachment): string {
   return 'target' in attachment ? attachment.target : '';
 }
 
-// liblxc itself runs with a shorter one: see `native/muster-lxc/muster-lxc.c`.
+// liblxc itself runs with a shorter PATH: see `native/muster-lxc/muster-lxc.c`.
 const usualPath = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const pidOfHook = '$LXC_PID';
 

@@ -40,10 +40,10 @@ export interface RunningContainersDeps {
   readonly cgroup: Pick<MemberCgroup, 'of'>;
 }
 
-/** Of each container, beside its configuration. */
+/** Each container has this file beside its configuration. */
 export const bootScriptFile = 'plug-devices';
 
-/** What can be changed of a container while it runs. Written down last: a step that was cut off is done again. */
+/** Applies live changes to running containers. Each change is recorded last, so that an interrupted one is repeated. */
 export class RunningContainers {
   readonly #deps: RunningContainersDeps;
   readonly #still: StillMoments;
@@ -110,7 +110,7 @@ export class RunningContainers {
     await this.#noteDevices(name, others, all);
   }
 
-  /** A proxy whose process has ended is none that it has. */
+  /** Returns the effective spec, without the devices whose helper process has exited. */
   async readSpec(name: string, { attachments, spec }: LxcStart): Promise<InstanceSpec> {
     const ended = await findEndedProxies(attachments, join(this.#deps.directory, name));
     if (ended.length === 0) return spec;
@@ -129,7 +129,7 @@ export class RunningContainers {
 
   async thawToKill(name: string, signal: AbortSignal): Promise<void> {
     await this.setFrozen(name, false);
-    // Cgroups come and go meanwhile, and that must not spare it the kill.
+    // Errors are ignored, because cgroups may come and go during the search, and the kill must still happen.
     await thawBelow(this.#deps.commands, await this.listCgroups(name), signal).catch(() => undefined);
   }
 
@@ -166,11 +166,11 @@ export class RunningContainers {
     return { ports: portsDirectory, own: join(directory, name), volume };
   }
 
-  /** Of its processes, in each hierarchy. */
+  /** Returns the cgroup of the container's processes in each hierarchy. */
   async listCgroups(name: string): Promise<readonly string[]> {
     const { cgroup, states } = this.#deps;
     const { cgroups, init } = (await states.load(name)) ?? {};
-    // Earlier releases have not written it down.
+    // Earlier releases did not record the cgroups.
     const places = cgroups ?? (init === undefined ? [] : await locateCgroup(init.pid, cgroup.of(name)));
     return places.map((place) => join(place, payloadCgroup));
   }

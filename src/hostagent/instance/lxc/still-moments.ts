@@ -3,21 +3,24 @@ import { Turns } from '../../../base/turns.ts';
 import { hasComeToRest, isFrozen, setFrozen } from '../../cgroup/cgroup-files.ts';
 
 const restCheckMs = 5;
-// Who waits for a disk or a network file system may take for ever.
+// The wait is limited, because a process that is blocked on a disk or a network file system may never freeze.
 const restPatienceMs = 1_000;
 
-/** One freeze, which all copies share that begin while it lasts. The first of them says how long that is at most. */
+/** One freeze, shared by all copies that begin while it lasts. The first copy sets its time limit. */
 interface Moment {
   readonly cgroups: readonly string[];
   readonly cancelTimer: () => void;
   copyCount: number;
 }
 
-/** Containers that are frozen for the sake of their files, though nobody wishes them to be. */
+/** Tracks the containers that are frozen temporarily to copy their files, rather than on a user's request. */
 export class StillMoments {
   readonly #clock: Clock;
   readonly #moments = new Map<string, Moment>();
-  /** Whoever looked while a moment begins or ends would take the container for frozen by wish, and thaw it. */
+  /**
+   * Serializes access. An observation during a freeze or thaw would mistake it for a requested freeze, and thaw
+   * the container.
+   */
   readonly #turns = new Turns();
 
   constructor(clock: Clock) {
@@ -28,13 +31,13 @@ export class StillMoments {
     return this.#turns.run(name, async () => !this.#moments.has(name) && isFrozen(cgroups));
   }
 
-  /** From now on it is as somebody wishes, whatever goes on. */
+  /** Stops tracking the temporary freeze, so that an explicit freeze or thaw takes precedence over running copies. */
   giveUp(name: string): void {
     this.#moments.get(name)?.cancelTimer();
     this.#moments.delete(name);
   }
 
-  /** See `InstanceDriver`. If we are killed meanwhile, the next look finds it frozen, and that nobody wishes it. */
+  /** See `InstanceDriver.whileStill`. If musterd is killed meanwhile, the next reconcile thaws the container. */
   async keep(
     name: string,
     cgroups: readonly string[],
@@ -57,7 +60,7 @@ export class StillMoments {
     }
   }
 
-  /** Undefined where it is frozen by wish. */
+  /** Returns undefined if the container is already frozen on request. */
   async #join(name: string, cgroups: readonly string[], mostMs: number): Promise<Moment | undefined> {
     const known = this.#moments.get(name);
     if (known !== undefined) {
@@ -81,7 +84,7 @@ export class StillMoments {
   async #end(name: string, moment: Moment): Promise<void> {
     if (this.#moments.get(name) !== moment) return;
     this.giveUp(name);
-    // It may have ended, and its cgroups with it.
+    // The container may have exited, which removes its cgroups.
     await setFrozen(moment.cgroups, false).catch(() => undefined);
   }
 }

@@ -12,10 +12,10 @@ export interface WatchContainersDeps {
   readonly states: LxcStates;
 }
 
-// A proxy that ends as soon as it is started must not be started in a tight loop.
+// A proxy that exits right after its start must not be restarted in a tight loop.
 const proxyPauseMs = 1_000;
 
-/** Calls back with a container's name when its first process, its monitor or a proxy has ended, or it has got an address. */
+/** Calls back with a container's name when its init, its monitor or a proxy exits, or when it gets an address. */
 export function watchContainers(
   { clock, directory, processes, states }: WatchContainersDeps,
   onChange: (name: string) => void,
@@ -26,7 +26,7 @@ export function watchContainers(
     const report = (): void => {
       if (!signal.aborted) onChange(name);
     };
-    // One that shuts down has stopped only when its monitor has cleaned up: until then there is nothing new to see.
+    // A container that is shutting down counts as stopped only after its monitor has cleaned up, so init's exit is ignored.
     const isEndExpected = stopRequestedAtMs !== undefined && monitor !== undefined;
     processes.watch(init.pid, { onEnd: isEndExpected ? () => undefined : report, onAddress: report });
     if (monitor !== undefined) processes.watch(monitor.pid, { onEnd: report });

@@ -66,7 +66,7 @@ export class ConsoleLogs {
     this.#withLog(name, () => Promise.resolve()).catch(() => undefined);
   }
 
-  /** Runs `work`, which deletes the instance's directory, while nothing is written to it from here. */
+  /** Runs `work`, which deletes the instance's directory, while this class writes nothing to it. */
   remove(name: string, work: () => Promise<void>): Promise<void> {
     return this.#turns.run(name, async () => {
       await work();

@@ -2,7 +2,7 @@
 export interface Mark {
   readonly sizeBytes: number;
   readonly atMs: number;
-  /** Of the bytes just before `sizeBytes`. It reveals a log that was truncated and has grown again. */
+  /** The checksum of the bytes just before `sizeBytes`. It reveals a log that was truncated and has grown again. */
   readonly checksum: number;
 }
 

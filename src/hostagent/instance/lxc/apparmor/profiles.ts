@@ -8,7 +8,10 @@ export interface AppArmorProfile {
   readonly text: string;
 }
 
-/** Root of the host could escape through the mounts that nesting and the sandboxes of systemd need. */
+/**
+ * Whether mounts are restricted. A privileged container could escape through those that nesting and systemd's
+ * sandboxes need.
+ */
 export function restrictsMounts({
   isPrivileged,
   isNesting,
@@ -43,8 +46,8 @@ function listPrivilegedRules(): readonly string[] {
 }
 
 /**
- * It has no rules for single files below /proc/sys and /sys, which a mount elsewhere would bypass. They would also break runc,
- * which opens /proc/sys through a detached mount: AppArmor takes that path for one below /sys.
+ * There are no rules for single files below /proc/sys and /sys, which a mount elsewhere would bypass. They would also break
+ * runc, which opens /proc/sys through a detached mount: AppArmor mistakes that path for one below /sys.
  */
 function listContainerRules(hasVersion4: boolean): readonly string[] {
   const allowed = ['capability', 'dbus', 'file', 'network', 'unix', 'ptrace', 'signal'];

@@ -8,7 +8,7 @@ const target = '/dev/.muster-generators';
 /** For the init of a container whose mounts AppArmor restricts. The colon keeps systemd's own directories in the path. */
 export const generatorEnvironment = { SYSTEMD_GENERATOR_PATH: `${target}:` };
 
-/** Each of these makes systemd bind-mount the root directory. By the version of systemd that introduced them. */
+/** Each of these settings makes systemd bind-mount the root directory. Grouped by the systemd version that introduced them. */
 const overrides: readonly (readonly [version: number, ...settings: string[]])[] = [
   [244, 'PrivateDevices=no', 'PrivateMounts=no', 'PrivateTmp=no', 'ProtectHome=no', 'ProtectSystem=no'],
   [244, 'ProtectControlGroups=no', 'ProtectKernelLogs=no', 'ProtectKernelModules=no'],

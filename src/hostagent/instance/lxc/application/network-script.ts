@@ -1,9 +1,13 @@
-/** Where an application container has what its member lends it. Its /dev is new at each boot, and no part of its disk. */
+/**
+ * Holds the files that the member provides to an application container. /dev is recreated at each boot and is
+ * not on its disk.
+ */
 export const lentDirectory = '/dev/.muster';
 
 /**
- * Runs inside the container: with `start` and its NICs, with `plug` and one that comes later, and whenever the DHCP client of a NIC has news. That client
- * stays, so a lease is renewed without musterd. The first NIC that is told of a router or of name servers decides.
+ * Runs inside the container: with `start` and its NICs, with `plug` and a hot-plugged NIC, and on each event of
+ * a NIC's DHCP client. That client keeps running, so leases are renewed without musterd. The first NIC that
+ * receives a router or name servers provides the default route or the resolver.
  */
 export const networkScript = `#!${lentDirectory}/busybox sh
 b=${lentDirectory}/busybox

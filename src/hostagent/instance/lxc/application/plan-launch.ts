@@ -25,7 +25,10 @@ const usualPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 const realTime = { first: 34, last: 64 };
 const signals: ReadonlyMap<string, number> = new Map(Object.entries(constants.signals));
 
-/** Undefined: it boots its init. As in Kubernetes, a command of the instance drops the arguments of the image too. */
+/**
+ * Returns undefined for a container that boots an init. As in Kubernetes, setting a command also drops the
+ * image's arguments.
+ */
 export function planLaunch(
   ofImage: Application | undefined,
   spec: Pick<InstanceSpec, 'application' | 'environment' | 'hostname'>,
@@ -79,7 +82,7 @@ function refuse(problem: string): HostError {
   return new HostError('NotSupported', `starting its application: ${problem}`);
 }
 
-/** What `native/muster-launch/muster-launch.c` reads. */
+/** Returns the input of `native/muster-launch/muster-launch.c`. */
 export function formatOrders(launch: Launch, nics: readonly string[], volumes: readonly string[]): string {
   const orders = [
     `u${launch.user}`,
