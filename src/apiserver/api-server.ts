@@ -142,8 +142,8 @@ export interface ApiServer {
 }
 
 const minVersion = 'TLSv1.2';
-// Hundreds that come at once to a busy host wait for their turn. With TLS 1.3 a client has sent its request by then, and whoever
-// were cut off would not know whether it was carried out.
+// Generous, because handshakes queue when hundreds of clients reach a busy host at once. With TLS 1.3 a client has already
+// sent its request by then, and if it were cut off it would not know whether the request was executed.
 const handshakeTimeoutMs = 30_000;
 const closeGraceMs = 2_000; // requests that take longer are cut off at shut-down
 const http2 = {
@@ -245,7 +245,7 @@ function createServer(
   links: Links,
   logger: Logger,
 ): { server: Http2SecureServer; shown: ShownCertificates } {
-  // For the names of whom clients may be signed by, which stay when the CA is exchanged.
+  // Provides the acceptable issuer names for client certificates. The names do not change when the CA is rotated.
   const ca = authorities().join('');
   const server = createSecureServer({
     cert: tls.certPem,
@@ -256,7 +256,7 @@ function createServer(
     minVersion,
     SNICallback: (serverName, decide) =>
       decide(null, links.answering(serverName)?.context() ?? shown.choose(serverName)),
-    // Everybody may connect; who they are, and whether that suffices, is decided request by request.
+    // Any client may connect. Authentication and authorization happen per request.
     requestCert: true,
     rejectUnauthorized: false,
     handshakeTimeout: handshakeTimeoutMs,
@@ -288,11 +288,11 @@ function hasGoodLogin(socket: Certified, { authenticate }: ListenerDeps): boolea
   try {
     return authenticate(socket) !== anonymousUser;
   } catch {
-    return false; // It says to whom it answers that this is nobody.
+    return false; // The authenticator throws for a login that is no longer valid.
   }
 }
 
-/** What the requests and the controllers of this member have in common. */
+/** Builds the dependencies that this member's request handlers and controllers share. */
 function buildShared(
   deps: ApiServerDeps,
   links: Links,
@@ -347,7 +347,7 @@ function buildShared(
   };
 }
 
-/** The ways in which somebody proves who they are. */
+/** Builds the authenticators. */
 function buildLogins(deps: ApiServerDeps, links: Links, registry: KindRegistry) {
   const { store, clock, logger, tokenKeys } = deps;
   const identities = createIdentities(store);
@@ -366,8 +366,8 @@ function buildLogins(deps: ApiServerDeps, links: Links, registry: KindRegistry) 
 }
 
 /**
- * Answers `Expect: 100-continue`. Node's own way writes the invitation into the middle of the answer where the request
- * came behind another one on its connection; such a client sends its body without having been asked.
+ * Answers `Expect: 100-continue`. For a pipelined request, Node's default would write the 100 response into the middle of
+ * another response. Such a client gets none, and sends its body anyway.
  */
 function inviteBodies(server: Http2SecureServer): void {
   server.on('checkContinue', (request: AnyRequest, response: AnyResponse) => {

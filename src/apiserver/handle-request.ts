@@ -54,7 +54,7 @@ export async function handleRequest(exchange: Exchange, deps: RequestDeps): Prom
   return lxd === undefined ? runStages(exchange, info, deps) : serveLxdRequest(exchange, info, lxd, deps);
 }
 
-/** The stages that every request passes, in this order. A refusal is thrown at the stage that decides it. */
+/** The stages that every request passes, in order. Each stage throws its own rejection. */
 async function runStages(
   exchange: Exchange,
   info: RequestInfo,
@@ -80,7 +80,8 @@ async function runStages(
   checkTimeout(exchange.url.searchParams);
   authorizeRequest(exchange, { info, user, deps });
   if (givesRights(info)) {
-    // Whose own rights were taken away a moment ago on another member must not hand them on here.
+    // Authorize again after a read barrier, so that a user cannot grant permissions that were just revoked through another
+    // member.
     await deps.store.readBarrier(exchange.signal);
     authorizeRequest(exchange, { info, user, deps });
   }
@@ -98,7 +99,7 @@ function findRoute(
   return extraRoutes.find(({ prefix }) => path === prefix || path.startsWith(`${prefix}/`));
 }
 
-/** Health, version and metrics are told also by a member that knows nothing of the cluster yet. */
+/** Health, version and metrics are served even by a member that has not loaded the cluster's state yet. */
 function isAboutState({ path }: RequestInfo): boolean {
   return /^\/(api|apis|openapi)(\/|$)/.test(path);
 }
@@ -113,7 +114,10 @@ async function authenticateRequest(exchange: Exchange, deps: RequestDeps): Promi
   return other;
 }
 
-/** A release that the others have left behind may misread what they write. Its own host agent tells when it is over. */
+/**
+ * A member with an outdated release may misread what the others write. Its own host agent is exempt, to report when the
+ * block ends.
+ */
 function refuseWhileBlocked(info: RequestInfo, user: User, { findBlock }: RequestDeps): void {
   const block = info.isResource && levelOf(user, info) !== 'cluster' ? findBlock() : undefined;
   if (block === undefined) return;
@@ -162,7 +166,7 @@ async function answerQuery(
   { info, user, deps }: Checked<ResourceRequest>,
 ): Promise<Answer> {
   if (info.verb !== 'list' || info.version !== musterVersion) return unknownPath;
-  // Without the selector, by which a right to one name has come this far.
+  // Authorize again without the field selector, through which a permission on one name may have passed.
   checkRight(deps.authorizer, user, attributesOf(info, new URLSearchParams()));
   return jsonAnswer(
     200,
@@ -191,14 +195,16 @@ async function answerResource(
   return answer.kind === 'written' ? undefined : showAnswer(answer, context, deps.clock);
 }
 
-/** The cluster's own programs are exempt: the host agent has to read a status to correct it. */
+/** The cluster's own components are exempt, because the host agent must read a status to correct it. */
 function showsInstanceStatus(info: ResourceRequest, user: User): boolean {
   const { group, resource, verb } = info;
   const isInstance = group === '' ? resource === 'pods' : group === musterGroup && resource === 'instances';
   return isInstance && ['get', 'list', 'watch'].includes(verb) && levelOf(user, info) !== 'cluster';
 }
 
-/** Paths with a namespace are for kinds that have one; without it, only whole collections of them can be meant. */
+/**
+ * A path with a namespace requires a namespaced kind. Without one, a namespaced kind can be addressed only as a collection.
+ */
 function isScopeRight({ served }: ResourceKind, { namespace, name }: ResourceRequest): boolean {
   if (!served.namespaced) return namespace === undefined;
   return namespace !== undefined || name === undefined;
@@ -219,7 +225,7 @@ async function isStillAllowed(exchange: Exchange, info: RequestInfo, deps: Reque
     authorizeRequest(exchange, { info, user, deps });
     return true;
   } catch {
-    // Whatever the reason is: the client asks again, and is told.
+    // Whatever the cause, the client reconnects and then gets the error.
     return false;
   }
 }

@@ -45,7 +45,7 @@ export interface AdmissionRequest {
   readonly stored?: JsonObject;
 }
 
-/** A rule that looks only at the object, so that it can also run without a cluster. It throws the refusal. */
+/** A rule that looks only at the object, so that it can also run without a cluster. It throws to reject the write. */
 export type ObjectRule = (
   request: Pick<AdmissionRequest, 'object' | 'place' | 'stored' | 'subresource'> & {
     readonly kind: Pick<ResourceKind, 'served'>;
@@ -62,7 +62,7 @@ export interface Admitted {
 }
 
 /**
- * A rule that looks beyond the one object. It throws the refusal, or answers what it adds. It reads this member's
- * cache, which may lag: what must not be raced goes into `conditions`.
+ * A rule that also reads other objects. It throws to reject the write, or returns its additions. It reads this member's
+ * cache, which may lag, so anything that must not be raced belongs in `conditions`.
  */
 export type AdmissionRule = (request: AdmissionRequest, deps: WriteDeps) => Admitted | undefined;

@@ -39,7 +39,7 @@ import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 import { admitEphemeral, admitSettingTexts } from './settings.ts';
 
-/** The settings of the cluster are one object, and without it nobody knows how many voters there should be. */
+/** The Cluster object holds all cluster settings, such as the number of voters, so it cannot be deleted. */
 const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
   const { group, plural } = kind.served;
   if (operation !== 'delete' || group !== musterGroup || plural !== clusters.plural) return undefined;
@@ -96,7 +96,7 @@ const rules: readonly AdmissionRule[] = [
   admitCapacity,
 ];
 
-/** Runs all rules in order; each sees what the ones before it made of the object. */
+/** Runs all rules in order. Each rule sees the object as the previous ones changed it. */
 export function admitWrite(
   request: AdmissionRequest & { readonly object: JsonObject },
   deps: WriteDeps,

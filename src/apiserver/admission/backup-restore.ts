@@ -11,12 +11,12 @@ import type { AdmissionRule } from './admission-rule.ts';
 
 const prefix = storagePrefix(musterGroup, backupRestores.plural);
 
-/** Checks the creator's permissions, and records the user as whom a restore with `spec.of` writes. */
+/** Checks the creator's permissions, and records the user whose identity a restore with `spec.of` writes under. */
 export const admitBackupRestore: AdmissionRule = (request, { authorizer }) => {
   const { kind, place, operation, user, subresource } = request;
   if (kind.prefix !== prefix) return undefined;
   const [before, after] = [request.stored, request.object] as unknown as (BackupRestore | undefined)[]; // validated before admission
-  // Otherwise the right to write this status would be the right to act as any user.
+  // Otherwise permission to write this status would allow acting as any user.
   if (subresource !== undefined && !isDeepStrictEqual(before?.status?.requester, after?.status?.requester))
     throw forbiddenWrite(kind, place.name, 'status.requester cannot be changed');
   if (operation !== 'create' || after === undefined) return undefined;
@@ -26,7 +26,7 @@ export const admitBackupRestore: AdmissionRule = (request, { authorizer }) => {
     checkRight(authorizer, user, { verb: 'patch', group: musterGroup, resource, subresource: 'status' });
   if (spec.of === undefined) return undefined;
   if (!user.groups.includes(controllersGroup)) {
-    // A backup has the data of all namespaces. These Secrets have its key, or receive the objects that a client uploads.
+    // A backup has the data of all namespaces. These Secrets hold its key, or receive the objects that a client uploads.
     checkRight(authorizer, user, { verb: 'get', group: '', resource: 'secrets', namespace: systemNamespace });
     if (spec.user !== undefined) checkMayActAs(user, spec.user, authorizer);
   }

@@ -10,7 +10,9 @@ import type { AdmissionRule } from './admission-rule.ts';
 
 const prefix = storagePrefix(musterGroup, backupSchedules.plural);
 
-/** Who says where backups go gets every Secret and the key of the CA: no right on the kind alone gives that. */
+/**
+ * A user who chooses where backups go obtains every Secret and the CA's key, so permission on the kind alone is not enough.
+ */
 export const admitBackupSchedule: AdmissionRule = ({ kind, place, object, user }, { authorizer }) => {
   if (kind.prefix !== prefix || object === undefined) return undefined;
   checkRight(authorizer, user, { verb: 'get', path: backupPath });

@@ -44,13 +44,16 @@ interface Raise {
   readonly pool: string;
 }
 
-// Every raise rewrites this key on the condition that no other has since, so the later of two is checked again.
+// Every limit increase writes this key conditionally, so that the later of two concurrent increases is checked again.
 const lastRaiseKey = '/admission/last-raise';
 
 const measures: readonly Measure[] = ['cpus', 'memoryBytes', 'diskBytes'];
 const settingOf = { cpus: 'cpuPercent', memoryBytes: 'memoryPercent', diskBytes: 'diskPercent' } as const;
 
-/** Placement finds room once. A limit that is raised afterwards, also through a profile, has to fit where the instance or volume is. */
+/**
+ * Placement checks capacity only once. A limit that is raised later, directly or through a profile, must fit on the member
+ * that has the instance or volume.
+ */
 export const admitCapacity: AdmissionRule = ({ kind, place, object, stored, subresource }, { store }) => {
   const { group, plural } = kind.served;
   if (group !== musterGroup || subresource !== undefined || object === undefined) return undefined;
@@ -94,14 +97,14 @@ function isSharedPool(name: string, { get }: StoreView): boolean {
   return driver !== undefined && isSharedDriver(driver);
 }
 
-/** All that a claim is made of. Most writes start or stop something, and need no look at the store. */
+/** Returns the fields that affect a claim. Most writes only start or stop something, and then need no store lookup. */
 function pickDemanding(object: JsonObject | undefined): readonly unknown[] {
   const spec = object?.['spec'];
   const fields = ['devices', 'pool', 'profiles', 'resources', 'size', 'type'];
   return isJsonObject(spec) ? fields.map((field) => spec[field]) : [];
 }
 
-/** The claims that may depend on the object, in an order that its change leaves alone. */
+/** Returns the claims that may depend on the object, in the same order before and after its change. */
 function listConcerned(view: StoreView, plural: string, place: ObjectPlace): readonly Claim[] {
   if (plural === profiles.plural)
     return view.list(instances, place.namespace).map((one) => readClaim(one, view));
@@ -134,7 +137,7 @@ function findLack(raise: Raise, reservations: Reservations, view: StoreView): st
           allocatable: allocatableOf(view.get(members, { name: member }))[measure],
         };
   const lack = Math.ceil(excessOf(reserved, allocatable, settings[settingOf[measure]]));
-  // With nothing allocatable the member has not said yet what it has.
+  // Zero allocatable means that the member has not reported its capacity yet.
   if (allocatable === 0 || lack <= 0) return undefined;
   if (measure === 'cpus') return `${lack} ${lack === 1 ? 'CPU' : 'CPUs'}`;
   return `${humanizeBytes(lack)} ${measure === 'memoryBytes' ? 'of memory' : `in storage pool ${pool}`}`;

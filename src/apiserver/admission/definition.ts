@@ -15,8 +15,8 @@ import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rul
 export const definitionFinalizer = 'customresourcecleanup.apiextensions.k8s.io';
 
 /**
- * A definition is judged while it is written: its names are accepted or not, and it is served as soon as it is
- * stored. So nobody ever sees one that no controller has looked at yet, also after somebody has written its status.
+ * Evaluates a CRD during the write: its names are accepted or rejected, and it is served as soon as it is stored. Clients
+ * therefore never see a CRD with an unevaluated status, even after a write to its status.
  */
 export const admitDefinition: AdmissionRule = (request, deps) => {
   refuseForTerminating(request);
@@ -38,7 +38,7 @@ function withFinalizer(object: JsonObject): JsonObject {
   return withMetadata(object, { ...metadata, finalizers: [...others, definitionFinalizer] });
 }
 
-/** The status that a definition deserves beside the others that there are. */
+/** Returns the status of a CRD, given the other stored CRDs. */
 export function evaluateDefinition(
   object: JsonObject,
   { store, clock }: Pick<WriteDeps, 'clock' | 'store'>,
@@ -79,7 +79,7 @@ function refusedConditions(clash: Clash): readonly ConditionUpdate[] {
   ];
 }
 
-/** Another definition of the same group that was there first keeps its names. */
+/** An established CRD of the same group keeps its names. */
 function findNameClash({ metadata, spec }: Definition, store: StoreReader): Clash | undefined {
   const others = store
     .range(definitionPrefix)
@@ -101,7 +101,7 @@ interface Claim {
   readonly isEstablished: boolean;
 }
 
-/** Otherwise each new definition would decode the schemas of all the others. */
+/** A cache, so that each new CRD does not decode the schemas of all the others. */
 const claims = new WeakMap<StoredEntry, Claim>();
 
 function readClaim(entry: StoredEntry): Claim {

@@ -9,7 +9,7 @@ import type { AdmissionRule } from './admission-rule.ts';
 
 const memberPrefix = storagePrefix(musterGroup, members.plural);
 
-/** A member is evacuated to be switched off: that is refused where the database needs its vote. */
+/** An evacuated member is about to be powered off, so reject the evacuation if the database needs its vote. */
 export const admitEvacuation: AdmissionRule = ({ kind, place, object, stored }, { store }) => {
   if (kind.prefix !== memberPrefix || object === undefined || stored === undefined) return undefined;
   const [{ spec: before }, { spec }] = [stored, object] as unknown as [Member, Member]; // validated before admission
@@ -24,7 +24,7 @@ export const admitEvacuation: AdmissionRule = ({ kind, place, object, stored }, 
       place.name,
       `${problem}; set spec.evacuation.ignoreQuorum to evacuate it anyway`,
     );
-  // Two evacuations at once must not count on one another.
+  // Two concurrent evacuations must not each rely on the other member's vote.
   const relied = entries.filter(({ key }) => reliesOn.includes(key.slice(memberPrefix.length)));
   return { conditions: relied.map(({ key, revision }) => ({ key, revision })) };
 };

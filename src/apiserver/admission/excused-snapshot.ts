@@ -9,8 +9,8 @@ import { forbiddenWrite } from '../registry/refusals.ts';
 import type { AdmissionRequest, AdmissionRule } from './admission-rule.ts';
 
 /**
- * Backups and standby copies take snapshots in the namespaces of tenants, whatever a Restriction says. A tenant who could change
- * one would keep what is forbidden, and one who could delete those of a backup would make every backup of the cluster partial.
+ * Backups and standby copies take snapshots in tenants' namespaces regardless of a Restriction. A tenant who could edit one
+ * could keep a forbidden snapshot, and one who could delete those of a backup could make every cluster backup incomplete.
  */
 export const admitExcusedSnapshot: AdmissionRule = (request, { authorizer }) => {
   const { operation, kind, place, user, subresource } = request;
@@ -27,7 +27,7 @@ function findProblem({ operation, object, stored }: AdmissionRequest): string | 
   if (bears(object, backupLabel) || bears(stored, backupLabel))
     return `the label ${backupLabel} is reserved for the temporary snapshots of cluster backups`;
   if (operation === 'delete') return undefined;
-  // A second object for a snapshot on the disk, which would go with either.
+  // The field creates a second object for an existing snapshot, and deleting either object would remove the data.
   if (!isDeepStrictEqual(valueAt(object, ['spec', 'renamedFrom']), valueAt(stored, ['spec', 'renamedFrom'])))
     return 'spec.renamedFrom is set by the cluster when an instance is renamed';
   if (bears(object, standbyLabel) || bears(stored, standbyLabel))

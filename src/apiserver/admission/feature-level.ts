@@ -38,10 +38,10 @@ import { viewStore } from './store-view.ts';
 
 /** A field's name; `*` for each entry of a map or list; or, as the last step, a pattern of the value or of a map's keys. */
 type PathStep = RegExp | string;
-/** Without a path: the kind as a whole. */
+/** Without a path, the whole kind is new. */
 type Novelty = readonly [level: number, Resource<KubernetesObject>, ...path: PathStep[]];
 
-/** Of level 4, below the spec of an instance or a profile. */
+/** The level 4 settings in the spec of an instance or a profile. */
 const settings: readonly (readonly PathStep[])[] = [
   ['backup'],
   ['boot', 'autostart'],
@@ -94,7 +94,7 @@ const rolloutFields = [
 const ofSchedule = ['drill', 'format', 'keepDaily', 'keepMonthly', 'keepWeekly', 'namespaces', 'selector'];
 const grants = ['gids', 'kernelModules', 'networks', 'rawLxc', 'sysctls', 'uids'];
 
-/** What a member of an earlier release would store and then ignore, at the cost of data or of a limit. */
+/** The fields that a member of an earlier release would store but ignore, which would lose data or bypass a limit. */
 const novelties: readonly Novelty[] = [
   [2, instances, 'spec', 'hold'],
   [2, instances, 'spec', 'application'],
@@ -154,13 +154,13 @@ const noveltiesByPlural = Map.groupBy(
   ({ resource }) => resource.plural,
 );
 
-/** Refuses what not all members understand yet. What is there already may stay, and be taken away. */
+/** Rejects fields that some members do not support yet. Existing values may be kept or removed. */
 export const admitFeatureLevel: AdmissionRule = ({ kind, place, object, stored }, { store }) => {
   const { plural } = kind.served;
   const apiVersion = object?.['apiVersion'];
   for (const { level, resource, path } of noveltiesByPlural.get(plural) ?? []) {
     if (resource.apiVersion !== apiVersion || !isNew(stored, object, path)) continue;
-    // It never falls, so a stale one errs on the safe side. A cluster that has just been founded has none yet.
+    // The level never decreases, so a stale value errs on the safe side. A newly created cluster has no level yet.
     const present = viewStore(store).get(clusters, { name: clusterName })?.status?.featureLevel ?? level;
     if (present >= level) continue;
     const what = path.length === 0 ? `a ${resource.kind}` : describePath(path);

@@ -7,8 +7,9 @@ import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 
 /**
- * Who says what a repository applies acts as its ServiceAccount, and has its Secret sent to a server of their choice. So it
- * takes the rights to make a token for the one, and to read the other. Suspending and resuming take neither.
+ * A user who controls what a repository applies acts as its ServiceAccount, and can have its Secret sent to any server. So
+ * this requires permission to create a token for the account and to read the Secret. Suspending and resuming require
+ * neither.
  */
 export const admitGitRepository: AdmissionRule = ({ kind, place, user, object, stored }, { authorizer }) => {
   const { group, plural } = kind.served;

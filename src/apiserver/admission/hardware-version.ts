@@ -16,7 +16,7 @@ export const admitHardwareVersion: AdmissionRule = ({ kind, place, object, store
   if (kind.prefix !== instancePrefix || object === undefined) return undefined;
   const spec: InstanceSpec = asObject(object['spec']);
   if (spec.type !== 'virtual-machine' || spec.hardwareVersion !== undefined) return undefined;
-  // Only an object that comes back with its disk is created with a member.
+  // Only an object that is being restored with its disk is created with `status.member`.
   const isNew = stored === undefined && valueAt(object, ['status', 'member']) === undefined;
   const hardwareVersion = isNew
     ? chooseVersion(viewStore(store), place.namespace ?? '', spec)
@@ -26,7 +26,7 @@ export const admitHardwareVersion: AdmissionRule = ({ kind, place, object, store
     : { object: { ...object, spec: { ...spec, hardwareVersion } } };
 };
 
-/** Records that a new VM is a Windows one, because its Image may be deleted, and an export or a backup does not have it. */
+/** Records that a new VM runs Windows, because its Image may be deleted later, and is not part of an export or a backup. */
 export const admitGuestOS: AdmissionRule = ({ kind, place, object, stored }, { store }) => {
   if (kind.prefix !== instancePrefix || object === undefined || stored !== undefined) return undefined;
   const spec: InstanceSpec = asObject(object['spec']);
@@ -43,7 +43,7 @@ function hasWindowsImage(view: StoreView, namespace: string, { image: name = '' 
 function chooseVersion(view: StoreView, namespace: string, spec: InstanceSpec): number | undefined {
   const name = findOriginal(view, namespace, spec);
   if (name !== undefined) return view.get(instances, { namespace, name })?.spec.hardwareVersion;
-  // A transfer and an export bring the spec of their original.
+  // A transfer or an export carries the spec of its original.
   const { annotations = {} } = view.get(images, { namespace, name: spec.image ?? '' })?.metadata ?? {};
   return spec.from?.kind === 'Transfer' || exportedAnnotation in annotations ? undefined : findNewest(view);
 }

@@ -16,7 +16,9 @@ import { checkInPlace, checkStrategy } from './update-strategy.ts';
 
 type Spec = InstanceSet['spec'];
 
-/** The controller acts with its own rights, so the writer needs the rights for all that the set will create and change. */
+/**
+ * The controller uses its own permissions, so the writer must have those for everything that the set will create or change.
+ */
 export const admitInstanceSet: AdmissionRule = (request, deps) => {
   const { kind, place, object, stored } = request;
   if (kind.prefix !== instanceSetPrefix || object === undefined) return undefined;
@@ -82,7 +84,7 @@ function checkTemplate(request: AdmissionRequest, deps: WriteDeps, set: Instance
   // Claims are left out: their substitution relies on the schema that is checked here.
   const replica = buildReplica({ ...set, spec: { ...set.spec, volumeClaimTemplates: [] } }, nameLongest(set));
   return [
-    // The controller would delete that instance with its own rights, and its disk with the next template.
+    // The controller would delete that instance with its own permissions, and later its disk when the template changes.
     ...(replica.spec.renamedFrom === undefined
       ? []
       : [fieldCause.forbidden('spec.renamedFrom', 'an InstanceSet cannot take over an existing instance')]),

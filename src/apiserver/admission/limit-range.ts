@@ -25,8 +25,8 @@ interface Range {
 }
 
 /**
- * What an instance is allowed has to lie within the LimitRanges of its namespace; a new one that says nothing, also not
- * by its profiles, gets their default. A profile is judged by itself, so that no change of it lifts an instance out.
+ * Enforces the namespace's LimitRanges on an instance's limits. A new instance gets their defaults for limits that neither
+ * it nor its profiles set. Profiles are checked separately, so that changing one cannot push an instance out of range.
  */
 export const admitLimitRange: AdmissionRule = (request, deps) => {
   const { kind, place, object, stored, subresource } = request;

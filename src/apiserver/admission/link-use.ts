@@ -15,12 +15,13 @@ import { viewStore } from './store-view.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { checkMayTakeOut } from './restriction.ts';
 
-/** On a Snapshot that a linked cluster has made: the link. */
+/** On a Snapshot that a linked cluster created: the name of the link. */
 const takenForAnnotation = 'muster.dev/taken-for';
 
 /**
- * What is done over a link is done as the link, so it takes the right `use` on it, and the rights to do the local half by hand.
- * That right counts for the whole cluster only: a tenant who has "*" in a namespace cannot give it to himself.
+ * Requests over a link use the link's identity, so they require the verb `use` on the link, plus the permissions to do the
+ * local half manually. `use` must be granted cluster-wide, so a tenant with "*" in a namespace cannot grant it to
+ * themselves.
  */
 export const admitLinkUse: AdmissionRule = (request, deps) => {
   const { kind, object, stored, subresource } = request;
@@ -36,8 +37,8 @@ export const admitLinkUse: AdmissionRule = (request, deps) => {
 };
 
 /**
- * A linked cluster that may only fetch takes plain snapshots for that, and deletes those. Any other would let it bring a disk,
- * stand in for one that somebody relies on, or take one away.
+ * A linked cluster with read-only access may create and delete only the plain snapshots that it needs for fetching. Other
+ * snapshot writes would let it supply a disk, replace a snapshot that a user relies on, or delete one.
  */
 export const admitLinkSnapshot: AdmissionRule = (request, deps) => {
   const { operation, kind, user, object, stored } = request;
@@ -81,7 +82,7 @@ function admitFetch(request: AdmissionRequest, deps: WriteDeps): Admitted | unde
       });
     return undefined;
   }
-  // The other cluster does not know what it is called here, and reaches no third one through this.
+  // Set the link's name here: the other cluster does not know it, and must not reach a third cluster through this field.
   if (cluster !== undefined)
     return { object: { ...object, spec: { ...spec, from: { ...spec.from, cluster } } } };
   if (spec.from.cluster === undefined)

@@ -8,7 +8,10 @@ import { forbiddenWrite } from '../registry/refusals.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
 
-/** A live move shows one cluster the memory of a machine, and has a QEMU of the other read it. Each has to allow that for the link. */
+/**
+ * A live move exposes a VM's memory to one cluster, and has the other cluster's QEMU read it. Both must allow that on the
+ * link.
+ */
 export const admitLiveTransfer: AdmissionRule = (
   { kind, place, object, stored, subresource, user },
   deps,
@@ -17,10 +20,10 @@ export const admitLiveTransfer: AdmissionRule = (
   if (group !== musterGroup || plural !== instances.plural || subresource !== undefined) return undefined;
   const [before, after] = [stored, object].map((one) => (one as unknown as Instance | undefined)?.spec); // validated before
   if (after?.live === undefined) return undefined;
-  // A request that was left there comes to life again with another hold.
+  // A leftover request becomes active again when a new hold is set.
   const isNewRun = after.hold !== undefined && after.hold !== before?.hold;
   if (!isNewRun && isDeepStrictEqual(before?.live, after.live)) return undefined;
-  // The other cluster does not know what it is called here, and reaches no third one through this.
+  // Use the link's name: the other cluster does not know it, and must not reach a third cluster through this field.
   const cluster = user.name === transferUser ? after.live.cluster : linkOfUser(user.name);
   if (cluster === undefined)
     throw forbiddenWrite(kind, place.name, 'spec.live can be set only by a Transfer');

@@ -14,7 +14,7 @@ import { accountNameOf } from '../schema/builtin/secret.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
 
-/** Who makes a login can use it. So it takes the right to act as that user, and as each of the groups. */
+/** The creator of an Identity can use it, so this requires permission to impersonate that user and each of its groups. */
 export const admitIdentity: AdmissionRule = ({ kind, place, user, object, stored }, deps) => {
   const { group, plural } = kind.served;
   if (group !== 'muster.dev' || plural !== 'identities' || object === undefined) return undefined;
@@ -49,14 +49,17 @@ function findCertificateProblem(
   return holder && `the certificate already belongs to Identity ${holder.metadata.name}`;
 }
 
-/** The same for a link by which somebody logs in here. And the token that a link takes has to be one that its maker may read. */
+/**
+ * The same check for a link through which another cluster logs in here. Its creator must also be allowed to read its token
+ * Secret.
+ */
 export const admitLink: AdmissionRule = ({ kind, place, user, object, stored }, { authorizer }) => {
   const { group, plural } = kind.served;
   if (group !== 'muster.dev' || plural !== 'clusterlinks' || object === undefined) return undefined;
   const link = object as unknown as ClusterLink; // the schema has checked it
   const { tokenSecret: name, tokenExpiry } = link.spec;
   const before = stored === undefined ? [] : groupsOf(stored);
-  // A longer life may bring back a token that has expired, and with it every group.
+  // A longer expiry can revive an expired token, which grants all of the link's groups.
   const isOffered = (stored as ClusterLink | undefined)?.spec.tokenExpiry !== tokenExpiry;
   const added = groupsOf(object).filter((one) => isOffered || !before.includes(one));
   if (isAnswering(link) && (stored === undefined || isOffered || added.length > 0)) {
@@ -74,14 +77,14 @@ export const admitLink: AdmissionRule = ({ kind, place, user, object, stored }, 
   return undefined;
 };
 
-/** Whoever could write one could bring back a session that was ended. */
+/** A user who could write a Session could revive one that was ended. */
 export const admitSession: AdmissionRule = ({ kind, place, operation }) => {
   const { group, plural } = kind.served;
   if (group !== 'muster.dev' || plural !== 'sessions' || operation === 'delete') return undefined;
   throw forbiddenWrite(kind, place.name, 'a Session is created by signing in, and can only be deleted');
 };
 
-/** A Secret that asks for a token gets one: so it takes the right that `kubectl create token` takes. */
+/** A Secret that requests a token gets one, so it requires the same permission as `kubectl create token`. */
 export const admitTokenSecret: AdmissionRule = ({ kind, place, user, object, stored }, deps) => {
   const { group, plural } = kind.served;
   if (group !== '' || plural !== 'secrets' || object === undefined) return undefined;

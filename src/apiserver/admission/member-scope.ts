@@ -8,12 +8,12 @@ import type { AdmissionRule } from './admission-rule.ts';
 const musterGroup = 'muster.dev';
 const userPrefix = 'system:member:';
 
-/** Why the change is not the member's to make; undefined when it is. */
+/** Returns why the member may not make this change, or undefined if it may. */
 type RestrictionContext = (member: string, stored: JsonObject, object: JsonObject) => string | undefined;
 
 /**
- * A member's certificate writes what belongs to that member: what Kubernetes calls node restriction. Roles say
- * which kinds a member may write; this says which objects, and which parts of those that all members share.
+ * Limits a member's certificate to writing what belongs to that member, like Kubernetes' NodeRestriction. Roles decide
+ * which kinds a member may write. This rule decides which objects, and which parts of objects that all members share.
  */
 export const admitMemberScope: AdmissionRule = (request) => {
   const { user, kind, place, object, stored, subresource } = request;
@@ -94,7 +94,7 @@ function isFarewell(member: string, stored: JsonObject, object: JsonObject): boo
   return isDeleted && asObject(move)['from'] === member && isDeepStrictEqual(rest, object['status']);
 }
 
-/** The member that keeps a standby copy says what it has, and with its first copy relieves the former one. */
+/** The member that holds a standby copy reports on it, and clears `former` once it has its first copy. */
 function isStandbyReport(member: string, stored: JsonObject, object: JsonObject): boolean {
   const [before, after] = [stored, object].map(({ status }) => {
     const {
@@ -111,7 +111,7 @@ function isStandbyReport(member: string, stored: JsonObject, object: JsonObject)
   return before?.standby['member'] === member && isDeepStrictEqual(before, after);
 }
 
-/** The target of a move into a shared pool claims the spare disk while nobody has it; whoever has it gives it up. */
+/** The target of a move into a shared pool may claim an unclaimed spare disk, and the member that holds it may release it. */
 function isSpareReport(member: string, stored: JsonObject, object: JsonObject): boolean {
   const { spareDisk: before, ...rest } = asObject(stored['status']);
   const { spareDisk: after, ...others } = asObject(object['status']);
@@ -131,7 +131,7 @@ function nameOfKind({ kind }: JsonObject): string {
   return String(kind).toLowerCase();
 }
 
-/** A host says that nothing is left of it by taking the finalizer away; nothing else is its to change. */
+/** A host removes the finalizer to report that it has cleaned up the object. It may change nothing else. */
 function evaluateFinalizers(member: string, stored: JsonObject, object: JsonObject): string | undefined {
   const problem = evaluatePlaced(member, stored);
   if (problem !== undefined) return problem;
@@ -139,11 +139,11 @@ function evaluateFinalizers(member: string, stored: JsonObject, object: JsonObje
   return same ? undefined : `a member may change only the finalizers of ${nameOfKind(stored)}s`;
 }
 
-/** The host that imports an image says what it is; the others say only what they have of it. */
+/** The importing member reports the image's properties. Other members report only the state of their own copy. */
 function evaluateImage(member: string, stored: JsonObject, object: JsonObject): string | undefined {
   const importer = valueAt(stored, ['spec', 'source', 'member']) ?? valueAt(stored, ['status', 'importer']);
   if (importer !== member) return evaluateParts(member, stored, object);
-  // With a new version, the copies that others have of the old one count no more.
+  // A new version invalidates the other members' copies of the old one.
   const [before, after] = [stored, object].map((image) => valueAt(image, ['status', 'digest']));
   const isNewVersion = before !== undefined && before !== after && othersOf(member, object).length === 0;
   return isNewVersion ? undefined : evaluateEntries(member, stored, object);
@@ -180,7 +180,7 @@ function othersOf(member: string, object: JsonObject): readonly unknown[] {
 
 function withoutFinalizers({ metadata, ...rest }: JsonObject): JsonObject {
   if (!isJsonObject(metadata)) return rest;
-  // The last two are the server's own, and differ while an update is being prepared.
+  // The last two are maintained by the server, and differ while an update is being prepared.
   const { finalizers: _finalizers, managedFields: _fields, resourceVersion: _version, ...others } = metadata;
   return { ...rest, metadata: others };
 }

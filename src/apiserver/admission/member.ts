@@ -19,7 +19,7 @@ const removalRights = (name: string) => [
   { verb: 'patch', resource: networks.plural, name: cloudNames.uplink },
 ];
 
-/** What takes more than the right to change a Member, which is given out for evacuating. */
+/** Checks the Member changes that need more than permission to edit a Member, which is granted for evacuating. */
 export const admitMemberChange: AdmissionRule = (
   { kind, place, user, object, stored },
   { authorizer, store },
@@ -34,7 +34,7 @@ export const admitMemberChange: AdmissionRule = (
     for (const right of removalRights(place.name))
       checkRight(authorizer, user, { ...right, group: musterGroup });
   const [was, is] = [before, after].map((one) => one?.metadata.annotations?.[renameAnnotation]);
-  // Under another name it would pass for a host that has never joined, and be deleted as one.
+  // Under another name, the host would look as if it had never joined, and would be deleted.
   if (
     is !== undefined &&
     is !== was &&

@@ -8,7 +8,7 @@ import type { AdmissionRequest, AdmissionRule, Admitted } from './admission-rule
 
 export const immortalNamespaces: readonly string[] = ['default', 'kube-system', 'muster-system'];
 
-/** Objects are created only in namespaces that exist and stay; a few namespaces always stay. */
+/** Objects can be created only in namespaces that exist and are not terminating. A few namespaces cannot be deleted. */
 export const admitNamespaceLifecycle: AdmissionRule = (request, { store }) => {
   const { operation, kind, place } = request;
   if (kind.prefix === namespacePrefix) {
@@ -23,14 +23,14 @@ export const admitNamespaceLifecycle: AdmissionRule = (request, { store }) => {
   }
   const namespace = decodeStoredJson(entry.value) as JsonObject;
   if (metadataOf(namespace).deletionTimestamp !== undefined) throw terminating(request, place.namespace);
-  // A namespace that starts to go in this very moment must not keep a newborn object behind.
+  // The precondition keeps a concurrently deleted namespace from leaving the new object behind.
   return { conditions: [{ key: entry.key, revision: entry.revision }] };
 };
 
 const ownFinalizer = 'kubernetes';
 const nameLabel = 'kubernetes.io/metadata.name';
 
-/** Selectors find a namespace by its label, and its finalizer keeps it until it is empty. */
+/** Adds the name label, by which selectors find a namespace, and the finalizer, which keeps it until it is empty. */
 function completeNamespace(request: AdmissionRequest): Admitted | undefined {
   const { operation, place, object, subresource } = request;
   if (subresource === 'finalize') refuseEarlyEnd(request);
@@ -45,8 +45,8 @@ function completeNamespace(request: AdmissionRequest): Admitted | undefined {
 }
 
 /**
- * The cluster takes its own finalizer away when the namespace is empty. Without it, Secrets and rights would stay
- * behind, for whoever gets a namespace of that name next.
+ * Only the cluster removes its own finalizer, once the namespace is empty. Removing it earlier would leave Secrets and
+ * permissions behind for the next namespace of that name.
  */
 function refuseEarlyEnd({ kind, place, object }: AdmissionRequest): void {
   const { finalizers = [] } = (object?.['spec'] ?? {}) as { readonly finalizers?: readonly string[] }; // the schema has checked it

@@ -9,7 +9,7 @@ import type { AdmissionRule } from './admission-rule.ts';
 
 const notifierPrefix = prefixOf(notifiers);
 
-/** A Notifier hands its Secret and the Events of every namespace to a server of the writer's choice. */
+/** A Notifier sends its Secret and the Events of every namespace to a server that the writer chooses. */
 export const admitNotifier: AdmissionRule = ({ kind, object, subresource, user }, { authorizer }) => {
   if (kind.prefix !== notifierPrefix || object === undefined || subresource !== undefined) return undefined;
   const name = asText(valueAt(object, ['spec', 'secretName']));
@@ -24,7 +24,10 @@ export const admitNotifier: AdmissionRule = ({ kind, object, subresource, user }
   return undefined;
 };
 
-/** A Notifier's topics trust these Events. Those about a Member are in the namespace `default`, which may have a tenant. */
+/**
+ * Notifiers trust Events from Muster's own components. Those about a Member are in the namespace `default`, which may have
+ * a tenant.
+ */
 export const admitOwnEvent: AdmissionRule = ({ kind, place, object, stored, user }, { authorizer }) => {
   if (kind.prefix !== eventPrefix || object === undefined || ![object, stored].some(isOwnEvent))
     return undefined;

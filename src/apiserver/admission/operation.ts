@@ -31,7 +31,7 @@ const actionFields: Readonly<Record<OperationSpec['action'], { required?: string
   };
 const allFields = new Set(Object.values(actionFields).flatMap((fields) => Object.values(fields).flat()));
 
-/** Creating, changing or deleting an Operation requires the right to do the same to its instance or volume directly. */
+/** Creating, changing or deleting an Operation requires permission to do the same to its instance or volume directly. */
 export const admitOperation: AdmissionRule = (request, deps) => {
   const {
     kind: { served },
@@ -71,14 +71,14 @@ export const admitOperation: AdmissionRule = (request, deps) => {
   return { object: { ...after, metadata: { ...after.metadata, finalizers }, status } };
 };
 
-/** Otherwise the right to write this status would be the right to act as any user. */
+/** Otherwise permission to write this status would allow acting as any user. */
 function checkRequester({ kind, place, subresource, object, stored }: AdmissionRequest): void {
   const path = ['status', 'requester'];
   if (subresource !== undefined && !isDeepStrictEqual(valueAt(object, path), valueAt(stored, path)))
     throw forbiddenWrite(kind, place.name, 'status.requester cannot be changed');
 }
 
-/** The controller acts as the requester, so this is only an early refusal, except for the hand-over to the member. */
+/** The controller acts as the requester, so this check only fails early, except for actions that are handed to the member. */
 function checkRights(
   { user, place }: AdmissionRequest,
   { authorizer }: WriteDeps,

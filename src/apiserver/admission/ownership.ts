@@ -7,9 +7,9 @@ import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 
 /**
- * An owner takes its dependents along, and may have to wait for them. So whoever gives an object that is there another
- * owner needs the right to delete it, and whoever makes something wait that belongs to no namespace needs the right to
- * hold it by a finalizer. (An owner in a namespace waits for that namespace alone.)
+ * Deleting an owner deletes its dependents, and may wait for them. So changing the owners of an existing object requires
+ * permission to delete it, and blocking the deletion of a cluster-scoped owner requires permission to update its
+ * finalizers. A namespaced owner waits only for dependents in its own namespace.
  */
 export const admitOwnership: AdmissionRule = (request, deps) => {
   const { kind, place, object, stored } = request;

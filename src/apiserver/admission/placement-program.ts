@@ -5,7 +5,7 @@ import { checkPlacementExpression } from '../cel/placement-expression.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 
-/** A mistake in the placement program is told to whoever writes it, and not to every instance afterwards. */
+/** Reports errors in the placement program to its author, instead of on every instance later. */
 export const admitPlacementProgram: AdmissionRule = ({ kind: { served }, object, place, subresource }) => {
   if (served.group !== musterGroup || served.plural !== clusters.plural || subresource !== undefined)
     return undefined;

@@ -11,8 +11,8 @@ import { storageKey, storagePrefix } from '../registry/storage-key.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 
 /**
- * Nobody hands out rights that they do not have: without this rule, the right to write roles would be the right to
- * everything. The verbs `escalate` on a role and `bind` on the role of a binding lift it.
+ * Prevents privilege escalation: users can grant only permissions that they hold. Otherwise permission to write roles would
+ * allow everything. The verb `escalate` on a role, and `bind` on a binding's role, bypass this check.
  */
 export const admitPolicy: AdmissionRule = (request, deps) => {
   const { operation, kind, user, object } = request;
@@ -43,7 +43,7 @@ function rulesOfRole(
   if (isExempt || object === undefined) return [];
   const { rules, aggregates } = parseRole(object);
   const before = stored === undefined ? [] : parseRole(stored).aggregates;
-  // What such a role grants is whatever anybody labels later, so only who may do everything can make one.
+  // An aggregated role gains the rules of any role that is labelled later, so creating one requires all permissions.
   const isNewAggregation = aggregates.length > 0 && !isDeepStrictEqual(aggregates, before);
   return isNewAggregation ? [...rules, ...everything] : rules;
 }
@@ -60,7 +60,7 @@ const everything: readonly PolicyRule[] = [
   { ...nothing, nonResourceURLs: ['*'] },
 ];
 
-/** What a binding gives is what its role says at the moment of the write: a role that changes meanwhile is read again. */
+/** Returns the rules of the binding's role, with a precondition that repeats the check if the role changes concurrently. */
 function grantOfBinding({ place, user, object }: AdmissionRequest, deps: WriteDeps): Grant {
   const role = parseRoleReference(object ?? {});
   const resource = role.kind === 'Role' ? 'roles' : 'clusterroles';
@@ -71,7 +71,7 @@ function grantOfBinding({ place, user, object }: AdmissionRequest, deps: WriteDe
   };
   if (deps.authorizer.decide(user, attributes).isAllowed) return { rules: [], conditions: [] };
   const rules = deps.policies.rulesOf(role, namespace);
-  // Whoever makes the role later would fill in what the binding gives.
+  // Otherwise the user who creates the role later would decide what the binding grants.
   if (rules === undefined) throw missingRole(resource, role.name);
   const rolePlace = role.kind === 'Role' ? { namespace, name: role.name } : { name: role.name };
   const key = storageKey(storagePrefix(rbacGroup, resource), rolePlace);

@@ -9,7 +9,7 @@ import { namespacePrefix } from '../registry/storage-key.ts';
 import type { AdmissionRequest, AdmissionRule } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
 
-/** An instance that is protected from deletion stays, and with it its namespace and its set. */
+/** Rejects the deletion of a protected instance, and of its namespace or its InstanceSet. */
 export const admitProtection: AdmissionRule = (request, { store }) => {
   const { operation, kind, place } = request;
   if (operation !== 'delete') return undefined;
@@ -22,7 +22,7 @@ export const admitProtection: AdmissionRule = (request, { store }) => {
   throw forbiddenWrite(kind, place.name, problem);
 };
 
-/** The instances that go if the object is deleted. */
+/** Returns the instances that deleting the object would delete. */
 function listDoomed({ kind, place, stored }: AdmissionRequest, store: StoreReader): readonly Instance[] {
   const listIn = (namespace = ''): readonly Instance[] => viewStore(store).list(instances, namespace);
   switch (kind.prefix) {

@@ -6,7 +6,7 @@ import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rul
 
 const limitPrefixes = new Set([limitRangePrefix, quotaPrefix, restrictionPrefix]);
 
-/** A quota says what is used as soon as it is there. What there is already may be more than it allows, and stays. */
+/** Fills in a quota's usage as soon as it is written. Existing objects may exceed it, and are kept. */
 export const admitQuota: AdmissionRule = (request, deps) => {
   const { kind, place, object, subresource } = request;
   const { namespace } = place;
@@ -20,7 +20,7 @@ export const admitQuota: AdmissionRule = (request, deps) => {
   return { object: { ...object, status } };
 };
 
-/** A name with a slip in it would count nothing, for ever. */
+/** A misspelled resource name would silently never count anything. */
 function checkAreServed(
   { kind, place, stored }: AdmissionRequest,
   limits: readonly QuotaLimit[],
@@ -42,8 +42,8 @@ function checkAreServed(
 }
 
 /**
- * An administrator sets the limits of a namespace. A right that ends at the namespace is not enough, so that they hold
- * for a tenant who may do everything there.
+ * Changing a namespace's limits requires cluster-wide permission, so that they also bind a tenant who has "*" in the
+ * namespace.
  */
 function checkMaySetLimits({ kind, operation, user }: AdmissionRequest, { authorizer }: WriteDeps): void {
   const { group, plural } = kind.served;

@@ -22,7 +22,9 @@ const specPaths: ReadonlyMap<string, readonly string[]> = new Map([
   [instanceSets.plural, ['spec', 'template', 'spec']],
 ]);
 
-/** An instance reveals what it references, so adding a reference, or a profile that has one, takes the right to read it. */
+/**
+ * An instance exposes what it references, so adding a reference, or a profile that has one, requires permission to read it.
+ */
 export const admitReferences: AdmissionRule = (request, deps) => {
   const { kind, object, place, stored, subresource } = request;
   if (kind.served.group !== musterGroup || object === undefined || subresource !== undefined)
@@ -71,7 +73,7 @@ function identify({ kind, name, key = '' }: Reference): string {
   return `${kind}/${name}/${key}`;
 }
 
-/** Transfers create instances as their own user, so they must not lend its access to Secrets and ConfigMaps to their creator. */
+/** Transfers create instances as their own user, whose access to Secrets and ConfigMaps must not leak to their creator. */
 function checkTransfer(
   { kind, object, place, stored, user }: AdmissionRequest,
   { authorizer }: WriteDeps,

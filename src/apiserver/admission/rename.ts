@@ -13,7 +13,10 @@ import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { isProtectedFromDeletion } from './protection.ts';
 
-/** A rename deletes the former instance, so it takes what a deletion takes; and that one stays until its disk is handed over. */
+/**
+ * A rename deletes the old instance, so it gets the same checks as a deletion. The old one stays until its disk is handed
+ * over.
+ */
 export const admitRename: AdmissionRule = (request, deps) => {
   if (request.kind.prefix !== instancePrefix) return undefined;
   if (request.operation === 'create') checkHeir(request, deps);
@@ -22,7 +25,7 @@ export const admitRename: AdmissionRule = (request, deps) => {
   return undefined;
 };
 
-/** It ends the rename, or deletes both with their namespace or member. */
+/** The cluster itself may delete the old instance: to finish the rename, or together with its namespace or member. */
 function isCluster({ user }: AdmissionRequest): boolean {
   return user.groups.includes(controllersGroup) || user.name === 'system:apiserver';
 }
@@ -43,7 +46,10 @@ function checkHeir({ kind, object, place, user }: AdmissionRequest, deps: WriteD
   if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem);
 }
 
-/** An heir may be made long before its turn, even before the former one. The rename begins with the controller's promise. */
+/**
+ * The new instance may be created long before the rename, even before the old one. So check again when the controller
+ * starts the rename by setting `status.renamedTo`.
+ */
 function checkPromise({ kind, object, place, stored }: AdmissionRequest, deps: WriteDeps): void {
   const [before, after] = [stored, object] as unknown as [Instance, Instance]; // validated before
   if (before.status?.renamedTo !== undefined || after.status?.renamedTo === undefined) return;
@@ -70,13 +76,15 @@ function findObstacle(former: Instance, { quotas, store }: WriteDeps): string | 
     return `a rename recreates the instance's snapshots, which would exceed quota ${overrun.name}; delete some first`;
   if (isProtectedFromDeletion(former, store))
     return `a rename would delete instance ${name}; set its spec.security.protectedFromDeletion to false first`;
-  // It would not be shut down, and its heir would boot without what it had not written yet.
+  // It would not be shut down, so the new instance would boot without its unflushed writes.
   return isStopStateful(former)
     ? `instance ${name} has saved memory state, which cannot be renamed; start it and unset its spec.statefulStop first`
     : undefined;
 }
 
-/** No quota refuses the snapshots of a rename. Whoever holds the former ones by a finalizer would get more with each. */
+/**
+ * The snapshots of a rename bypass quotas. A user who keeps the old ones with a finalizer could gain more with each rename.
+ */
 function findOverrun(quotas: Quotas, namespace: string): Quota | undefined {
   return quotas
     .of(namespace)
@@ -90,10 +98,10 @@ function findOverrun(quotas: Quotas, namespace: string): Quota | undefined {
     );
 }
 
-/** Each deletion asks this of all instances of its namespace, so an entry is searched only once. */
+/** Memoized, because every deletion checks all instances of its namespace. */
 const isRenamed = memoize((entry: StoredEntry) => mentions(entry, '"renamedFrom":'));
 
-/** Who renames an instance in a manifest has the new one applied and the former one pruned within the same moment. */
+/** Renaming an instance in a manifest applies the new one and prunes the old one at once, so the prune must be rejected. */
 function checkFormer({ kind, place, stored }: AdmissionRequest, { store }: WriteDeps): void {
   const former = stored as unknown as Instance; // validated when written
   if (former.status?.imageDigest === undefined || former.metadata.deletionTimestamp !== undefined) return;

@@ -22,7 +22,10 @@ import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule } from './admission-rule.ts';
 
-/** Stamps each demotion. By the stamp a replica is told from what has run since, whatever the clocks of two clusters say. */
+/**
+ * Stamps each demotion. The stamp distinguishes a replica from an object that has run since, without comparing two
+ * clusters' clocks.
+ */
 export const admitReplicaMode: AdmissionRule = (request, { clock }) => {
   const { kind, object, stored, subresource } = request;
   if (kind.prefix !== namespacePrefix || object === undefined || subresource !== undefined) return undefined;
@@ -36,7 +39,10 @@ export const admitReplicaMode: AdmissionRule = (request, { clock }) => {
   return { object: withMetadata(object, { ...metadata, annotations }) };
 };
 
-/** To name an heir lets that cluster switch off every member of this one, which no right within a namespace may. */
+/**
+ * Naming a failover target lets that cluster power off every member of this one, so a namespace-level permission is not
+ * enough.
+ */
 export const admitHeir: AdmissionRule = ({ kind, object, stored, user }, { authorizer }) => {
   if (kind.prefix !== namespacePrefix) return undefined;
   const [before, name] = [stored, object].map((one) => findHeir(one && asObject(one)));
@@ -60,7 +66,10 @@ function requireMode({ kind, place }: AdmissionRequest, object: JsonObject): Rep
   return mode;
 }
 
-/** A standby takes new instances and volumes only from its link, and a replica is written only while its namespace is one. */
+/**
+ * A standby namespace accepts new instances and volumes only from its link. Replicas are written only to a standby
+ * namespace.
+ */
 export const admitReplica: AdmissionRule = (request, { store }) => {
   const { kind, place, object, subresource } = request;
   const { group, plural } = kind.served;
@@ -72,7 +81,7 @@ export const admitReplica: AdmissionRule = (request, { store }) => {
   const namespace = decodeStoredJson(entry.value) as KubernetesObject; // validated when written
   const problem = isReplication ? evaluateReplication(request, namespace) : evaluateOther(request, namespace);
   if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem);
-  // A promotion in this very moment comes before it, or after.
+  // The precondition orders this write strictly before or after a concurrent promotion.
   return isReplication ? { conditions: [{ key: entry.key, revision: entry.revision }] } : undefined;
 };
 

@@ -8,9 +8,9 @@ import type { Admitted, AdmissionRule } from './admission-rule.ts';
 const finalizerPrefix = `${musterGroup}/`;
 
 /**
- * Others act on what hosts and controllers report of an object in a namespace: a member serves the image whose digest
- * stands in the status, and a finalizer says that a host still has something. A right that ends at the namespace, as a
- * tenant's does even when it is "*", is therefore not enough to write a status, or to let go of what a host still has.
+ * Other components act on an object's status and finalizers: a member serves the image whose digest is in the status, and a
+ * finalizer means that a host still has data. So writing a status or removing such a finalizer requires cluster-wide
+ * permission. A tenant's "*" in the namespace is not enough.
  */
 export const admitReports: AdmissionRule = (request, deps) => {
   const { kind, place, subresource, user, operation, object, stored } = request;
@@ -20,7 +20,7 @@ export const admitReports: AdmissionRule = (request, deps) => {
   const isReport = subresource === 'status';
   const dropped = isReport ? [] : findDropped(stored, object);
   if (!isReport && dropped.length === 0) return undefined;
-  // A manifest that replaces the object says nothing of finalizers, and means nothing by it.
+  // A manifest that replaces the object omits finalizers without meaning to remove them.
   if (!isReport && metadataOf(stored).deletionTimestamp === undefined) return putBack(object, dropped);
   const { group, plural } = kind.served;
   const report = { verb: 'update', group, resource: plural, subresource: 'status', name: place.name };

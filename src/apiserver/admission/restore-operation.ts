@@ -16,7 +16,10 @@ interface Right {
   readonly name?: string;
 }
 
-/** As for a copy. The cluster reads the backup with its own rights, so nothing checks the first two again. */
+/**
+ * Like the permissions for a copy. The cluster reads the backup with its own permissions, so nothing rechecks the first
+ * two.
+ */
 export function listRestoreRights(spec: OperationSpec): readonly Right[] {
   const { of, restorePoint = '', overwrite } = spec;
   const resource = snapshotSources[of.kind].plural;
@@ -28,7 +31,7 @@ export function listRestoreRights(spec: OperationSpec): readonly Right[] {
   ];
 }
 
-/** `target` is the object that has the name to restore to. */
+/** `target` is the existing object with the name to restore to, if any. */
 export function checkRestore(
   { metadata, spec }: Operation,
   target: Instance | StorageVolume | undefined,

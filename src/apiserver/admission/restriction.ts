@@ -25,8 +25,8 @@ import { viewStore } from './store-view.ts';
 const mostTold = 5;
 
 /**
- * Refuses what a write adds against the Restriction of its namespace. What the object had before is let through, or one
- * that a tightened Restriction has overtaken could not be stopped, nor fixed step by step.
+ * Rejects the Restriction violations that a write adds. Existing ones are tolerated, or an object that predates a stricter
+ * Restriction could be neither stopped nor fixed step by step.
  */
 export const admitRestriction: AdmissionRule = (request, deps) => {
   const { kind, place, object, stored } = request;
@@ -35,7 +35,7 @@ export const admitRestriction: AdmissionRule = (request, deps) => {
   if (object === undefined || namespace === undefined) return undefined;
   if (isDeepStrictEqual(stored?.['spec'], object['spec'])) return undefined;
   const key = keyIn(namespace);
-  // Also where there is none: one that another member has just made holds here too.
+  // Set the precondition even without a Restriction, so that one just created through another member also applies.
   const admitted = { conditions: [{ key, revision: deps.store.get(key)?.revision ?? 0 }] };
   const evaluate = readRestrictionContext(deps, namespace);
   if (evaluate === undefined) return admitted;
@@ -62,11 +62,11 @@ function findAdded(
   );
 }
 
-/** An export is a read, which admission does not see. */
+/** Checks an export, which is a read and so does not pass through admission. */
 export function checkMayExport(deps: WriteDeps, { info, user, kind }: ResourceContext): void {
   const { group, resource, subresource, namespace = '', name = '' } = info;
   if (group !== musterGroup || resource !== snapshots.plural) return;
-  // Members fetch disks from one another; a linked cluster that does so takes one out.
+  // Members may fetch disks from each other. A fetch by a linked cluster counts as an export.
   if (subresource === 'transfer' && user.groups.includes(membersGroup)) return;
   checkMayTakeOut({ kind, user, place: { namespace, name } }, deps);
 }
@@ -82,7 +82,7 @@ export function checkMayTakeOut(
   throw forbiddenWrite(kind, name, describeRefusal([violation], allowed, namespace, deps));
 }
 
-/** A set deletes its replicas for a new template, and could not make them again from one that is half fixed. */
+/** A new template must be fully compliant: the set deletes its replicas for it, and could not recreate them otherwise. */
 function isNewTemplate({ kind, object = {}, stored = {} }: AdmissionRequest): boolean {
   const path = ['spec', 'template'];
   return (
@@ -104,12 +104,13 @@ function readRestrictionContext({ store }: WriteDeps, namespace: string): Restri
 
 function isExcused({ rule }: Violation, request: AdmissionRequest, deps: WriteDeps): boolean {
   const { operation, kind, user, object = {} } = request;
-  // Only the verb "restore" creates with a status: it is on its host already.
+  // Only the verb "restore" creates an object with a status, and such an object already exists on its host.
   if (operation === 'create' && valueAt(object, ['status', 'member']) !== undefined) return true;
   const isSnapshot = kind.served.kind === snapshots.kind;
   if (!user.groups.includes(controllersGroup))
     return (rule === 'targets' || rule === 'backups' || isSnapshot) && maySetRestrictions(user, deps);
-  // Controllers may do everything, but most of what they make is a tenant's wish: a replica, a scheduled snapshot.
+  // Controllers have all permissions, but mostly create objects on a tenant's behalf, such as replicas and scheduled
+  // snapshots.
   if (isSnapshot) {
     const paths = [
       ['spec', 'renamedFrom'],
@@ -118,7 +119,7 @@ function isExcused({ rule }: Violation, request: AdmissionRequest, deps: WriteDe
     ];
     return paths.some((path) => valueAt(object, path) !== undefined);
   }
-  // A member that is renamed takes along what names it.
+  // Renaming a member updates the references to it.
   return operation === 'update' && (rule === 'targets' || rule === 'clusterGroups');
 }
 

@@ -46,7 +46,10 @@ function findScheduleProblem(schedule: string): string | undefined {
   }
 }
 
-/** A controller deletes an ephemeral instance with its own rights, so making one ephemeral takes the right to delete it. */
+/**
+ * A controller deletes an ephemeral instance with its own permissions, so making one ephemeral requires permission to
+ * delete it.
+ */
 export const admitEphemeral: AdmissionRule = ({ kind, place, user, object, stored }, { authorizer }) => {
   if (kind.prefix !== instancePrefix || stored === undefined) return undefined;
   const [was, is] = [stored, object].map((one) => valueAt(one, ['spec', 'ephemeral']) === true);

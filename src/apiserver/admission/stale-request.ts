@@ -13,10 +13,10 @@ const requests = [
 ];
 /** A time that is further ahead comes from a wrong clock, and must not block all later requests. */
 const mostAheadMs = 60_000;
-/** The clock of a client against that of the member. */
+/** The tolerated skew between a client's clock and the member's. */
 const mostBehindMs = 5_000;
 
-/** Any change of these fields erases a disk, and a manifest that was saved before the last such change would be one. */
+/** Any change of these fields erases a disk. Rejects an older value, as from a manifest saved before the last such change. */
 export const admitStaleRequest: AdmissionRule = ({ kind: { served }, object, stored, place }, { clock }) => {
   if (served.group !== musterGroup || !plurals.has(served.plural)) return undefined;
   const causes = requests.flatMap(({ name, asked, done }) => {
@@ -76,14 +76,17 @@ function hashRequest(value: Instance['spec']['rebuild' | 'restore']): string | u
   return parts && sha256Hex(JSON.stringify(parts)).slice(0, 10);
 }
 
-/** What a rename, a copy or an import has made knows of no last one, but people keep the manifest of what it was before. */
+/**
+ * An object from a rename, a copy or an import has no previous request, but users may still have the original's manifest.
+ * So compare with its creation time.
+ */
 function findBeginning(name: string, last: unknown, created: unknown): { what: string; sinceMs: number } {
   return Number.isNaN(readTimeMs(last))
     ? { what: `this object, created ${String(created)}`, sinceMs: readTimeMs(created) - mostBehindMs }
     : { what: `the last ${name}, at ${String(last)}`, sinceMs: readTimeMs(last) };
 }
 
-/** NaN for other texts, which have no order. By itself, `Date.parse` takes even "2". */
+/** Returns NaN unless the text is a timestamp, because other values have no order. `Date.parse` alone accepts even "2". */
 function readTimeMs(text: unknown): number {
   return typeof text === 'string' && /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : NaN;
 }

@@ -13,8 +13,8 @@ import { autostartAnnotation, exitAnnotation } from '../../api/instance/should-r
 const stateFields = ['running', 'frozen', 'statefulStop'];
 
 /**
- * Starting and stopping are changes of the spec, and RBAC knows no fields. So the right to patch `instances/state` lets a
- * patch of the Instance in, and `admitStateChange` holds it to those. Undefined for every other request.
+ * Starting and stopping change the spec, and RBAC has no field-level rules. So permission to patch `instances/state` admits
+ * a patch of the Instance, which `admitStateChange` limits to the state fields. Returns undefined for any other request.
  */
 export function asStateChange(attributes: Attributes): Attributes | undefined {
   if (isPathAttributes(attributes)) return undefined;

@@ -17,7 +17,7 @@ interface Write {
   readonly object: JsonObject;
 }
 
-/** What this member has in its store, or would have after a write. */
+/** Returns a view of this member's store, optionally as it would be after `write`. */
 export function viewStore(store: StoreReader, write?: Write): StoreView {
   const known = new Map<string, unknown>(write && [[storageKey(write.prefix, write.place), write.object]]);
   function read(key: string): unknown {

@@ -14,7 +14,7 @@ import type { StoreView } from './store-view.ts';
 
 const path = 'spec.updateStrategy';
 const mostReplicas = 1_000;
-/** Each of these erases or replaces a disk, or cannot be put back by a rollback. */
+/** Each of these fields erases or replaces a disk, or cannot be undone by a rollback. */
 const diskRequests = [
   'ephemeral',
   'hold',

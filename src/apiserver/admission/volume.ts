@@ -7,7 +7,7 @@ import { musterGroup } from '../../api/meta.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { ObjectRule } from './admission-rule.ts';
 
-/** A mistake in a schedule would otherwise be noticed on the day that a snapshot is needed. */
+/** Otherwise an invalid schedule would go unnoticed until a snapshot is needed. */
 export const admitVolumeSchedule: ObjectRule = ({ kind: { served }, object, place }) => {
   if (object === undefined || served.group !== musterGroup || served.plural !== storageVolumes.plural)
     return undefined;
@@ -23,7 +23,7 @@ export const admitVolumeSchedule: ObjectRule = ({ kind: { served }, object, plac
   }
 };
 
-/** Its member would refuse to shrink a disk too, but placement would by then have given the room to others. */
+/** The member would also refuse to shrink a disk, but by then placement would have given the space to other objects. */
 export const admitVolumeSize: ObjectRule = ({ kind: { served }, object, stored, place }) => {
   if (served.group !== musterGroup || served.plural !== storageVolumes.plural) return undefined;
   const [before, after] = [stored, object] as unknown as (StorageVolume | undefined)[]; // validated before
@@ -36,7 +36,7 @@ export const admitVolumeSize: ObjectRule = ({ kind: { served }, object, stored, 
 
 function evaluateSize(size: string, before: StorageVolume | undefined): string | undefined {
   if (/^[1-9]\d{0,3}$/.test(size)) return `a size without a unit is in bytes; write ${size}MiB or ${size}GiB`;
-  // A size that it never reached may be taken back.
+  // A size that the volume never reached may be reduced again.
   const isFixed = before?.spec.contentType === 'block' && isTrue(before.status, 'Ready');
   const least = isFixed ? (before.spec.size ?? '0') : '0';
   try {

@@ -23,7 +23,7 @@ export interface AuditFilter {
 const longestText = 2_048;
 const timeForm = /^\d{4}-\d\d-\d\dT[\d:.]{8,18}Z$/;
 
-/** Undefined for a line that is no event. Nothing in it is believed to have the form that we write. */
+/** Returns undefined if the line is not an audit event. No field is assumed to have the expected type. */
 export function parseEntry(line: string, member: string): AuditEntry | undefined {
   const event = parseObject(line);
   const [time = '', verb, uri] = [event['stageTimestamp'], event['verb'], event['requestURI']].map(readText);
@@ -76,7 +76,7 @@ function isAbout(entry: AuditEntry, { namespace, kind, name }: AuditFilter): boo
   );
 }
 
-/** As RBAC sees it: a shell in a Pod is one in the Instance, and a Namespace lies in itself. */
+/** Names the object as RBAC does: an exec in a Pod is one in the Instance, and a Namespace is in its own namespace. */
 function readObjectName(reference: JsonObject, verb: string): Partial<AuditEntry> {
   const [group = '', resource, subresource, namespace, name] = [
     'apiGroup',
@@ -94,7 +94,7 @@ function readObjectName(reference: JsonObject, verb: string): Partial<AuditEntry
 }
 
 function parseObject(line: string): JsonObject {
-  // What is thrown costs far more than what is parsed, and a window can hold half a million lines of rubbish.
+  // A cheap check first: a parse error costs far more than a parse, and one window can hold half a million garbage lines.
   if (line.length < 64 || !line.startsWith('{')) return {};
   return asObject(parseJson(line));
 }

@@ -21,7 +21,7 @@ const longestPath = 200;
 const longestMessage = 1_024;
 const maxObjectBytes = 256 * 1024; // one request must not fill the log
 
-/** An `audit.k8s.io/v1` Event, as one value of JSON. Header values are left out: some of them are credentials. */
+/** Builds an `audit.k8s.io/v1` Event. Header values are left out, because some of them are credentials. */
 export function buildAuditEvent(exchange: Exchange, answer: AuditedAnswer): object {
   const { log, request, url, method, info, auditId } = exchange;
   const { level, code, receivedMs, nowMs } = answer;
@@ -72,10 +72,10 @@ function describeUser(user: User | undefined): object {
   return { username: name, uid, groups, extra };
 }
 
-/** Which right was missing, or which limit was hit. Other refusals may repeat what was sent. */
+/** Returns the message of a 403, which names the missing permission or the limit. Other errors may quote the request. */
 function explainRefusal({ body, contentType }: AuditedAnswer): object {
   if (contentType !== 'application/json' || typeof body !== 'string') return {};
-  const { message } = JSON.parse(body) as { readonly message?: string }; // a Status of our own
+  const { message } = JSON.parse(body) as { readonly message?: string }; // a Status that this server produced
   return message === undefined ? {} : { message: message.slice(0, longestMessage) };
 }
 
@@ -85,7 +85,7 @@ function describeObject({ info, log }: Exchange): object {
   return { resource, namespace, name, apiGroup: group || undefined, apiVersion: version, subresource };
 }
 
-/** What is no JSON, such as protobuf and YAML, and what is too large, is named by its size. */
+/** A body that is too large or not JSON, such as protobuf or YAML, is logged only by its size. */
 function objectOf(field: string, body: Uint8Array | string | undefined): object {
   if (body === undefined || body.length === 0) return {};
   const omitted = { [field]: { omitted: `${body.length} bytes` } };
@@ -93,7 +93,7 @@ function objectOf(field: string, body: Uint8Array | string | undefined): object 
   try {
     const text = typeof body === 'string' ? body : Buffer.from(body).toString();
     const value: unknown = JSON.parse(text);
-    // Written out, 1e20 is five times as long, and a line that is too long is not read.
+    // Serializing can make it grow (1e20 becomes five times as long), and the reader skips lines that are too long.
     return Buffer.byteLength(JSON.stringify(value)) > maxObjectBytes ? omitted : { [field]: value };
   } catch {
     return omitted;

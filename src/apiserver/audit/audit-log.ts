@@ -59,7 +59,7 @@ export function createAuditLog(options: AuditOptions, { clock, logger, dropped }
     },
     async close() {
       const isFlushed = new AbortController();
-      // A disk that hangs must not keep the member from stopping.
+      // A hung disk must not keep the member from stopping.
       const patience = clock.sleep(closeMs, isFlushed.signal).catch(() => undefined);
       await Promise.race([file.flush(), patience]);
       isFlushed.abort();

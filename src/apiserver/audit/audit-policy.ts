@@ -4,7 +4,7 @@ import type { User } from '../authn/user.ts';
 import { pathCovers } from '../authz/policy-rule.ts';
 import type { RequestInfo } from '../http/request-info.ts';
 
-/** How much of a request is written down; each level has what the one before has. */
+/** How much of a request is logged. Each level includes the previous one. */
 export const auditLevels = ['None', 'Metadata', 'Request', 'RequestResponse'] as const;
 export type AuditLevel = (typeof auditLevels)[number];
 
@@ -34,7 +34,7 @@ export interface AuditSubject {
   readonly info: RequestInfo | undefined;
 }
 
-/** The first rule that fits decides; where none does, nothing is written. */
+/** The first matching rule decides. If none matches, nothing is logged. */
 export function auditLevelOf({ rules }: AuditPolicy, subject: AuditSubject): AuditLevel {
   const level = rules.find((rule) => fits(rule, subject))?.level ?? 'None';
   return isMoreThanMetadata(level) && holdsSecrets(subject.info) ? 'Metadata' : level;
@@ -48,11 +48,11 @@ const secretResources = new Set([
   'authentication.k8s.io/tokenreviews',
   [musterGroup, plans.plural].join('/'), // its files may hold Secrets
   '/secrets',
-  '/configmaps', // where people put what belongs into a Secret
+  '/configmaps', // users often put secrets there
   '/serviceaccounts/token',
 ]);
 
-/** Whatever the policy says: what opens listeners is never written down. Paths that are no resources have no policy for bodies. */
+/** Bodies that may hold credentials are never logged, whatever the policy says. Neither are those of non-resource paths. */
 function holdsSecrets(info: RequestInfo | undefined): boolean {
   if (!info?.isResource) return true;
   const { group, resource, subresource } = info;

@@ -14,7 +14,10 @@ export function listChangedFields(before: unknown, after: unknown): readonly str
   return compare(before, after, '').toSorted();
 }
 
-/** The same without what merely follows a client's change: kubectl's record of it, and the status after a change of the spec. */
+/**
+ * Like `listChangedFields`, without the side effects of a client's change: kubectl's last-applied annotation, and the
+ * status after a spec change.
+ */
 export function listWrittenFields(
   before: unknown,
   after: unknown,

@@ -1,7 +1,7 @@
 import type { AuditPolicy } from './audit-policy.ts';
 import { parseAuditPolicy } from './parse-audit-policy.ts';
 
-/** Changes that people make. What members and controllers do follows from them, and would drown them. */
+/** Logs the changes that users make. Those of members and controllers follow from them, and would drown them out. */
 export const defaultAuditPolicy: AuditPolicy = parseAuditPolicy(
   `
 apiVersion: audit.k8s.io/v1

@@ -25,11 +25,11 @@ export interface LineFileDeps {
 }
 
 const maxWaitingBytes = 4 * 1024 * 1024;
-// Each visit to the file is four calls on other threads: with a hundred requests a second, a visit for each took 2 % of a
-// core from the main thread. A process that is killed loses the lines of this time.
+// How long lines are batched. Each append takes four thread pool calls, so at 100 requests per second, one append per line
+// costs the main thread 2 % of a core. A killed process loses the lines of this interval.
 const gatherMs = 50;
 
-/** Lines go to the file in batches, one at a time; what a slow or full disk does not take is counted and dropped. */
+/** Appends lines in batches, one batch at a time. Lines that a slow or full disk cannot take are counted and dropped. */
 export function createLineFile(options: LineFileOptions, { logger, dropped }: LineFileDeps): LineFile {
   const state = { waiting: [] as string[], waitingBytes: 0, isBroken: false, mayBeTorn: true };
   let work: Promise<void> | undefined;
@@ -48,7 +48,7 @@ export function createLineFile(options: LineFileOptions, { logger, dropped }: Li
       state.waiting = [];
       state.waitingBytes = 0;
       try {
-        // Half a line, from a process that was killed or a disk that was full, must not take the next one along.
+        // End a partial line, left by a killed process or a full disk, so that it does not corrupt the next one.
         const lead = state.mayBeTorn && (await isTorn(options.path)) ? '\n' : '';
         state.mayBeTorn = true;
         await append(options, lead + lines.join(''));
@@ -96,7 +96,7 @@ async function sizeOf(path: string): Promise<number | undefined> {
   try {
     return (await stat(path)).size;
   } catch {
-    return undefined; // The first line makes the file; any other trouble shows when it is written.
+    return undefined; // The first append creates the file, and reports any other error.
   }
 }
 

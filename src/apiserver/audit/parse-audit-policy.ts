@@ -5,10 +5,10 @@ import { type AuditPolicy, type AuditResources, type AuditRule, auditLevels } fr
 
 const ruleFields = [
   ...['level', 'users', 'userGroups', 'verbs', 'namespaces', 'resources', 'nonResourceURLs'],
-  ...['omitStages', 'omitManagedFields'], // only the complete answer is written, and fields have no owners there
+  ...['omitStages', 'omitManagedFields'], // accepted but ignored: only complete responses are logged, without managed fields
 ];
 
-/** Reads a policy in YAML or JSON. Throws with the place and what would be right; `origin` names the text. */
+/** Parses a policy in YAML or JSON. Errors name the location and the valid values. `origin` names the source of the text. */
 export function parseAuditPolicy(text: string, origin: string): AuditPolicy {
   const document = toJson(parseDocument(text, origin)).value;
   if (!isJsonObject(document) || document['kind'] !== 'Policy') {
@@ -27,7 +27,7 @@ export function parseAuditPolicy(text: string, origin: string): AuditPolicy {
 function parseAuditRule(rule: unknown, place: string): AuditRule {
   if (!isJsonObject(rule)) throw new Error(`${place} must be an object`);
   const unknown = Object.keys(rule).find((field) => !ruleFields.includes(field));
-  // A field with a typing error would silently widen the rule.
+  // Ignoring a misspelled field would silently widen the rule.
   if (unknown !== undefined) {
     throw new Error(`${place}.${unknown} is unknown; valid fields are ${ruleFields.join(', ')}`);
   }

@@ -13,20 +13,23 @@ export interface LinePage {
 }
 
 interface Generation {
-  /** Stays when the file is renamed. The inode alone is given to the next file when this one is deleted. */
+  /** Survives a rename of the file. The inode number alone is not enough, because it is reused after a deletion. */
   readonly id: string;
   readonly file: FileHandle;
   readonly changedMs: number;
 }
 
-// Longer than any line that is written, and all the memory that a request takes.
+// Longer than any written line. It also bounds the memory of a request.
 const windowBytes = 1024 * 1024;
-// Shorter than any line that is written, and long enough to have its random id.
+// Shorter than any written line, but long enough to include its random audit ID.
 const headBytes = 128;
-// Times of files are coarser than the clock.
+// File timestamps are coarser than the clock.
 const slackMs = 2_000;
 
-/** The whole lines within one window from the cursor on; without one, from the oldest file that was written since then. */
+/**
+ * Returns the complete lines in one window from `cursor`. Without a cursor, starts at the oldest file written since
+ * `sinceMs`.
+ */
 export async function readLines(
   options: LineFileOptions,
   { cursor, sinceMs }: { readonly cursor: string | undefined; readonly sinceMs: number },
@@ -64,7 +67,10 @@ function parseCursor(cursor = ''): { readonly id: string | undefined; readonly o
   return { id, offset: Number(offset) };
 }
 
-/** Oldest first. Opened from the newest on, which is the way that files move: a rotation meanwhile hides none. */
+/**
+ * Returns the files oldest first. They are opened newest first, the direction of rotation, so a concurrent rotation hides
+ * none.
+ */
 async function openGenerations(
   { path, maxBackups }: LineFileOptions,
   opened: AsyncDisposableStack,

@@ -11,7 +11,7 @@ export interface TokenIssuer {
 
 export type TokenAuthenticator = (token: string) => Promise<User>;
 
-/** Asks the issuer that a token names, and no other: a slow one delays only its own users. */
+/** Verifies a token only with the issuer that it names, so a slow issuer delays only its own users. */
 export function createTokenAuthenticator(
   serviceAccounts: ServiceAccountTokens,
   others: readonly TokenIssuer[],
@@ -28,7 +28,7 @@ export function createTokenAuthenticator(
   };
 }
 
-/** Not believed: it only says whom to ask. */
+/** Unverified. It only selects the issuer that verifies the token. */
 function issuerOf(token: string): string | undefined {
   try {
     return decodeJwt(token).iss;
@@ -37,7 +37,7 @@ function issuerOf(token: string): string | undefined {
   }
 }
 
-/** The token of the request; undefined when it has no `Authorization` header. Another scheme is no credential. */
+/** Returns the bearer token, or undefined without an `Authorization` header. Throws `Unauthorized` for any other scheme. */
 export function bearerTokenOf(request: AnyRequest): string | undefined {
   const header = headerOf(request, 'authorization');
   if (header === undefined) return undefined;

@@ -19,7 +19,7 @@ export interface CertificateAuthenticatorDeps {
 export type Authenticator = (connection: Certified | undefined) => User;
 
 const clientAuthUsage = '1.3.6.1.5.5.7.3.2';
-/** Groups whose certificates count by key and not by date, and what precedes the member's name in them. */
+/** The groups whose certificates are checked by key instead of by date, each with the prefix of its user names. */
 const memberPrefixes: ReadonlyMap<string, string> = new Map([
   [membersGroup, 'system:member:'],
   [controllersGroup, 'system:controller:'],
@@ -28,13 +28,13 @@ const memberPrefixes: ReadonlyMap<string, string> = new Map([
 interface Subject {
   readonly CN?: string | string[];
   readonly O?: string | string[];
-  /** Of the Identity that the certificate was given out for; the first ones of a cluster have none. */
+  /** The uid of the Identity that the certificate was issued for. A cluster's initial certificates have none. */
   readonly UID?: string | string[];
 }
 
 interface Identity {
   readonly user: User;
-  /** Who has signed it; absent where the key alone says who it is. */
+  /** The issuing CA. Absent if the key alone identifies the client. */
   readonly authority?: X509Certificate;
   readonly validFromMs: number;
   readonly validToMs: number;
@@ -42,13 +42,13 @@ interface Identity {
 }
 
 /**
- * TLS has proven that the client holds the certificate's key; this checks who vouches for it. The certificate counts
- * while a CA of the cluster counts that signed it itself. Members and their controllers may come with one that
- * is out of date, so that an expired certificate never stops the cluster; people may not.
+ * TLS has proven that the client holds the certificate's key, and this checks the issuer. A certificate is accepted while
+ * the cluster CA that directly signed it is trusted. Members and their controllers may use expired certificates, so that
+ * expiry never stops the cluster. Users may not.
  */
 export function createCertificateAuthenticator(deps: CertificateAuthenticatorDeps): Authenticator {
   const parse = memoize((pems: readonly string[]) => pems.map((pem) => new X509Certificate(pem)));
-  // A connection keeps its certificate, and a signature check on each request would be most of its cost.
+  // Cached per connection, whose certificate cannot change. A signature check would be most of the cost of each request.
   const identities = new WeakMap<Certified, Identity>();
 
   return (connection) => {
@@ -65,7 +65,7 @@ export function createCertificateAuthenticator(deps: CertificateAuthenticatorDep
   };
 }
 
-/** An CA that has been exchanged ends the connections of those whom it has vouched for. */
+/** Returns the cached identity, unless its CA is no longer trusted after a rotation. */
 function recall(known: Identity | undefined, authorities: readonly X509Certificate[]): Identity | undefined {
   if (known?.authority === undefined) return known;
   return authorities.includes(known.authority) ? known : undefined;
@@ -92,7 +92,7 @@ function identify(
   const read = { name, organizations, keySha256: keyFingerprint(certificate) };
   const groups = authority === undefined ? groupsOfMember(read, deps) : organizations;
   const user = { name, groups: [...groups, authenticatedGroup] };
-  // Only what each request asks for: working it out again costs more than most requests do.
+  // Keep just the values that each request checks, because recomputing them costs more than most requests.
   return {
     user: uid === undefined ? user : { ...user, uid },
     ...(authority === undefined ? {} : { authority }),
@@ -103,8 +103,8 @@ function identify(
 }
 
 /**
- * A member is known by its key: it may have been away while the CA was exchanged, and has to be let in to learn
- * of that. It is no more than that by a certificate that nobody vouches for.
+ * Authenticates a member by its key: it may have been offline during a CA rotation, and must connect to learn of it. A
+ * certificate without a trusted issuer gets only the member or controller group.
  */
 function groupsOfMember(
   { name, organizations, keySha256 }: { name: string; organizations: readonly string[]; keySha256: string },
@@ -137,5 +137,3 @@ function checkStillGood(
 export function keyFingerprint({ publicKey }: X509Certificate): string {
   return sha256Hex(publicKey.export({ type: 'spki', format: 'der' }));
 }
-
-// The same words for every cause: who tries certificates learns nothing.

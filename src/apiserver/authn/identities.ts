@@ -11,7 +11,7 @@ export interface Identities {
   find(name: string, uid: string): User | undefined;
 }
 
-/** Certificates of an Identity are good for as long as the object is there; its groups count as they are now. */
+/** An Identity's certificates are valid while the object exists, and grant its current groups. */
 export function createIdentities(store: StoreReader): Identities {
   return {
     find(name, uid) {
@@ -23,7 +23,7 @@ export function createIdentities(store: StoreReader): Identities {
   };
 }
 
-/** The groups of each login, and of each link by which another cluster logs in, by the name of the user. */
+/** Returns the groups of each Identity and each ClusterLink, by user name. */
 export function listLogins(store: StoreReader): ReadonlyMap<string, readonly string[]> {
   const { list } = viewStore(store);
   return new Map([
@@ -35,6 +35,7 @@ export function listLogins(store: StoreReader): ReadonlyMap<string, readonly str
 export function groupsOf({ spec }: { readonly spec?: unknown }): readonly string[] {
   const { groups = [] } = (spec ?? {}) as Identity['spec']; // the schema has checked it
   const own = (group: string): boolean => group.startsWith('system:') && group !== mastersGroup;
-  // The schema refuses them; nobody becomes a member or a controller through an object all the same.
+  // The schema already rejects these groups. This is a second guard against becoming a member or controller through an
+  // object.
   return groups.filter((group) => !own(group));
 }

@@ -5,7 +5,9 @@ import { type User, authenticatedGroup, parseAccount, userOfAccount } from './us
 
 const unsupported = /^impersonate-(?:uid|extra-)/;
 
-/** Who the request counts as: with `kubectl --as`, somebody else, if the sender may act for them. */
+/**
+ * Returns the user that the request acts as: the sender, or the user of `kubectl --as` if the sender may impersonate them.
+ */
 export function impersonate(user: User, request: AnyRequest, authorizer: Authorizer): User {
   const name = headerOf(request, 'impersonate-user');
   const groups = splitGroups(headerOf(request, 'impersonate-group'));
@@ -16,13 +18,13 @@ export function impersonate(user: User, request: AnyRequest, authorizer: Authori
     throw apiError('BadRequest', 'requested to impersonate groups without impersonating a user');
   }
   checkMayActAs(user, { name, groups }, authorizer);
-  // Flux and Argo CD name only the account, and count on the groups that its token would bring.
+  // Flux and Argo CD name only the ServiceAccount, and expect the groups that its token would have.
   const account = groups.length === 0 ? parseAccount(name) : undefined;
   if (account !== undefined) return userOfAccount(account.namespace, account.name);
   return { name, groups: [...groups, authenticatedGroup] };
 }
 
-/** Takes the right to act as that user, and as each of the groups. */
+/** Requires permission to impersonate that user and each of the groups. */
 export function checkMayActAs(user: User, { name, groups }: User, authorizer: Authorizer): void {
   const account = parseAccount(name);
   const others = [

@@ -71,19 +71,19 @@ export function buildLinkContext({ own }: LinkRecord): SecureContext | undefined
   try {
     return own && createSecureContext({ cert: own.certPem, key: own.keyPem });
   } catch {
-    return undefined; // Somebody has edited the Secret: that costs this link, whose other side says Unauthenticated.
+    return undefined; // The Secret was edited and is invalid. Only this link fails, and its other side reports Unauthenticated.
   }
 }
 
-/** What the client has asked for in its handshake; empty where it has named nothing. */
+/** Returns the TLS server name (SNI) that the client sent, or an empty string. */
 export function serverNameOf(connection: Certified | undefined): string {
-  const { servername } = (connection ?? {}) as { readonly servername?: unknown }; // of TLS, and not of the internal listener
+  const { servername } = (connection ?? {}) as { readonly servername?: unknown }; // set on TLS sockets, but not on the internal listener's
   return typeof servername === 'string' ? servername : '';
 }
 
 /**
- * Who asks for a link is the other cluster of that link, by the key that was pinned for it, or nobody. Nothing that its
- * certificate says is read, so it cannot claim to be anybody else.
+ * A client that sends a link's server name must hold the key pinned for that link, or it is rejected. The certificate's
+ * other contents are ignored, so it cannot claim any other identity.
  */
 export function admitLinks(links: Links, others: Authenticator): Authenticator {
   const keys = new WeakMap<Certified, string | undefined>();
@@ -95,18 +95,18 @@ export function admitLinks(links: Links, others: Authenticator): Authenticator {
     const pinned = known?.record.peer?.fingerprint;
     if (known === undefined || pinned === undefined || pinned !== keys.get(connection)) throw unauthorized();
     const { metadata, spec } = known.link;
-    // The schema refuses them; no link becomes a member or an administrator through an object all the same.
+    // The schema already rejects these groups. This is a second guard against a link becoming a member or an administrator.
     const groups = (spec.groups ?? []).filter((group) => !group.startsWith('system:'));
     return { name: linkUserName(metadata.name), groups: [...groups, authenticatedGroup] };
   };
 }
 
-/** SHA-256 of the key that the other end holds, as the handshake has proven. */
+/** Returns the SHA-256 of the peer's key, as proven by the handshake. */
 export function readProvenKey(connection: Certified | undefined): string | undefined {
   try {
     const certificate = readPeerCertificate(connection);
     return certificate && keyFingerprint(certificate);
   } catch {
-    return undefined; // A stranger's key may be of a kind that cannot be written down: then it is nobody's.
+    return undefined; // An unknown client's key may be of a type that cannot be exported. No pinned key is.
   }
 }

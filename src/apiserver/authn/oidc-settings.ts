@@ -11,7 +11,7 @@ import type { OidcSettings } from './oidc.ts';
 
 const clusterKey = `${storagePrefix('muster.dev', 'clusters')}cluster`;
 
-/** Reads `Cluster.spec.oidc` from this member's copy; parsed again only when the object has changed. */
+/** Reads `Cluster.spec.oidc` from this member's cache, and parses it again only when the object has changed. */
 export function createOidcSettings(store: StoreReader): () => OidcSettings | undefined {
   const read = memoize(({ value }: StoredEntry) => (decodeStoredJson(value) as Cluster).spec?.oidc); // validated when written
   return () => {

@@ -7,7 +7,7 @@ import type { TokenIssuer } from './bearer-token.ts';
 import { discoverProvider, type Provider } from './oidc-provider.ts';
 import { type User, authenticatedGroup, unauthorized } from './user.ts';
 
-/** What an administrator says about the identity provider: `Cluster.spec.oidc`. */
+/** The identity provider's settings, from `Cluster.spec.oidc`. */
 export type OidcSettings = Readonly<ClusterOidc>;
 
 export interface OidcDeps {
@@ -21,15 +21,15 @@ export interface OidcIssuer extends TokenIssuer {
   discover(settings: OidcSettings): Promise<Provider>;
 }
 
-// Only signatures with a public key: a secret shared with the provider would be no proof of who signed.
+// Only asymmetric algorithms, because a secret shared with the provider would not prove who signed.
 const algorithms = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'ES512', 'PS256', 'PS384', 'PS512', 'EdDSA'];
 // As in Kubernetes, for nbf alone: the provider's clock may be ahead, but a token never outlives its exp.
 const notBeforeToleranceSeconds = 300;
 const reserved = 'system:';
 
 /**
- * OpenID Connect ID tokens, as Kubernetes takes them. The provider's keys are fetched when a token asks for one that
- * is not known yet, and every ten minutes; while the provider is down, the known keys keep working.
+ * Verifies OpenID Connect ID tokens as Kubernetes does. The provider's keys are fetched every ten minutes, and when a token
+ * names an unknown key. While the provider is down, the known keys keep working.
  */
 export function createOidcIssuer({ settings, clock, logger }: OidcDeps): OidcIssuer {
   const held: { for?: string; provider?: Promise<Provider> } = {};
@@ -43,7 +43,7 @@ export function createOidcIssuer({ settings, clock, logger }: OidcDeps): OidcIss
         logger.info(fields, "cannot refresh the identity provider's keys; the known ones stay in use");
       };
       held.provider = discoverProvider(current, { clock, onStale }).catch((error: unknown) => {
-        // The next token tries again; one answer that was lost must not lock everybody out.
+        // Let the next token retry, so that one failed request does not lock out all users.
         delete held.provider;
         throw error;
       });
@@ -76,7 +76,7 @@ export function createOidcIssuer({ settings, clock, logger }: OidcDeps): OidcIss
   };
 }
 
-/** Kubernetes' rules: a prefix unless none is wanted, an address only when the provider has verified it. */
+/** Follows Kubernetes: the name gets a prefix unless that is disabled, and an email marked as unverified is rejected. */
 export function userOf(payload: JWTPayload, settings: OidcSettings): User {
   const claim = settings.usernameClaim ?? 'sub';
   const given = payload[claim];
@@ -88,7 +88,7 @@ export function userOf(payload: JWTPayload, settings: OidcSettings): User {
   const name = `${prefix === '-' ? '' : prefix}${given}`;
   const groups = groupsOf(payload, settings);
   const stolen = [name, ...groups].find((text) => text.startsWith(reserved));
-  // What begins so is the cluster's own: a provider must not be able to hand it out.
+  // Names with this prefix are reserved for the cluster, so a provider must not be able to assign them.
   if (stolen !== undefined) throw new Error(`the token claims to be ${stolen}`);
   return { name, groups: [...groups, authenticatedGroup] };
 }

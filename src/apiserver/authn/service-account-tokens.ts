@@ -55,17 +55,17 @@ interface ReadToken {
 }
 
 /**
- * Only the cluster's own API servers issue and read these tokens, so that one secret does for both. It is derived
- * from the key of the cluster's CA, which every member has: RFC 5869.
+ * Only the cluster's API servers issue and verify these tokens, so a symmetric key is enough. It is derived with HKDF (RFC
+ * 5869) from the CA's key, which every member has.
  */
 export function deriveTokenKey(authorityKeyPem: string): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', authorityKeyPem, '', 'muster service account tokens', 32));
 }
 
-/** The first key signs, and each of them counts: there is a second one while the CA is exchanged. */
+/** The first key signs, and all of them verify. There is a second key during a CA rotation. */
 export type TokenKeys = () => readonly [Uint8Array, ...Uint8Array[]];
 
-/** Tokens in Kubernetes' form. They are revoked by deleting what they are bound to: nothing else is stored. */
+/** Issues tokens in Kubernetes' format. Nothing is stored for them: deleting the object that one is bound to revokes it. */
 export function createServiceAccountTokens(
   keys: TokenKeys,
   { store, clock }: { readonly store: StoreReader; readonly clock: Clock },
@@ -81,7 +81,7 @@ export function createServiceAccountTokens(
       return { token, expiresAtMs: (nowSeconds + expirationSeconds) * 1_000 };
     },
 
-    // No time stands in it: it would not be good yet on a member whose clock is behind.
+    // This token has no timestamps, or it would not be valid yet on a member whose clock is behind.
     issueFor: (secret, bearer) => describeToken(bearer, secret, []).sign(keys()[0]),
 
     async verify(token, audiences = [serviceAccountIssuer]) {
@@ -135,11 +135,11 @@ async function readToken(
       // Another key may have signed it.
     }
   }
-  // The same words for every cause: who tries tokens learns nothing.
+  // The error is the same for every cause, so that an attacker learns nothing.
   throw unauthorized();
 }
 
-/** The very object, and not a later one of the same name, nor one that is being deleted. */
+/** Returns the object only if it has this uid and is not being deleted. */
 function find<T extends KubernetesObject>(
   store: StoreReader,
   resource: Resource<T>,
@@ -150,7 +150,7 @@ function find<T extends KubernetesObject>(
   return object?.metadata.uid === uid && object.metadata.deletionTimestamp === undefined ? object : undefined;
 }
 
-/** Taking the token out of its Secret voids it: there is no other way to exchange one that has leaked. */
+/** Removing the token from its Secret revokes it. That is the only way to rotate a leaked one. */
 function holds(secret: Secret | undefined, token: string): boolean {
   return secret?.data?.['token'] === encodeSecretText(token);
 }

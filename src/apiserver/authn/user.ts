@@ -21,12 +21,12 @@ export function userOfAccount(namespace: string, name: string): User {
   };
 }
 
-/** Whoever sends a login that is none hears no more than that. */
+/** The error for any invalid credential. It deliberately gives no details. */
 export function unauthorized(): Error {
   return apiError('Unauthorized', 'Unauthorized');
 }
 
-/** The ServiceAccount that has this name as a user; undefined for everybody else. */
+/** Returns the ServiceAccount that a user name refers to, or undefined for any other user. */
 export function parseAccount(
   user: string,
 ): { readonly namespace: string; readonly name: string } | undefined {

@@ -61,8 +61,8 @@ const behindResources: Readonly<Record<string, string>> = { pods: 'instances', n
 const behindSubresources: Readonly<Record<string, string>> = { attach: 'console' };
 
 /**
- * What Kubernetes' clients see of an Instance or a Member takes the right to that, and no other: a role that was written
- * for Pods elsewhere opens nothing here, and who may see an Instance need not be given its Pod.
+ * Authorizes the Pod and Node views with the permissions on Instances and Members only. A role written for Pods elsewhere
+ * grants nothing here, and a user who may read an Instance needs no extra rule for its Pod.
  */
 export function behindView<T extends Attributes>(attributes: T): T {
   if (isPathAttributes(attributes) || !viewGroups.has(attributes.group)) return attributes;
@@ -109,7 +109,7 @@ export function isSubject({ kind, name, namespace }: Subject, user: User): boole
   return kind === 'ServiceAccount' && user.name === `system:serviceaccount:${namespace}:${name}`;
 }
 
-/** Throws the 403 unless the user may. */
+/** Throws a 403 unless the user is authorized. */
 export function checkRight(authorizer: Authorizer, user: User, attributes: Attributes): void {
   if (!authorizer.decide(user, attributes).isAllowed) throw forbidden(user, attributes);
 }

@@ -9,29 +9,29 @@ import { type PolicyRule, rbacGroup } from './policy-rule.ts';
 import { cephKeysSecret } from '../../api/storage/ceph.ts';
 
 const readVerbs = ['get', 'list', 'watch'];
-// Not "*": that would be to impersonate everybody, and to give out rights that one does not have.
+// Not "*", which would include impersonating any user and granting permissions that one does not hold.
 const writeVerbs = ['create', 'delete', 'deletecollection', 'patch', 'update'];
 const allVerbs = [...readVerbs, ...writeVerbs];
 const healthPaths = ['/healthz', '/livez', '/livez/*', '/readyz', '/readyz/*', '/version', '/version/'];
 const discoveryPaths = ['/api', '/api/*', '/apis', '/apis/*', '/openapi', '/openapi/*', ...healthPaths];
 const networkPolicies = ['networkacls', 'networkaddresssets', 'networkforwards'];
 
-// Resources by name, never "*": that has a namespace's own quota in it, and what hosts report as status, which says
-// whose image is whose.
+// Resources are listed by name, never as "*". That would include the namespace's own quota, and the status that hosts
+// report, which determines who owns an image.
 const viewing: readonly Partial<PolicyRule>[] = [
   { verbs: ['get'], apiGroups: ['muster.dev'], resources: ['instances/state'] },
   { verbs: ['list'], apiGroups: ['muster.dev'], resources: ['usages'] },
   {
     verbs: readVerbs,
     apiGroups: [''],
-    // Secrets are left out: reading them gives away more than looking.
+    // Secrets are left out, because reading them grants more than viewing.
     resources: [
       ...['configmaps', 'events', 'limitranges', 'namespaces', 'resourcequotas', 'serviceaccounts'],
       ...['endpoints', 'persistentvolumeclaims', 'replicationcontrollers', 'services'],
     ],
   },
   { verbs: ['get'], apiGroups: ['muster.dev'], resources: ['imageremotes/images'] },
-  // Nothing is ever there, but clients look.
+  // These groups never have objects here, but clients query them.
   { verbs: readVerbs, apiGroups: ['apps', 'batch', 'networking.k8s.io'], resources: ['*'] },
   { verbs: readVerbs, apiGroups: ['coordination.k8s.io'], resources: ['leases'] },
   {
@@ -92,7 +92,7 @@ const editing: readonly Partial<PolicyRule>[] = [
 const administering: readonly Partial<PolicyRule>[] = [
   ...editing,
   { verbs: allVerbs, apiGroups: [rbacGroup], resources: ['roles', 'rolebindings'] },
-  // Who makes a token has the rights of its account, which a binding may have made more than those of "edit".
+  // Creating a token gives the account's permissions, which a binding may have raised above those of "edit".
   { verbs: allVerbs, apiGroups: [''], resources: ['serviceaccounts'] },
   { verbs: ['create'], apiGroups: [''], resources: ['serviceaccounts/token'] },
   { verbs: ['list'], apiGroups: ['muster.dev'], resources: ['auditevents', 'permissions'] },
@@ -107,8 +107,8 @@ const sendingOverLink: readonly Partial<PolicyRule>[] = [
 ];
 
 /**
- * Roles and bindings that hold even while the store is empty: without them nobody could store the first ones. A
- * stored role of the same name takes the place of the default; those of manifests/default say the same.
+ * The roles and bindings that apply even while the store is empty, so that the first ones can be stored. A stored role of
+ * the same name replaces the default. Those in manifests/default have the same rules.
  */
 export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
   [
@@ -153,13 +153,13 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
           'storagevolumes/status',
         ],
       },
-      // Taking a finalizer away is a change of metadata, so it needs the object itself.
+      // Removing a finalizer changes metadata, so it needs permission on the object itself.
       {
         verbs: ['update', 'patch'],
         apiGroups: ['muster.dev'],
         resources: ['instances', 'snapshots', 'storagevolumes'],
       },
-      // Hosts fetch from other clusters and send to them, without ever reading the key of a link.
+      // Lets hosts transfer to and from other clusters without ever reading a link's key.
       {
         verbs: ['create', 'delete', 'patch', 'update'],
         apiGroups: ['muster.dev'],
@@ -192,7 +192,7 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
 
 export const defaultClusterBindings: readonly Binding[] = [
   bindGroups('cluster-admin', 'cluster-admin', [mastersGroup]),
-  // They define kinds and roles, and give out rights that nobody holds yet.
+  // Controllers define kinds and roles, and grant permissions that no user holds yet.
   bindGroups('system:controllers', 'cluster-admin', [controllersGroup]),
   bindGroups('muster:host-agents', 'muster:host-agent', [membersGroup]),
   bindGroups('muster:transfers', 'muster:link-peer', [transferUser]),

@@ -3,8 +3,8 @@ import { musterGroup } from '../../api/meta.ts';
 import { isPathAttributes, type Attributes } from './policy-rule.ts';
 
 /**
- * An export reads the content of snapshots, and an import writes that of images, both as the caller. So the right to that
- * content also admits the request, and no role needs a new rule. Returns undefined for every other request.
+ * An export reads the content of snapshots, and an import writes that of images, both as the caller. So permission on that
+ * content also admits the request, and no role needs a new rule. Returns undefined for any other request.
  */
 export function asContentAccess(attributes: Attributes): Attributes | undefined {
   if (isPathAttributes(attributes)) return undefined;

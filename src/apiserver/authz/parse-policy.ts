@@ -43,7 +43,7 @@ function parseSelector(selector: JsonObject): LabelSelector {
     ...labels.map(([key, value]): LabelRequirement => ({ key, operator: 'in', values: asTexts([value]) })),
     ...objectsIn(selector['matchExpressions']).map((expression): LabelRequirement => {
       const name = asText(expression['operator']);
-      // An operator that nobody knows chooses nothing: what is not understood grants nothing.
+      // An unknown operator matches nothing, so that it grants nothing.
       if (!Object.hasOwn(operators, name)) return { key: '', operator: 'in', values: [] };
       const operator = operators[name as keyof typeof operators];
       return { key: asText(expression['key']), operator, values: asTexts(expression['values']) };

@@ -54,7 +54,7 @@ export function pathCovers(pattern: string, path: string): boolean {
   return pattern.endsWith('*') ? path.startsWith(pattern.slice(0, -1)) : pattern === path;
 }
 
-/** Which of the wanted rights no held rule gives, each broken down to one verb on one thing. */
+/** Returns the wanted permissions that no held rule covers, each as one verb on one resource or URL. */
 export function findUncovered(
   wanted: readonly PolicyRule[],
   held: readonly PolicyRule[],

@@ -21,5 +21,5 @@ export interface ControllerContext extends ControllerDeps {
   readonly index: OwnershipIndex;
 }
 
-/** Whom admission and logs see at work. */
+/** The user that admission and logs see for the built-in controllers. */
 export const controllerUser: User = { name: 'system:apiserver', groups: [mastersGroup] };

@@ -13,7 +13,7 @@ import {
   type StoredObject,
 } from './edit-stored.ts';
 
-/** Deletes all objects of definitions that are to go, and then the definitions; serves those whose names got free. */
+/** Deletes the objects of terminating CRDs, and then the CRDs. Establishes CRDs whose name conflict has ended. */
 export async function cleanUpDefinitions(context: ControllerContext): Promise<void> {
   const kind = context.registry.find('apiextensions.k8s.io', 'v1', 'customresourcedefinitions');
   if (kind === undefined) return;
@@ -25,7 +25,7 @@ export async function cleanUpDefinitions(context: ControllerContext): Promise<vo
   }
 }
 
-/** The definition that had the names may be gone by now. */
+/** The CRD that held the conflicting names may have been deleted since. */
 async function evaluateAgain(context: ControllerContext, stored: StoredObject): Promise<void> {
   const { object } = stored;
   if (isEstablished(asDefinition(object))) return;
@@ -46,7 +46,7 @@ async function removeObjects(context: ControllerContext, stored: StoredObject): 
     await editStored(context, stored, withoutFinalizer(object, definitionFinalizer));
     return;
   }
-  // Whoever waits for the definition to go sees that it is being worked on.
+  // Report progress for clients that wait for the deletion.
   const told = withConditions(object, [terminating], context.clock.now());
   if (!isDeepStrictEqual(told, object)) await editStored(context, stored, told);
 }
@@ -60,7 +60,7 @@ const terminating = {
 
 const batchSize = 100;
 
-/** Where no version is served nobody could take a finalizer away: these objects go as they are. */
+/** If no version is served, no client could remove a finalizer, so these objects are deleted regardless of theirs. */
 async function removeUnserved(context: ControllerContext, prefix: string): Promise<number> {
   const { store } = context;
   await deleteEntries(context, store.range(prefix).entries.slice(0, batchSize));

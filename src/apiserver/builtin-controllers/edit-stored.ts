@@ -20,12 +20,12 @@ export interface StoredObject {
   readonly object: JsonObject;
 }
 
-/** As managedFields name the server's own edits. */
+/** The field manager of the server's own edits. */
 const manager = 'muster-apiserver';
 
 /**
- * Writes the changed object back, or deletes it when nothing keeps a terminating one any more. A write that lost
- * against another is left alone: that other change brings the next pass.
+ * Writes the changed object back, or deletes it if it is terminating and nothing holds it any more. A conflict is not
+ * retried, because the conflicting change triggers another pass.
  */
 export async function editStored(
   { store, clock, registry, term, signal }: ControllerContext,
@@ -33,7 +33,7 @@ export async function editStored(
   edited: JsonObject,
 ): Promise<void> {
   const self = { name: manager, operation: 'Update', apiVersion: kind.apiVersion, subresource: '' } as const;
-  // Who owned what is taken away here, owns it no more.
+  // Updates managedFields, so that removed fields lose their owners.
   const object = trackWrite(
     { kind: 'update', self, sent: undefined, isPatch: false },
     {
@@ -53,7 +53,7 @@ export function withoutFinalizer(object: JsonObject, finalizer: string): JsonObj
   return withMetadata(object, { ...metadata, finalizers });
 }
 
-/** Deletes an object as it was judged: it may have changed in this very pass, and is then left alone. */
+/** Deletes an object only in the version that was evaluated. If it has changed since, even in this pass, it is kept. */
 export async function removeStored(
   context: ControllerContext,
   { kind, object }: Omit<StoredObject, 'entry'>,
@@ -69,7 +69,7 @@ export const readDeletion = memoize(({ value }: StoredEntry) => {
   return { isDeleting: deletionTimestamp !== undefined, finalizers };
 });
 
-/** Asks every object below the prefix to go; answers how many are still there, held by their finalizers. */
+/** Deletes every object below the prefix. Returns how many remain because of their finalizers. */
 export async function emptyPrefix(
   context: ControllerContext,
   kind: ResourceKind,
@@ -91,11 +91,11 @@ async function remove(
   const { name, namespace, deletionTimestamp } = metadataOf(object);
   if (deletionTimestamp !== undefined) return;
   const removal = { kind, place: { name, namespace }, options, user: controllerUser, term: context.term };
-  // Gone already, or another one by now: the next pass sees what is left.
+  // The object is already gone or was replaced. The next pass sees what is left.
   await removeObject(context, removal, context.signal).catch(ignoreReasons('NotFound', 'Conflict'));
 }
 
-/** Deletes them at once, whatever finalizers they have; not a single one when one has changed meanwhile. */
+/** Deletes the entries in one transaction, ignoring finalizers. Deletes none if any of them has changed. */
 export async function deleteEntries(
   { store, term, signal }: ControllerContext,
   entries: readonly StoredEntry[],

@@ -9,7 +9,7 @@ import { deleteEntries } from './edit-stored.ts';
 
 interface EventLimits {
   readonly keptMs: number;
-  /** Each member holds them in memory, and a storm of changes tells one or two of each. */
+  /** Every member keeps all Events in memory, and a burst of changes records one or two for each change. */
   readonly maxCount: number;
 }
 
@@ -21,23 +21,23 @@ const batch = { size: 100, perPass: 5 };
 
 interface EventExpiry {
   /**
-   * Forgets events that nobody has repeated for an hour, and of too many those that were last told longest ago in the
-   * namespace that has most: who tells much drives out nobody else's.
+   * Deletes Events that have not recurred for an hour. Above the maximum, it also deletes the least recently written ones
+   * of the namespace that has the most, so that a noisy namespace does not evict the Events of others.
    */
   readonly expireEvents: (context: ControllerContext) => Promise<void>;
   close(): void;
 }
 
-/** Notes how old each event is when it comes, so that the many others cost nothing when something changes. */
+/** Indexes each Event's age when it is written, so that a pass does not have to read all Events. */
 export function createEventExpiry(
   store: StoreReader,
   { keptMs, maxCount }: EventLimits = defaultLimits,
 ): EventExpiry {
-  /** In the order in which they were told. */
+  /** Ordered by last write. */
   const seenMs = new Map<string, number>();
   /** The same keys in the same order, by namespace. */
   const crowds = new Map<string, Set<string>>();
-  // No event is older; it may be younger than that when the oldest one is gone or was repeated.
+  // A lower bound for the time of all Events. It is too low after the oldest one was deleted or repeated.
   let oldestMs = Number.POSITIVE_INFINITY;
   const put = (key: string, entry: StoredEntry | undefined): void => {
     const namespace = key.slice(0, key.indexOf('/', eventPrefix.length));
@@ -69,7 +69,7 @@ export function createEventExpiry(
   return {
     close,
     async expireEvents(context) {
-      // An event that is repeated in this very moment breaks the batch, which the next pass makes again.
+      // A concurrently repeated Event makes the batch conflict. The next pass retries it.
       const forget = (keys: readonly string[]): Promise<void> =>
         deleteEntries(
           context,

@@ -8,7 +8,7 @@ import type { JsonObject } from '../../base/json-object.ts';
 import { editStored, removeStored, withoutFinalizer, type StoredObject } from './edit-stored.ts';
 import type { ControllerContext } from './controller-context.ts';
 
-/** Deletes what has lost all its owners, and lets owners go that wait for their dependents. */
+/** Deletes objects whose owners are all gone, and releases owners that wait for their dependents. */
 export async function collectGarbage(context: ControllerContext): Promise<void> {
   const { index } = context;
   const find = createFinder(context);
@@ -17,7 +17,7 @@ export async function collectGarbage(context: ControllerContext): Promise<void> 
     if (owner !== undefined) await settleOwner(context, owner, find);
   }
   for (const key of [...index.suspects]) {
-    // Only now, since what is done about one may change the next.
+    // Read each one just in time, because handling one may change the next.
     const suspect = find(key);
     if (suspect !== undefined) await settleDependent(context, suspect);
   }
@@ -39,7 +39,7 @@ async function settleOwner(context: ControllerContext, owner: StoredObject, find
   const { uid = '', namespace, finalizers = [], deletionTimestamp } = metadataOf(owner.object);
   if (deletionTimestamp === undefined) return;
   const refersToOwner = ({ uid: other }: OwnerReference): boolean => other === uid;
-  // What another namespace says of an owner in this one is nothing that it waits for.
+  // A namespaced owner does not wait for dependents in other namespaces.
   const isNear = ({ object }: StoredObject): boolean =>
     namespace === undefined || metadataOf(object).namespace === namespace;
   const dependents = Array.from(context.index.dependentsOf(uid), find)
@@ -59,7 +59,10 @@ async function settleOwner(context: ControllerContext, owner: StoredObject, find
   }
 }
 
-/** Rights go by name. Who may delete an instance must not keep them for the next one that has it. */
+/**
+ * RBAC grants by name. A user who may delete an instance must not orphan its roles, and so keep access to the next one of
+ * that name.
+ */
 function isRightTo(owner: StoredObject, dependent: StoredObject): boolean {
   return owner.kind.prefix === instancePrefix && dependent.kind.served.group === rbacGroup;
 }
@@ -77,7 +80,7 @@ async function settleDependent(context: ControllerContext, dependent: StoredObje
   }
 }
 
-/** Of a kind that is not served nobody can say; such an owner counts as alive, since a deletion cannot be taken back. */
+/** An owner of a kind that is not served cannot be looked up. It counts as alive, because a deletion cannot be undone. */
 export function findFate(
   { registry, store }: Pick<ControllerContext, 'registry' | 'store'>,
   { apiVersion, kind, name, uid }: OwnerReference,

@@ -8,7 +8,7 @@ import { withConditions } from '../registry/with-conditions.ts';
 import { editStored, emptyPrefix, readDeletion, type StoredObject } from './edit-stored.ts';
 import type { ControllerContext } from './controller-context.ts';
 
-/** Deletes the content of namespaces that are to go, and then the namespaces. */
+/** Deletes the content of terminating namespaces, and then the namespaces. */
 export async function emptyNamespaces(context: ControllerContext): Promise<void> {
   const kind = context.registry.find('', 'v1', 'namespaces');
   if (kind === undefined) return;

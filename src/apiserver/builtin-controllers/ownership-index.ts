@@ -61,11 +61,11 @@ function listOwners(entry: StoredEntry | undefined): readonly string[] {
 
 function readMetadata(entry: StoredEntry | undefined): Partial<ObjectMeta> {
   if (entry === undefined) return {};
-  const { metadata = {} } = decodeStoredJson(entry.value) as { metadata?: Partial<ObjectMeta> }; // as every object
+  const { metadata = {} } = decodeStoredJson(entry.value) as { metadata?: Partial<ObjectMeta> }; // every object has this shape
   return metadata;
 }
 
-/** A search in the bytes is far cheaper than decoding every object; a false hit costs one look. */
+/** Searching the bytes is far cheaper than decoding every object. A false positive costs only one extra check. */
 export function mentions(entry: StoredEntry | undefined, text: string): boolean {
   if (entry === undefined) return false;
   const { buffer, byteOffset, byteLength } = entry.value;

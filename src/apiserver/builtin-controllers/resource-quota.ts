@@ -5,7 +5,9 @@ import { valueAt } from '../../base/json-object.ts';
 import { buildStatus, type Quota, readUse } from '../quota/quotas.ts';
 import type { ControllerContext } from './controller-context.ts';
 
-/** Writes that add something bring the count along; what goes, and what hosts report, is noticed here. */
+/**
+ * Writes that add usage update the quota's status themselves. This pass catches deletions and the usage that hosts report.
+ */
 export async function countQuotas(context: ControllerContext): Promise<void> {
   const { quotas, term, signal } = context;
   for (const quota of [...quotas.list()]) {
@@ -16,12 +18,12 @@ export async function countQuotas(context: ControllerContext): Promise<void> {
     const value = Buffer.from(encodeJson({ ...object, status }));
     const operation = { kind: 'put', key: entry.key, value } as const;
     const conditions = [{ key: entry.key, revision: entry.revision }];
-    // A conflict means that somebody has counted meanwhile.
+    // A conflict means that another write has just updated the count.
     await commitWrite(context, { operation, conditions, isDryRun: false, term }, signal);
   }
 }
 
-/** Bytes change with every report of a host: as long as they differ by less than a hundredth, what is told stays. */
+/** Byte counts change with every host report, so keep the reported value until it is off by 1 % of the limit. */
 function roundUse({ object }: Quota, { name, hard, measure }: Quota['limits'][number], use: number): number {
   if (measure.kind !== 'bytes') return use;
   const told = Number(valueAt(object, ['status', 'used', name]));

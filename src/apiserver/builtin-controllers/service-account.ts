@@ -23,12 +23,12 @@ export async function makeDefaultServiceAccounts(context: ControllerContext): Pr
       clock.now(),
     );
     const operation = { kind: 'put', key, value: kind.codec.encode(object) } as const;
-    // Not into a namespace that begins to go in this very moment.
+    // The second precondition fails if the namespace is deleted concurrently.
     const conditions = [
       { key, revision: 0 },
       { key: entry.key, revision: entry.revision },
     ];
-    // A conflict means that somebody was faster, or that the namespace has changed: the next pass sees it.
+    // A conflict means that the account was created concurrently, or that the namespace changed. The next pass handles it.
     await commitWrite(context, { operation, conditions, isDryRun: false, term }, signal);
   }
 }

@@ -5,7 +5,7 @@ import { deleteEntries } from './edit-stored.ts';
 const everyMs = 30_000;
 const mostAtOnce = 100;
 
-/** Only tidies up: a session that has expired, or whose credential is void, is refused before it is deleted. */
+/** Only a cleanup: a session that has expired, or whose credential was revoked, is already rejected before it is deleted. */
 export function createSessionSweep(): (context: ControllerContext) => Promise<void> {
   let sweptMs = -Infinity;
   return async function sweepSessions(context) {

@@ -14,11 +14,11 @@ import { createSessionSweep } from './session.ts';
 import { createTokenSecrets } from './token-secret.ts';
 
 const settleMs = 100; // lets a burst of changes become one pass
-const idleMs = 60_000; // events grow old without any change to announce it
+const idleMs = 60_000; // Events expire without any change that would trigger a pass
 
 /**
- * What Kubernetes' own controllers do for the kinds that are built in. They run where the store leads, under its term,
- * one after the other, and each is safe to run twice.
+ * Runs the equivalents of Kubernetes' controllers for the built-in kinds. They run on the leader, fenced by its term, one
+ * after the other. Each is idempotent.
  */
 export function startControllers(deps: ControllerDeps): () => void {
   const { leadership } = deps.store;
@@ -69,8 +69,8 @@ async function runPass(context: ControllerContext, controllers: readonly Control
     try {
       await controller(context);
     } catch (error) {
-      // The next pass starts from what is true then; without the leadership there is none. On a full disk one
-      // controller cannot write, and others delete, which makes room.
+      // After a store error, leave the rest to the next pass, if this member still leads. On a full disk, continue instead:
+      // one controller cannot write, but others delete objects, which frees space.
       const isFull = isConsensusError(error, 'NoSpace');
       if (context.signal.aborted || (isConsensusError(error) && !isFull)) return;
       const fields = { controller: controller.name, error: describeError(error) };

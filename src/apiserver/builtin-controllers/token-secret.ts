@@ -16,8 +16,8 @@ import { mentions } from './ownership-index.ts';
 
 interface TokenSecrets {
   /**
-   * Fills Secrets that ask for the token of a ServiceAccount, and deletes those whose ServiceAccount is not there: as
-   * Kubernetes does, which tools rely on that log in for good.
+   * Fills in Secrets that request a ServiceAccount's token, and deletes those whose ServiceAccount is gone, as Kubernetes
+   * does. Tools that need a long-lived login rely on this.
    */
   readonly reconcileTokenSecrets: (context: ControllerContext) => Promise<void>;
   close(): void;
@@ -26,7 +26,7 @@ interface TokenSecrets {
 const secretPrefix = storagePrefix('', 'secrets');
 const isAsking = (entry: StoredEntry | undefined): boolean => mentions(entry, `"${tokenSecret.type}"`);
 
-/** Looks at them only after one of them, a ServiceAccount or the CA of the cluster has changed. */
+/** Reconciles only after a token Secret, a ServiceAccount or the cluster's CA has changed. */
 export function createTokenSecrets(store: StoreReader): TokenSecrets {
   const seen: { isStale: boolean; authorities?: readonly string[] } = { isStale: true };
   const expire = (): void => {
@@ -47,7 +47,7 @@ export function createTokenSecrets(store: StoreReader): TokenSecrets {
       if (kind === undefined || (!seen.isStale && seen.authorities === authorities)) return;
       Object.assign(seen, { isStale: false, authorities });
       const results = [];
-      // One after the other, as all controllers here; one that cannot be written keeps no other from its turn.
+      // Sequential, like all built-in controllers. A Secret that cannot be written does not block the others.
       for (const entry of store.range(secretPrefix).entries.filter(isAsking)) {
         results.push(...(await Promise.allSettled([reconcileTokenSecret(context, kind, entry)])));
       }
@@ -79,13 +79,13 @@ async function reconcileTokenSecret(
     await removeStored(context, { kind, object: secret }, 'Background');
     return;
   }
-  // Its tokens are void already, and new ones would be too.
+  // Its tokens are already invalid, and new ones would be too.
   if (account.deletionTimestamp !== undefined) return;
   const filled = await fill(context, secret, account);
   if (filled !== undefined) await editStored(context, { kind, entry }, filled);
 }
 
-/** The one that the annotations name; another one of the same name is somebody else. */
+/** Returns the ServiceAccount that the annotations name. One with the same name but another uid does not match. */
 function findAccount(
   { store }: ControllerContext,
   { namespace, annotations }: ObjectMeta,
@@ -95,7 +95,7 @@ function findAccount(
   return [undefined, '', account?.uid].includes(annotations?.[tokenSecret.accountUid]) ? account : undefined;
 }
 
-/** Undefined where nothing is missing. */
+/** Returns the completed Secret, or undefined if nothing is missing. */
 async function fill(
   { authorities, tokens }: ControllerContext,
   secret: JsonObject,
@@ -121,7 +121,7 @@ async function fill(
   };
 }
 
-/** Not one of a CA that the cluster has exchanged since, nor that of whom the Secret has named before. */
+/** False for a token from before a CA rotation, and for one of the account that the Secret named earlier. */
 async function isTokenOf(uid: string, tokens: ControllerContext['tokens'], token: unknown): Promise<boolean> {
   if (asText(token) === '') return false;
   const user = await tokens.verify(decodeSecretText(asText(token))).catch(ignoreReasons('Unauthorized'));

@@ -1,6 +1,6 @@
 import { CelBudgetError } from './cel-error.ts';
 
-/** What evaluations may still cost; one budget is shared by all that belong to one request. */
+/** The remaining evaluation cost. All evaluations of one request share a budget. */
 export class CelBudget {
   #remaining: number;
 

@@ -4,7 +4,7 @@ export interface CelProblem {
   readonly message: string;
 }
 
-/** The expression can never be evaluated. The message shows each problem below the line that it is in. */
+/** The expression does not compile. The message shows each problem below its source line. */
 export class CelCompileError extends Error {
   override readonly name = 'CelCompileError';
 
@@ -13,7 +13,7 @@ export class CelCompileError extends Error {
   }
 }
 
-/** Evaluating went wrong for these values. Logical operators may still find an answer without the failed part. */
+/** The evaluation failed for these values. A logical operator may still get a result without the failed operand. */
 export class CelEvaluationError extends Error {
   override readonly name = 'CelEvaluationError';
 }
@@ -27,7 +27,7 @@ export class CelBudgetError extends Error {
   }
 }
 
-/** The form of cel-go, which people know from kubectl: a position, the line, and dots that lead to the place. */
+/** Uses cel-go's format, which users know from kubectl: the position, the source line, and dots leading to a caret. */
 function describeProblem(source: string, { offset, message }: CelProblem): string {
   const before = source.slice(0, offset);
   const lineNumber = before.split('\n').length;

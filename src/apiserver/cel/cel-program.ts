@@ -24,7 +24,7 @@ export interface CelOptions {
   readonly allowsMixedLiterals?: boolean;
 }
 
-/** Throws `CelCompileError`, also when the expression is of another type than the one that is wanted. */
+/** Throws `CelCompileError`, including when the expression does not have the `wanted` type. */
 export function compileCel(
   source: string,
   variables: Variables,

@@ -1,6 +1,6 @@
 /**
- * The types that the checker reasons about. Lists, maps and texts that come from a schema know how large they can
- * get, which the estimate of costs needs; the size is no part of what makes types equal.
+ * The checker's types. Lists, maps and strings from a schema carry their maximum size for the cost estimate. The size does
+ * not affect type equality.
  */
 export type CelType =
   | { readonly kind: 'basic'; readonly name: BasicName; readonly maxSize?: number }
@@ -10,7 +10,7 @@ export type CelType =
   | { readonly kind: 'object'; readonly name: string; readonly fields: ReadonlyMap<string, CelType> }
   | { readonly kind: 'optional'; readonly of: CelType }
   | { readonly kind: 'type'; readonly of: CelType }
-  /** Stands for whatever type the arguments of one call turn out to have. */
+  /** A type parameter, bound by the arguments of one call. */
   | { readonly kind: 'variable'; readonly name: string };
 
 export type BasicName =
@@ -39,7 +39,7 @@ export function isDyn(type: CelType): boolean {
   return type.kind === 'basic' && type.name === 'dyn';
 }
 
-/** As error messages write it. */
+/** Formats a type for error messages. */
 export function formatType(type: CelType): string {
   switch (type.kind) {
     case 'basic':

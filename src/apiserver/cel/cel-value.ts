@@ -61,27 +61,27 @@ export class CelTypeValue {
     this.type = type;
   }
 
-  /** Lists of anything are of the same run-time type. */
+  /** All lists have the same runtime type, whatever their elements. So do all maps. */
   get typeName(): string {
     const { type } = this;
     return type.kind === 'list' || type.kind === 'map' || type.kind === 'type' ? type.kind : formatType(type);
   }
 }
 
-/** What a library adds: a quantity, an address. */
+/** A value of a type that a library adds, such as a quantity or an IP address. */
 export abstract class CelOpaque {
   abstract readonly typeName: string;
   abstract equals(other: CelOpaque): boolean;
 }
 
-/** A map, or an object with fields. Values may be made when they are asked for. */
+/** A map, or an object with fields. Its values may be created lazily. */
 export abstract class CelMap {
   abstract readonly size: number;
   abstract keys(): Iterable<CelValue>;
   abstract get(key: CelValue): CelValue | undefined;
 }
 
-/** A map that an expression has made. */
+/** A map that an expression created. */
 export class CelEntries extends CelMap {
   readonly #entries: ReadonlyMap<string, readonly [CelValue, CelValue]>;
 
@@ -141,7 +141,7 @@ function typeOfObject(value: Exclude<CelValue, bigint | boolean | number | strin
   return { kind: 'list', element: celTypes.dyn };
 }
 
-/** Whether a function that asks for the type can work on the value. The content of lists and maps is not looked at. */
+/** Whether the value is a valid argument for a parameter of this type. The contents of lists and maps are not checked. */
 export function hasType(value: CelValue, type: CelType): boolean {
   if (type.kind === 'variable' || isDyn(type)) return true;
   const own = typeOf(value);
@@ -149,7 +149,7 @@ export function hasType(value: CelValue, type: CelType): boolean {
   return own.kind === (type.kind === 'object' ? 'map' : type.kind);
 }
 
-/** Characters, bytes, items or entries; 1 for what has no parts. */
+/** Returns the number of characters, bytes, items or entries, or 1 for a scalar. */
 export function sizeOf(value: CelValue): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return value.length;
   if (value instanceof CelMap) return value.size;

@@ -27,7 +27,7 @@ export interface CheckInput {
 
 type Kind<K extends Expression['kind']> = Extract<Expression, { kind: K }>;
 
-/** Finds the type of every part, and refuses what can never be evaluated. */
+/** Infers the type of every node, and rejects expressions that can never be evaluated. */
 export class Checker implements MacroChecker {
   /** The variables that the expression mentions. */
   readonly mentioned = new Set<string>();
@@ -70,7 +70,7 @@ export class Checker implements MacroChecker {
     }
   }
 
-  /** Checks that the value can be of the type that the place asks for. */
+  /** Checks an expression whose type must be assignable to `wanted`. */
   checkAs(
     expression: Expression,
     wanted: CelType,
@@ -88,7 +88,7 @@ export class Checker implements MacroChecker {
     return new CelCompileError(this.#input.source, [{ offset, message }]);
   }
 
-  /** The type as far as it is known by now. */
+  /** Substitutes the type variables that are bound so far. */
   resolve(type: CelType): CelType {
     return substitute(this.#bindings, type);
   }
@@ -98,7 +98,7 @@ export class Checker implements MacroChecker {
     return { kind: 'variable', name: `_var${this.#freshCount}` };
   }
 
-  /** The type that covers both; undefined when none does. */
+  /** Returns the common type of both, or undefined if there is none. */
   join(left: CelType, right: CelType): CelType | undefined {
     if (!this.#unify(left, right)) return undefined;
     const [a, b] = [this.resolve(left), this.resolve(right)];
@@ -228,7 +228,7 @@ export class Checker implements MacroChecker {
     };
   }
 
-  /** What is only to be printed may be of any types. */
+  /** The list passed to `format` may mix types. */
   #checkArguments(name: string, args: readonly Expression[], variables: Variables): TypedNode[] {
     const before = this.#allowsMixed;
     this.#allowsMixed ||= name === '.format';
@@ -306,7 +306,7 @@ function describeArguments(name: string, types: readonly CelType[]): string {
   return `${texts[0] ?? ''}.(${texts.slice(1).join(', ')})`;
 }
 
-/** `a.b.c` as one name; undefined when it is anything else. */
+/** Returns `a.b.c` as one name, or undefined for any other kind of expression. */
 function qualifiedName(expression: Expression): string | undefined {
   if (expression.kind === 'name') return expression.name.replace(/^\./u, '');
   if (expression.kind !== 'select' || expression.isOptional) return undefined;

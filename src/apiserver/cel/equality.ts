@@ -12,7 +12,7 @@ import {
 
 type List = readonly CelValue[];
 
-/** What tells the items of a list apart: the whole item in a set, its keys in a list map. */
+/** Returns what identifies a list item: the whole item in a set, or its keys in a list map. */
 type Identity = (item: CelValue) => CelValue;
 
 const identities = new WeakMap<List, Identity>();
@@ -23,7 +23,7 @@ export function markUnordered(list: List, identity: Identity): List {
   return list;
 }
 
-/** Values of different types are unequal, but for numbers, which are compared as such. */
+/** Values of different types are unequal, except for numbers, which are compared by value. */
 export function isEqual(left: CelValue, right: CelValue): boolean {
   const order = compareNumbers(left, right);
   if (order !== undefined) return order === 0;
@@ -84,7 +84,7 @@ function numberOf(value: CelValue): bigint | number | undefined {
   return value instanceof CelUint ? value.value : undefined;
 }
 
-/** Finds items by what they are equal to without comparing each with each: lists come from clients, and may be long. */
+/** Finds equal items without comparing all pairs, because lists come from clients and may be long. */
 class ItemIndex {
   readonly #byText = new Map<string, CelValue[]>();
 
@@ -93,7 +93,7 @@ class ItemIndex {
       const text = textOf(identity);
       const twins = this.#byText.get(text);
       if (twins === undefined) this.#byText.set(text, [identity]);
-      // `find` answers the first of equal ones, so the others need no place.
+      // `find` returns the first of several equal items, so the others need not be stored.
       else if (!twins.some((twin) => isEqual(twin, identity))) twins.push(identity);
     }
   }
@@ -104,7 +104,7 @@ class ItemIndex {
   }
 }
 
-/** Equal values have equal texts; the few that differ and have the same text are compared. */
+/** A hash key: equal values have equal texts. The few unequal values that share a text are then compared directly. */
 function textOf(value: CelValue): string {
   if (value === null) return 'null';
   if (value instanceof CelTimestamp || value instanceof CelDuration) return `t${value.nanos}`;
@@ -120,8 +120,8 @@ function textOf(value: CelValue): string {
 }
 
 /**
- * Sets unite, and lists by key are merged with the right side's items in the places of their namesakes: so rules can
- * say what an update adds. All other lists follow one another.
+ * Sets are united, and list maps are merged by key, with right items replacing left ones in place, so that rules can
+ * express what an update adds. All other lists are concatenated.
  */
 export function concatLists(left: List, right: List): List {
   const identity = identities.get(left);

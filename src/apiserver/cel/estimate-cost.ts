@@ -10,15 +10,15 @@ export interface Estimate {
   readonly type: CelType;
 }
 
-/** What nobody has limited can fill a whole request. */
+/** A value without a declared limit can be as large as a whole request. */
 export const maxRequestBytes = 3 * 1024 * 1024;
 const aggregateCost = { list: 10, map: 30 };
 
 type Kind<K extends TypedNode['kind']> = Extract<TypedNode, { kind: K }>;
-/** Names within macros, whose values are better known than their types say. */
+/** The estimates for variables. Within macros they are more precise than the types alone. */
 type Known = ReadonlyMap<string, Estimate>;
 
-/** The worst case of one evaluation, in the steps that the evaluation counts. */
+/** Returns the worst-case cost of one evaluation, in the steps that the evaluator counts. */
 export function estimateCost(node: TypedNode, variables: Variables): Estimate {
   const known = new Map([...variables].map(([name, type]) => [name, ofType(type, 0)] as const));
   return estimate(node, known);

@@ -4,7 +4,7 @@ import { CelEntries, CelMap, type CelValue, keyText } from './cel-value.ts';
 import type { Scope } from './scope.ts';
 import type { Fold, TypedNode } from './typed-node.ts';
 
-/** What each round costs beyond its expressions: looking whether to go on, and keeping the result so far. */
+/** The overhead of each iteration: the loop condition, and the update of the accumulator. */
 export const roundCost = 3;
 
 export interface FoldContext {
@@ -45,7 +45,7 @@ export function evaluateFold(node: Fold, scope: Scope | undefined, context: Fold
 
 interface Round {
   readonly scope: Scope;
-  /** What the one name of a macro stands for. */
+  /** The value bound to the variable of a one-variable macro. */
   readonly item: CelValue;
   readonly key: CelValue;
 }
@@ -65,7 +65,7 @@ function roundsOf(node: Fold, scope: Scope | undefined, { evaluate }: FoldContex
   return (range as readonly CelValue[]).map((item, index) => build(BigInt(index), item, item));
 }
 
-/** One round that decides is enough, even when others fail. */
+/** One deciding iteration is enough, even if others fail. */
 function decide(node: Fold, rounds: readonly Round[], context: FoldContext, deciding: boolean): boolean {
   let failure: CelEvaluationError | undefined;
   for (const round of rounds) {

@@ -59,7 +59,7 @@ function evaluateConditional(
   return evaluate(isTrue(node.condition, scope, budget) ? node.yes : node.no, scope, budget);
 }
 
-/** The value of something that must be true or false. */
+/** Evaluates a node that must yield a boolean. */
 function isTrue(node: TypedNode, scope: Scope | undefined, budget: CelBudget): boolean {
   const value = evaluate(node, scope, budget);
   if (typeof value === 'boolean') return value;
@@ -164,7 +164,7 @@ function contentOf(value: CelValue): CelValue | undefined {
   throw new CelEvaluationError('no such overload');
 }
 
-/** One side that decides is enough, even when the other one fails. */
+/** One deciding operand is enough, even if the other fails. */
 function evaluateLogic(node: Kind<'and' | 'or'>, scope: Scope | undefined, budget: CelBudget): boolean {
   const deciding = node.kind === 'or';
   try {

@@ -2,7 +2,7 @@ import type { CelUint } from './cel-value.ts';
 
 export type Literal = CelUint | Uint8Array | bigint | boolean | number | string | null;
 
-/** What the text of an expression says, before anybody has asked what its names and functions are. */
+/** The syntax tree of an expression, before its names and functions are resolved. */
 export type Expression = { readonly offset: number } & (
   | { readonly kind: 'literal'; readonly value: Literal }
   | { readonly kind: 'name'; readonly name: string }

@@ -16,7 +16,7 @@ import type { Overload } from './overload.ts';
 
 export type FunctionTable = ReadonlyMap<string, readonly Overload[]>;
 
-/** What Kubernetes 1.32 offers to the rules of a CustomResourceDefinition. */
+/** The functions that Kubernetes 1.32 offers to the rules of a CustomResourceDefinition. */
 export const functionTable: FunctionTable = Map.groupBy(
   [
     ...arithmeticOverloads,

@@ -33,7 +33,7 @@ export interface MacroChecker {
 
 type Expand = (checker: MacroChecker, call: Call, variables: Variables) => TypedNode;
 
-/** How many names and expressions a macro takes: `x.map(name, expression)` is 1 and 1. */
+/** The numbers of variables and expressions that a macro takes. `x.map(name, expression)` takes one of each. */
 interface FoldShape {
   readonly fold: FoldKind;
   readonly nameCount: 1 | 2;
@@ -68,7 +68,7 @@ const folds: ReadonlyMap<string, FoldShape> = new Map([
   ['transformMapEntry/4', shape('transformMapEntry', 2, 'both')],
 ]);
 
-/** Undefined when the call is no macro. */
+/** Returns undefined if the call is not a macro. */
 export function expandMacro(checker: MacroChecker, call: Call, variables: Variables): TypedNode | undefined {
   const { name, target, args } = call;
   if (target === undefined) return name === 'has' ? expandHas(checker, call, variables) : undefined;

@@ -22,7 +22,7 @@ export function overload(signature: string, run: Run): Overload {
   return costing({ cost: () => 0 }, signature, run);
 }
 
-/** The arguments have the types of the signature when `run` is called: that has been checked. */
+/** Defines a function with a cost. The evaluator checks the arguments against the signature before it calls `run`. */
 export function costing({ cost, size = sumOf }: Price, signature: string, run: Run): Overload {
   return { ...parseSignature(signature), run, cost, size };
 }
@@ -34,9 +34,9 @@ export function sumOf(sizes: readonly number[]): number {
   return Math.max(smallResult, sum);
 }
 
-/** Every character of every argument is looked at once; ten of them are one step. */
+/** The cost of reading every character of every argument once. Ten characters are one step. */
 export const scan = { cost: (sizes: readonly number[]): number => Math.ceil(sumOf(sizes) * 0.1) };
-/** Every item of the first argument is looked at once. */
+/** The cost of visiting every item of the first argument once. */
 export const walk = { cost: ([size = 0]: readonly number[]): number => size };
 
 const namedTypes: Readonly<Record<string, CelType>> = { ...celTypes, null_type: celTypes.null };

@@ -3,7 +3,7 @@ import { CelUint } from './cel-value.ts';
 import type { Expression, ListItem, Literal, MapEntry } from './expression.ts';
 import { type Token, tokenize } from './tokenize.ts';
 
-/** Deeper ones overflow the stack of whoever walks them; cel-go stops here as well. */
+/** Deeper expressions would overflow the stack of the recursive passes. cel-go has the same limit. */
 const maxDepth = 250;
 const maxLength = 100_000;
 /** Words that no expression can use as a name. */
@@ -99,7 +99,7 @@ class Parser {
     const token = this.#peek();
     if (this.#take('!') !== undefined) return this.#parseOperand(token, '!_');
     if (this.#take('-') === undefined) return this.#parseMember();
-    // The smallest integer has no positive counterpart: its minus belongs to the digits.
+    // The smallest integer has no positive counterpart, so the minus sign is parsed as part of the literal.
     const { value } = this.#peek();
     const isNumber = typeof value === 'bigint' || typeof value === 'number';
     return isNumber ? this.#parseMember(true) : this.#parseOperand(token, '-_');
@@ -249,7 +249,7 @@ class Parser {
   }
 }
 
-/** A long sum is as deep as it is long. */
+/** Checks the depth of the tree, because a long chain such as a sum is parsed in a loop but yields a deep tree. */
 function isTooDeep(root: Expression): boolean {
   let level = [root];
   for (let depth = 0; level.length > 0; depth += 1) {

@@ -9,7 +9,7 @@ import { CelMap, type CelValue } from './cel-value.ts';
 
 type Role = Parameters<CompileExpression>[1];
 
-/** For one member: the leader evaluates each expression for every member, at every placement. */
+/** The limit per member, because the leader evaluates each expression for every member on every placement. */
 const mostSteps = 20_000;
 
 const { bool, int } = celTypes;
@@ -28,7 +28,7 @@ const variables: Variables = new Map([
   }),
 ]);
 
-/** The program, or why the expression is refused. */
+/** Returns the program, or why the expression is rejected. */
 export function checkPlacementExpression(source: string, role: Role): CelProgram | string {
   try {
     const program = compileCel(source, variables, { wanted: role === 'filter' ? bool : int });
@@ -71,7 +71,7 @@ function toCelValue(value: unknown): CelValue {
   return typeof value === 'number' ? BigInt(value) : String(value);
 }
 
-/** Converts only what an expression asks for. */
+/** Converts fields lazily, when an expression reads them. */
 class Fields extends CelMap {
   readonly #fields: Readonly<Record<string, unknown>>;
 

@@ -83,7 +83,7 @@ function readText(found: string, refuse: (message: string) => never): Literal {
   }
 }
 
-/** Whether it fits 64 bits is for the parser to say: only there a minus in front is known. */
+/** The parser checks the 64-bit range, because only it knows about a preceding minus sign. */
 function readNumber(found: string): Literal {
   if (/u$/iu.test(found)) return new CelUint(BigInt(found.slice(0, -1)));
   if (/^0x/iu.test(found)) return BigInt(found);

@@ -1,9 +1,9 @@
 import { type CelType, celTypes, isDyn } from './cel-type.ts';
 
-/** What is known about type variables so far. Trying an overload works on a copy, which is kept when it fits. */
+/** The type variables bound so far. An overload is tried on a copy, which is kept if the overload matches. */
 export type Bindings = ReadonlyMap<string, CelType>;
 
-/** The bindings under which a value of type `given` may stand where `wanted` is asked for; undefined if none. */
+/** Returns the bindings under which `given` is assignable to `wanted`, or undefined if there are none. */
 export function assign(bindings: Bindings, wanted: CelType, given: CelType): Bindings | undefined {
   const [left, right] = [lookUp(bindings, wanted), lookUp(bindings, given)];
   if (right.kind === 'variable') return bind(bindings, right.name, left);
@@ -62,13 +62,13 @@ export function substitute(bindings: Bindings, type: CelType): CelType {
   return mapInner(lookUp(bindings, type), (inner) => substitute(bindings, inner));
 }
 
-/** Gives the variables of a signature fresh names, so that two calls of it do not get into each other's way. */
+/** Gives the type variables of a signature fresh names, so that two calls to it do not share bindings. */
 export function renameVariables(type: CelType, suffix: string): CelType {
   if (type.kind === 'variable') return { kind: 'variable', name: `${type.name}${suffix}` };
   return mapInner(type, (inner) => renameVariables(inner, suffix));
 }
 
-/** What lists, maps, optionals and types are of. */
+/** Returns the type parameters of a list, map, optional or type. */
 function innerOf(type: CelType): readonly CelType[] {
   if (type.kind === 'list') return [type.element];
   if (type.kind === 'map') return [type.key, type.value];

@@ -5,7 +5,7 @@ import type { Overload } from './overload.ts';
 export type FoldKind =
   'all' | 'exists' | 'existsOne' | 'filter' | 'map' | 'transformList' | 'transformMap' | 'transformMapEntry';
 
-/** An expression after the check: every name is known, every call has the overloads that can be meant. */
+/** A type-checked expression: every name is resolved, and every call has its candidate overloads. */
 export type TypedNode = { readonly type: CelType } & (
   | { readonly kind: 'constant'; readonly value: CelValue }
   | { readonly kind: 'variable'; readonly name: string }
@@ -37,7 +37,7 @@ export type TypedNode = { readonly type: CelType } & (
       readonly no: TypedNode;
     }
   | Fold
-  /** Gives a value a name; `isOptMap` and the like run the body only when the optional value is there. */
+  /** Binds a value to a name. In the modes `map` and `flatMap`, the body runs only if the optional value is present. */
   | {
       readonly kind: 'bind';
       readonly mode: 'flatMap' | 'map' | 'plain';

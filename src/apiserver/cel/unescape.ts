@@ -15,7 +15,7 @@ const simple: Readonly<Record<string, string>> = {
 const escape =
   /\\(?:([abfnrtv\\?"'`])|x([0-9a-fA-F]{2})|X([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|([0-3][0-7]{2})|([\s\S]?))/gu;
 
-/** In a text, `\x41` and `\101` are code points. */
+/** In a string, `\x41` and `\101` are code points. */
 export function unescapeText(inner: string): string {
   return inner.replaceAll(escape, (whole: string, ...groups: (string | undefined)[]) => {
     const { character, code } = readEscape(whole, groups);

@@ -4,8 +4,8 @@ import { repeat } from '../../base/repeat.ts';
 const askMs = 15_000;
 
 /**
- * As long as nothing is read from a connection, only writing to it shows that the other side has gone. Calls `ask` now and
- * then until the answer is called.
+ * While a connection is not being read, only a write reveals that the peer is gone. Calls `ask` periodically, until the
+ * returned function is called.
  */
 export function askMeanwhile(clock: Clock, ask: () => void): () => void {
   return repeat(clock, () => askMs, ask);

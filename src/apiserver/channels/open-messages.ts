@@ -4,13 +4,13 @@ import { untilWritten } from '../../base/until-written.ts';
 import { chooseProtocol, takeWebSocket, type UpgradeRequest } from './take-connection.ts';
 
 const base64Protocol = 'base64.binary.k8s.io';
-/** The empty one is that of a client which names none. */
+/** The empty string is for a client that requests no subprotocol. */
 const protocols = ['binary.k8s.io', base64Protocol, ''];
 const unreadBytesMax = 4 * 1024 * 1024;
 
 /**
- * A long answer as messages of a WebSocket, which is how pages in a browser ask for it. A watch writes whole `lines`, each
- * of which becomes a text; a log writes `bytes`, which go as the client's protocol says.
+ * Streams a response as WebSocket messages, which is how browsers request it. A watch writes whole `lines`, each sent as a
+ * text message. A log writes `bytes`, which are encoded according to the client's subprotocol.
  */
 export async function openMessages(upgrade: UpgradeRequest, content: 'bytes' | 'lines'): Promise<Writable> {
   const protocol = chooseProtocol(upgrade.request, protocols);
@@ -26,12 +26,12 @@ export async function openMessages(upgrade: UpgradeRequest, content: 'bytes' | '
     destroy(_error, done) {
       if (this.writableFinished) socket.close(1000);
       else socket.terminate();
-      done(); // whoever writes hears of the end by "close"
+      done(); // the writer is notified by the "close" event
     },
   });
   socket.on('error', () => messages.destroy());
   socket.on('close', () => messages.destroy());
-  // Each ping is answered, also of a client that reads nothing.
+  // Every ping gets a pong, which would pile up for a client that reads nothing.
   socket.on('ping', () => {
     if (socket.bufferedAmount > unreadBytesMax) socket.terminate();
   });

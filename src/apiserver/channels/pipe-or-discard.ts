@@ -1,6 +1,6 @@
 import type { Readable, Writable } from 'node:stream';
 
-/** What nobody takes any more is thrown away: it would hold up the other streams of its connection. */
+/** Discards the input once the destination is closed, because it would otherwise block the connection's other streams. */
 export function pipeOrDiscard(from: Readable, to: Writable): void {
   from.pipe(to);
   to.once('close', () => from.resume());

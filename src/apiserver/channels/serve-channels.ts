@@ -15,7 +15,7 @@ export interface ChannelRequest extends UpgradeRequest {
   readonly finish?: () => void;
 }
 
-/** Why a client is sent away whose program goes on with another one. */
+/** The abort reason when another connection has resumed the client's session. */
 export class TakenUp extends Error {
   override readonly name = 'TakenUp';
 }
@@ -32,8 +32,8 @@ const clientsThatDropEarlyOutput = /^kubectl[^/]*\/v1\.3[0-4]\./;
 const clientSetupMs = 100;
 
 /**
- * Connects the program with the client until it has ended and everything is sent, or the client is gone. The signal
- * ends it before that; whoever started the program ends it as soon as this resolves.
+ * Connects the program to the client until the program has ended and all output is sent, the client is gone, or the signal
+ * aborts. The caller must end the program once this resolves.
  */
 export async function serveChannels(
   asked: ChannelRequest,
@@ -64,7 +64,7 @@ export async function serveChannels(
     await asked.clock.sleep(clientSetupMs);
     if (socket.readyState !== socket.OPEN) return;
   }
-  // Clients wait for the first message of any kind to know that it runs.
+  // Clients wait for a first message of any kind to know that the program is running.
   await send(socket, channels.stdout, Buffer.alloc(0));
   const shown = showProgram(program, (channel, content) => send(socket, channel, content));
   const end = (): void => {
@@ -75,14 +75,15 @@ export async function serveChannels(
   signal.removeEventListener('abort', cut);
 }
 
-/** Without input the program finds the end of it at once. The answer ends what waits for room. */
+/** Feeds the client's input to the program, or EOF if stdin was not requested. Returns a function that stops this. */
 function feed(socket: WebSocket, program: ServedProgram, { query, clock }: ChannelRequest): () => void {
   const { stdin } = program;
   const end = (): void => {
     if (!stdin.writableEnded) stdin.end();
   };
   if (!isTrue(query.get('stdin'))) end();
-  // Also where the program reads slowly: the client's own pings then wait behind its input, and it would give us up.
+  // Also ping when the program only reads slowly: the client's own pings then queue behind its input, and it would time
+  // out.
   let hasPaused = false;
   const stopAsking = askMeanwhile(clock, () => {
     if (hasPaused) socket.ping();
@@ -94,7 +95,7 @@ function feed(socket: WebSocket, program: ServedProgram, { query, clock }: Chann
     socket.pause();
   };
   socket.on('message', (data) => {
-    const message = data as Buffer; // as long as the type of binary messages is not changed
+    const message = data as Buffer; // true as long as `binaryType` is not changed
     const content = message.subarray(1);
     const [channel] = message;
     if (channel === channels.stdin) {
@@ -106,7 +107,7 @@ function feed(socket: WebSocket, program: ServedProgram, { query, clock }: Chann
   });
   return () => {
     stopAsking();
-    // The client's answer to our close comes behind all the input that nobody wants any more.
+    // Discard the remaining input, because the client's reply to our close frame is queued behind it.
     socket.removeAllListeners('message').resume();
   };
 }

@@ -5,7 +5,7 @@ import { pipeOrDiscard } from './pipe-or-discard.ts';
 import { SpdyConnection } from './spdy/spdy-connection.ts';
 import type { SpdyStream } from './spdy/spdy-stream.ts';
 
-/** Connects to a port inside, until the signal aborts. What it throws, the client is told. */
+/** Connects to a port in the instance, until the signal aborts. Its errors are reported to the client. */
 export type ConnectInside = (port: number, signal: AbortSignal) => Promise<InnerConnection>;
 
 export interface InnerConnection {
@@ -14,8 +14,8 @@ export interface InnerConnection {
 }
 
 /**
- * `kubectl port-forward`: for each connection that it takes at its side, the client opens two streams, one for the data and
- * one on which it hears what went wrong. Resolves when the client has gone.
+ * Serves `kubectl port-forward`. For each local connection, the client opens one stream for data and one for errors.
+ * Resolves when the client disconnects.
  */
 export async function servePorts(connection: Duplex, clock: Clock, connect: ConnectInside): Promise<void> {
   const waiting = new Map<string, SpdyStream>();
@@ -41,7 +41,7 @@ function isData({ headers }: SpdyStream): boolean {
   return headers.get('streamtype') === 'data';
 }
 
-/** Never rejects: it ends when either side has nothing more to say. */
+/** Never rejects. Ends when the instance's output ends or the client closes the stream. */
 async function forward(data: SpdyStream, errors: SpdyStream, connect: ConnectInside): Promise<void> {
   const over = new AbortController();
   data.once('close', () => over.abort(new Error('the client has closed the connection')));

@@ -8,7 +8,7 @@ import { SpdyConnection } from './spdy/spdy-connection.ts';
 import type { SpdyStream } from './spdy/spdy-stream.ts';
 import { takeSpdy } from './take-connection.ts';
 
-const openMs = 30_000; // as long as Kubernetes waits for all of them
+const openMs = 30_000; // Kubernetes' timeout for opening all streams
 const closeMs = 5_000;
 const maxResizeLength = 1_024;
 const names = new Map<number, string>([
@@ -17,7 +17,7 @@ const names = new Map<number, string>([
   [channels.outcome, 'error'],
 ]);
 
-/** What `serveChannels` does, for clients that open a SPDY stream for each of the program's. */
+/** Like `serveChannels`, for clients that open one SPDY stream per stream of the program. */
 export async function serveStreams(
   asked: ChannelRequest,
   protocol: string,
@@ -55,7 +55,7 @@ export async function serveStreams(
   });
   await Promise.race([over, shown.then(() => Promise.all([...streams.values()].map(endStream)))]);
   connection.end();
-  // The client closes it when it has read everything; cut off before, it might lose the end.
+  // Wait for the client to close the connection after reading everything. Closing it earlier could lose the last output.
   await Promise.race([over, clock.sleep(closeMs)]);
   cut();
 }
@@ -63,7 +63,7 @@ export async function serveStreams(
 function chooseStreams(query: URLSearchParams): readonly string[] {
   const hasTerminal = isTrue(query.get('tty'));
   const given = ['stdin', 'stdout', 'stderr'].filter((name) => isTrue(query.get(name)));
-  // A terminal shows both in one.
+  // With a terminal, stderr is merged into stdout.
   return [
     'error',
     ...given.filter((name) => name !== 'stderr' || !hasTerminal),

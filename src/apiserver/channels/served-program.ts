@@ -15,10 +15,10 @@ export interface ServedProgram {
   readonly ended: Promise<number>;
 }
 
-/** Sends to a client what is for one of `channels`; resolves when it has left. */
+/** Sends data on one of the `channels`. Resolves when it has been written. */
 export type Send = (channel: number, content: Buffer) => Promise<void>;
 
-/** Everything that the program writes, and then how it ended. */
+/** Sends all of the program's output, followed by its exit status. */
 export async function showProgram(program: ServedProgram, send: Send): Promise<void> {
   await Promise.all([
     pass(program.stdout, (chunk) => send(channels.stdout, chunk)),
@@ -28,12 +28,12 @@ export async function showProgram(program: ServedProgram, send: Send): Promise<v
   await send(channels.outcome, Buffer.from(JSON.stringify(outcome)));
 }
 
-/** The next piece is read when the last one has left: so the client sets the pace of the program. */
+/** Reads the next chunk only after the previous one is written, so that the client's speed applies backpressure. */
 async function pass(stream: Readable, send: (chunk: Buffer) => Promise<void>): Promise<void> {
   try {
     for await (const chunk of stream) await send(chunk as Buffer);
   } catch {
-    // The program was ended, or the client has gone; either is told elsewhere.
+    // The program was killed or the client is gone. Both are reported elsewhere.
   }
 }
 
@@ -43,7 +43,7 @@ function describeFailure(error: unknown): Status {
 
 /** `{"Width": 80, "Height": 24}`, as a client sends it when its window changes. */
 export function resizeProgram(program: Pick<ServedProgram, 'resize'>, message: string): void {
-  // If it is not a size, the terminal keeps the one that it has.
+  // An invalid size is ignored.
   const { Width: columns, Height: rows } = asObject(parseJson(message));
   if (isSize(columns) && isSize(rows)) program.resize({ columns, rows });
 }

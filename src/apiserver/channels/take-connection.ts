@@ -15,12 +15,14 @@ const maxMessageBytes = 1024 * 1024;
 const keepAliveMs = 15_000;
 const offersHeader = { spdy: 'x-stream-protocol-version', websocket: 'sec-websocket-protocol' } as const;
 
-/** kubectl before 1.31 asks for SPDY/3.1 itself. */
+/** kubectl before 1.31 upgrades directly to SPDY/3.1. */
 export function isSpdy({ headers }: IncomingMessage): boolean {
   return headers.upgrade?.toLowerCase().startsWith('spdy') === true;
 }
 
-/** The first of ours that the client offers, so that nothing is started which could not be served then. */
+/**
+ * Returns the first of our protocols that the client offers. Throws otherwise, before anything is started for the request.
+ */
 export function chooseProtocol(request: IncomingMessage, ours: readonly string[]): string {
   const header = offersHeader[isSpdy(request) ? 'spdy' : 'websocket'];
   const offers = String(request.headers[header] ?? '')
@@ -50,7 +52,7 @@ export async function takeWebSocket(
   });
 }
 
-/** The connection on which the client goes on in SPDY: its own, or one that it has within a WebSocket. */
+/** Returns the connection that carries SPDY: the upgraded one, or a tunnel inside a WebSocket. */
 export async function takeSpdy(upgrade: UpgradeRequest, protocol: string): Promise<Duplex> {
   if (!isSpdy(upgrade.request)) return createWebSocketStream(await takeWebSocket(upgrade, protocol));
   const { connection, head } = upgrade.response.takeOver();

@@ -15,7 +15,7 @@ export interface DecodedBody<T> {
 
 const textTypes = 'application/json, application/yaml';
 
-/** The object that a POST or PUT brings. `expectedKind` only words the refusals. */
+/** Reads the object in the body of a POST or PUT. `expectedKind` is used only in error messages. */
 export async function readObject(exchange: Exchange, expectedKind: string): Promise<DecodedBody<JsonObject>> {
   const body = await readBody(exchange);
   return decodeObject(body, headerOf(exchange.request, 'content-type'), expectedKind);
@@ -51,7 +51,7 @@ export function decodePatchBody(body: Buffer): DecodedBody<unknown> {
   }
 }
 
-/** The object of a server-side apply, which is YAML by name and mostly JSON. */
+/** Decodes the body of a server-side apply, which is nominally YAML but usually JSON. */
 export function decodeApplyBody(body: Buffer): DecodedBody<JsonObject> {
   const unusable = (problem: string): Error => apiError('BadRequest', `error decoding YAML: ${problem}`);
   try {
@@ -64,7 +64,7 @@ export function decodeApplyBody(body: Buffer): DecodedBody<JsonObject> {
   throw unusable('the body is not an object');
 }
 
-/** JSON is tried first: it tells repeated keys apart from wrong ones. */
+/** JSON is tried first, because its decoder reports duplicate keys instead of rejecting them. */
 function decodeJsonOrYaml(body: Buffer): DecodedBody<unknown> {
   try {
     return decodeJson(body);

@@ -4,14 +4,14 @@ import type { JsonObject } from '../../base/json-object.ts';
 import { ProtobufReader } from './protobuf-reader.ts';
 import { type Field, messages, rootMessages } from './protobuf-messages.ts';
 
-// kubectl 1.32 and later, helm and every typed Go client send built-in kinds so, without a way back to JSON.
+// kubectl 1.32 and later, helm and all typed Go clients send built-in kinds as protobuf, with no fallback to JSON.
 const magic = Buffer.from('k8s\0', 'latin1');
 
 export function isProtobuf(body: Buffer): boolean {
   return body.subarray(0, magic.length).equals(magic);
 }
 
-/** The JSON form of the object; undefined when its kind has no message table here. */
+/** Returns the object as JSON, or undefined if there is no message table for its kind. */
 export function decodeProtobufObject(body: Buffer): JsonObject | undefined {
   try {
     const unknown = decodeMessage('Unknown', body.subarray(magic.length));
@@ -59,7 +59,7 @@ function addField(object: JsonObject, field: Field, value: unknown): void {
   }
 }
 
-// Go writes unset strings of proto2 messages as empty ones, and unset flags as false; JSON leaves them out.
+// In proto2 messages, Go writes unset strings as empty and unset flags as false. JSON omits them.
 function isProtoDefault(field: Field, value: unknown): boolean {
   return (field.type === 'string' && value === '') || (field.type === 'flag' && value === false);
 }
@@ -88,7 +88,7 @@ function readValue(field: Field, reader: ProtobufReader, depth: number): unknown
   }
 }
 
-/** Types that appear in the schemas of definitions alone, and nested messages. */
+/** Reads the types that occur only in CRD schemas, and nested messages. */
 function readSchemaValue(field: Field, reader: ProtobufReader, depth: number): unknown {
   switch (field.type) {
     case 'double':

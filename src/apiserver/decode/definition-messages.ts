@@ -1,6 +1,6 @@
 /**
- * The messages of CustomResourceDefinitions, which Go programs write that bring their own. Written as in the table of
- * the others; `flag` is a truth value that JSON leaves out when it is false.
+ * The messages of CustomResourceDefinitions, which Go programs send to install their own. The notation is that of the main
+ * message table. `flag` is a boolean that JSON omits when it is false.
  */
 export const definitionMessages: Readonly<Record<string, string>> = {
   CustomResourceDefinition:

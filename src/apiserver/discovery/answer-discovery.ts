@@ -24,7 +24,7 @@ export function createDiscovery(
   registry: KindRegistry,
   subresources: readonly StreamedSubresource[],
 ): Discovery {
-  // Every kubectl command asks; the answer changes with the kinds only.
+  // Memoized: every kubectl command runs discovery, and the result changes only with the kinds.
   const discover = memoize((kinds: readonly ResourceKind[]) => discoverVersions(kinds, subresources));
   const versions = (): readonly DiscoveredVersion[] => discover(registry.list());
   return {
@@ -64,7 +64,7 @@ function orUnknown(document: object | undefined): Answer {
   return document === undefined ? unknownPath : jsonAnswer(200, document);
 }
 
-/** The client names the version that it understands; handing it another one breaks it without a word. */
+/** Answers in the version that the client asks for, because any other one would break it silently. */
 function answerAggregated(
   exchange: Exchange,
   versions: readonly DiscoveredVersion[],

@@ -40,7 +40,7 @@ export function findResourceList(
   return { kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources };
 }
 
-/** `isCore` chooses between what `/api` and `/apis` answer. */
+/** `isCore` selects the document of `/api` instead of `/apis`. */
 export function buildAggregated(
   versions: readonly DiscoveredVersion[],
   discoveryVersion: string,

@@ -87,7 +87,7 @@ function verbsOf(kind: ResourceKind): readonly string[] {
   return isAbsent || view !== undefined ? readVerbs : storedVerbs;
 }
 
-/** The same text as Kubernetes makes of the same version. */
+/** Computes the same hash as Kubernetes does for the same version. */
 function hashStorageVersion({ storedApiVersion, served }: ResourceKind): string {
   const groupVersion = storedApiVersion.includes('/') ? storedApiVersion : `/${storedApiVersion}`;
   const hash = createHash('sha256').update(`${groupVersion}/${served.kind}`).digest();

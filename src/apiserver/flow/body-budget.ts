@@ -2,11 +2,11 @@ import { apiError } from '../../api/api-error.ts';
 import { Counts } from './counts.ts';
 import { tooManyRequests } from './flow-control.ts';
 
-/** Who sends a body: nobody knows, somebody who has logged in, or a member or its controllers. */
+/** The sender of a body: a member or its controllers, an unauthenticated client, or an authenticated user. */
 export type BodySender = 'cluster' | 'strangers' | 'users';
 
 interface BodyQuota {
-  /** Of one body. */
+  /** The limit for one body. */
   readonly maxBytes: number;
   readonly perAddressBytes: number;
   readonly totalBytes: number;
@@ -19,7 +19,7 @@ const megabyte = kilobyte * kilobyte;
 const largestBytes = 3 * megabyte; // what the Kubernetes API server takes
 
 export const bodyQuotas: Readonly<Record<BodySender, BodyQuota>> = {
-  // What hosts send that want to join has two kilobytes.
+  // A join request is about 2 kB.
   strangers: {
     ...{ maxBytes: 64 * kilobyte, perAddressBytes: megabyte, totalBytes: 16 * megabyte },
     withinMs: 10_000,
@@ -28,7 +28,7 @@ export const bodyQuotas: Readonly<Record<BodySender, BodyQuota>> = {
     ...{ maxBytes: largestBytes, perAddressBytes: 24 * megabyte, totalBytes: 96 * megabyte },
     withinMs: 60_000,
   },
-  // How many requests they have at once is limited, and nobody else may take their room.
+  // Flow control already limits their concurrent requests, and other clients must not be able to use up their budget.
   cluster: {
     ...{ maxBytes: largestBytes, perAddressBytes: Infinity, totalBytes: Infinity },
     withinMs: 60_000,
@@ -44,7 +44,7 @@ export interface BodyHold extends Disposable {
   countAs(sender: BodySender): void;
 }
 
-/** Memory for bodies, by who sends them: neither one address nor all of them together can use up the member's. */
+/** Budgets the memory for request bodies by class of sender, so that neither one address nor all together can exhaust it. */
 export function createBodyBudget(): { open(address: string): BodyHold } {
   const held = { strangers: new Counts(), users: new Counts(), cluster: new Counts() };
   return {

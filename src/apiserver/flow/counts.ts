@@ -1,4 +1,4 @@
-/** How many there are, in all and of each holder. */
+/** Counters per holder, with their total. */
 export class Counts {
   total = 0;
   readonly #byHolder = new Map<string, number>();
@@ -7,7 +7,7 @@ export class Counts {
     return this.#byHolder.get(holder) ?? 0;
   }
 
-  /** The answer gives it back, once. */
+  /** Adds one. Returns an idempotent function that subtracts it again. */
   add(holder: string): () => void {
     this.change(holder, 1);
     const held = { isOver: false };
@@ -21,7 +21,7 @@ export class Counts {
   change(holder: string, by: number): void {
     this.total += by;
     const rest = this.of(holder) + by;
-    // Names come from outside: those who have left must not stay behind in memory.
+    // Holder names come from clients, so delete unused entries or the map would grow without bound.
     if (rest === 0) this.#byHolder.delete(holder);
     else this.#byHolder.set(holder, rest);
   }

@@ -28,17 +28,17 @@ export interface LevelUsage {
 }
 
 interface LevelLimits {
-  /** Short requests at once. */
+  /** The maximum number of concurrent short requests. */
   readonly requests: number;
-  /** Watches and other long answers at once, of one user. */
+  /** The maximum number of concurrent watches and other streams per user. */
   readonly streamsPerUser: number;
-  /** Nobody may hold more than what is still free: a single user gets half, two a third each, and so on. */
+  /** A user may hold no more slots than remain free: a single user gets half, two get a third each, and so on. */
   readonly isShared: boolean;
 }
 
 export const flowLimits: Readonly<Record<LevelName, LevelLimits>> = {
   cluster: { requests: 400, streamsPerUser: 10_000, isShared: false },
-  // A controller that loses its lease stops working: the renewal must not wait behind other requests.
+  // A controller that loses its lease stops working, so renewals must not compete with other requests.
   leases: { requests: 100, streamsPerUser: 1_000, isShared: true },
   administrators: { requests: 400, streamsPerUser: 10_000, isShared: false },
   links: { requests: 400, streamsPerUser: 0, isShared: true },
@@ -63,7 +63,7 @@ export function createFlowControl(limits = flowLimits): FlowControl {
 export function levelOf(user: User, info: RequestInfo): LevelName {
   if (user.groups.includes(membersGroup) || user.groups.includes(controllersGroup)) return 'cluster';
   const isLease = info.isResource && info.group === 'coordination.k8s.io' && info.resource === 'leases';
-  // A stranger would be refused anyway, and must not fill the room of those who hold leases.
+  // An anonymous request is rejected anyway, and must not take the slots of lease holders.
   if (isLease && user.name !== anonymousUser.name) return 'leases';
   return user.groups.includes(mastersGroup) ? 'administrators' : 'users';
 }

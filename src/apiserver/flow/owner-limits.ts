@@ -23,12 +23,12 @@ const maxChanges = 20;
 const periodMs = 10_000;
 
 /**
- * Moves and healings are writes to the status of a tenant's object. None would succeed if that had no room for one more field,
- * or had always changed since it was read.
+ * Limits the size and write rate of a tenant's objects. Moves and healing write to their status, which would always fail if
+ * the object had no space for another field, or kept changing between read and write.
  */
 export class OwnerLimits {
   readonly #clock: Clock;
-  /** By key, in this period. */
+  /** The number of changes per storage key in the current period. */
   readonly #changes = new Map<string, number>();
   #untilMs = -Infinity;
 
@@ -36,13 +36,13 @@ export class OwnerLimits {
     this.#clock = clock;
   }
 
-  /** Throws the refusal. */
+  /** Throws if the change exceeds a limit. */
   check({ info, kind: { served }, user }: ResourceContext, change: Change): void {
     if (served.group !== musterGroup || !movedKinds.includes(served.plural) || info.subresource !== undefined)
       return;
     const level = levelOf(user, info);
     const isUpdate = change.stored !== undefined;
-    // What a controller creates, it has from a tenant's template.
+    // A controller's creates are still checked, because they come from a tenant's template.
     if (level === 'cluster' && isUpdate) return;
     checkSize(served.kind, change);
     if (level === 'users' && isUpdate && !change.write.isDryRun)
@@ -64,7 +64,7 @@ export class OwnerLimits {
   }
 }
 
-/** One that its status has taken beyond a limit may stay as large as it is. */
+/** An object whose status has pushed it over a limit may keep its size. */
 function checkSize(kind: string, { write: { operation }, object, stored }: Change): void {
   if (operation.kind !== 'put') return;
   const refuse = (what: string): Error =>

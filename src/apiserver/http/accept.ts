@@ -47,7 +47,7 @@ export interface Representation {
 const objectShapes: readonly Representation['shape'][] = ['metadata', 'object', 'table'];
 const listShapes: readonly Representation['shape'][] = ['metadata-list', 'object', 'table'];
 
-/** How the answer to this request is written; refuses what the client cannot take. The answer to a question has no rows. */
+/** Chooses the response format, and throws if the client accepts none. A review (`isQuestion`) has no Table form. */
 export function chooseShape(
   { request, url }: Exchange,
   { verb, subresource }: ResourceRequest,
@@ -63,7 +63,7 @@ export function chooseShape(
   // A browser cannot set the headers of a WebSocket.
   if (chosen !== undefined && namesOwners(url.searchParams.get('drop')))
     return { ...chosen, dropsOwners: true };
-  // What a sub-resource sends, such as an image, is for its handler to know.
+  // A subresource's handler chooses its own content type, such as that of an image.
   if (chosen !== undefined || subresource !== undefined) return chosen ?? plainJson;
   const types = isStream ? 'application/json;stream=watch' : 'application/json, application/yaml';
   throw apiError('NotAcceptable', `only the following media types are accepted: ${types}`);
@@ -76,7 +76,7 @@ const shapes = new Map<string, Representation['shape']>([
   ['Table', 'table'],
 ]);
 
-/** The first entry that this server can answer; undefined is "406 Not Acceptable". */
+/** Returns the first entry that this server supports. Undefined means "406 Not Acceptable". */
 export function chooseRepresentation(
   header: string | undefined,
   can: (representation: Representation) => boolean,
@@ -100,7 +100,7 @@ function representationOf({ type, parameters }: MediaRange): Representation | un
   return ['v1', 'v1beta1'].includes(metaVersion) ? { shape, encoding, metaVersion, ...dropped } : undefined;
 }
 
-/** Whatever else a client would like to have dropped is sent. */
+/** Only `metadata.managedFields` can be dropped. Other requested fields are still sent. */
 function namesOwners(drop: string | null | undefined): boolean {
   return drop?.split(/[+ ]/).includes('metadata.managedFields') === true;
 }

@@ -57,7 +57,7 @@ export async function send(exchange: Exchange, answer: Answer): Promise<void> {
     ...commonHeaders(exchange),
     ...(isCompressed ? { 'content-encoding': 'gzip', vary: 'Accept-Encoding' } : {}),
     ...answer.headers,
-    // Bytes of a refused upload may still be on their way; they must not become the next request.
+    // A rejected upload may still be arriving, and its bytes must not be parsed as the next request.
     ...(request.complete || 'stream' in request ? {} : { connection: 'close' }),
     'content-length': String(body.length),
   });
@@ -71,7 +71,7 @@ export async function send(exchange: Exchange, answer: Answer): Promise<void> {
   if (!response.writableFinished) await untilTaken(exchange);
 }
 
-/** What a slow reader has not taken stays in memory, so that the request's deadline holds for it too. */
+/** Data that a slow client has not read stays in memory, so the request's deadline also applies to sending it. */
 async function untilTaken({ response, signal }: Exchange, written?: Promise<void>): Promise<void> {
   if (signal.aborted || response.destroyed) return;
   const { promise, resolve } = Promise.withResolvers<undefined>();
@@ -81,7 +81,7 @@ async function untilTaken({ response, signal }: Exchange, written?: Promise<void
     response.destroy();
     done();
   };
-  const stream = response as Writable; // both kinds of response are
+  const stream = response as Writable; // both response types are writable streams
   stream.once('finish', done).once('close', done);
   signal.addEventListener('abort', cut, { once: true });
   await promise;
@@ -89,7 +89,7 @@ async function untilTaken({ response, signal }: Exchange, written?: Promise<void
   stream.off('finish', done).off('close', done);
 }
 
-/** A view where there are bytes already: a big list need not be copied. */
+/** Returns a view of existing bytes, so that a large list is not copied. */
 function bytesOf(body: Uint8Array | string): Buffer {
   return typeof body === 'string'
     ? Buffer.from(body)
@@ -105,7 +105,10 @@ export function commonHeaders({ warnings, auditId }: Exchange): Record<string, s
   };
 }
 
-/** A header beyond what clients take fails the whole answer: long texts are cut first, and the last ones left out. */
+/**
+ * An oversized header makes clients fail the whole response, so long warnings are truncated, and then the last ones
+ * dropped.
+ */
 function limitWarnings(texts: readonly string[]): readonly string[] {
   const length = texts.reduce((sum, text) => sum + text.length, 0);
   if (length <= maxWarnings.total) return texts;

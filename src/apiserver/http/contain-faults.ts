@@ -3,9 +3,8 @@ import { describeStack } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 
 /**
- * What a listener throws passes through Node's code, where nobody catches it, and ends the process. So a fault that a
- * connection, a session or a request brings about in any listener of the server, Node's own ones included, costs just
- * that one.
+ * An exception in an event listener passes uncaught through Node's code and ends the process. This catches exceptions in
+ * all of the server's listeners, including Node's own, and destroys only the affected connection, session or request.
  */
 export function containFaults(server: EventEmitter, logger: Logger): void {
   const emit = server.emit.bind(server);

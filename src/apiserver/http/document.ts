@@ -10,7 +10,7 @@ export interface CachedDocument {
   readonly hash?: string;
 }
 
-/** 304 when the client already has it. */
+/** Responds with 304 if the client already has the document. */
 export function documentAnswer(exchange: Exchange, document: CachedDocument): Answer {
   const { contentType, body, hash = sha256Hex(body) } = document;
   const etag = `"${hash}"`;

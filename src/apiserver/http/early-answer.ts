@@ -11,8 +11,8 @@ export function isStillSending(request: AnyRequest): boolean {
 }
 
 /**
- * Ends an answer that is written before its request has come to an end. What the client still sends would be answered by
- * the kernel with a reset, which overtakes the answer that says why: so it is read and forgotten for a while.
+ * Ends a response that was written before the request was complete. The kernel would answer further request data with a TCP
+ * reset, which can overtake the response, so that data is read and discarded for a while.
  */
 export function endEarlyAnswer({ request, response, clock }: Exchange): void {
   const { stream } = request as { readonly stream?: ServerHttp2Stream };
@@ -20,12 +20,12 @@ export function endEarlyAnswer({ request, response, clock }: Exchange): void {
   const finish = (): void => {
     cancel();
     request.off('end', finish).off('close', finish);
-    // In HTTP/1.1 the connection ends with the answer, and not before.
+    // In HTTP/1.1, ending the response closes the connection, so it is delayed until now.
     if (stream === undefined) response.end();
   };
   const cancel = clock.after(lingerMs, () => {
     finish();
-    // Asks the client to stop. Sooner, Go's clients would take it for the loss of the answer.
+    // Asks the client to stop sending. Any earlier, Go's clients would treat the response as lost.
     stream?.close();
   });
   request
@@ -35,7 +35,7 @@ export function endEarlyAnswer({ request, response, clock }: Exchange): void {
   request.resume();
 }
 
-/** Resolves when the bytes have left. Both versions of HTTP call back, though only the type of one says so. */
+/** Resolves when the bytes are written. Both HTTP versions support the callback, although only one declares it. */
 export function writeAll(response: Exchange['response'], body: Uint8Array): Promise<void> {
   return new Promise((resolve) => {
     (response as ServerResponse).write(body, () => resolve());

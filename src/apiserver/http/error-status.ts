@@ -2,7 +2,7 @@ import { type Status, apiError, isApiError } from '../../api/api-error.ts';
 import { DeadlineError } from '../../base/deadline.ts';
 import { type ConsensusError, isConsensusError } from '../../consensus/consensus-error.ts';
 
-/** What the client is told about an error; undefined when the error is a bug of ours. */
+/** Returns the Status that the client gets for an error, or undefined if the error is an internal bug. */
 export function statusOfError(error: unknown): Status | undefined {
   if (isApiError(error)) return error.status;
   if (isConsensusError(error)) return statusOfConsensusError(error);
@@ -22,7 +22,7 @@ function statusOfConsensusError(error: ConsensusError): Status {
       return apiError('Conflict', 'the leader term of this write has ended: another member is the leader')
         .status;
     case 'Unknown':
-      // The write may have happened, so the client has to look before it repeats the request.
+      // The write may have happened, so the client must check before it retries.
       return apiError('Timeout', `the outcome of the write is not known: ${error.message}`).status;
     case 'Timeout':
       return apiError('Timeout', `Timeout: the store did not answer in time: ${error.message}`, retry).status;
@@ -31,7 +31,8 @@ function statusOfConsensusError(error: ConsensusError): Status {
     case 'NoSpace':
       return apiError('InsufficientStorage', `the store is out of space: ${error.message}`).status;
     case 'NoQuorum':
-      // Clients of Kubernetes would ask ten times before they say so, and an election has been waited for already.
+      // No Retry-After: Kubernetes clients would retry ten times before reporting it, and the store has already waited for
+      // an election.
       return apiError(
         'ServiceUnavailable',
         `the store is unavailable: ${error.message}; "muster doctor" lists the missing members`,

@@ -58,10 +58,10 @@ export interface Exchange {
   readonly log: RequestLog;
 }
 
-/** The connection below; HTTP/2 hides it behind a proxy that lacks the certificate methods. */
+/** Returns the request's connection. In HTTP/2, `request.socket` is a proxy that lacks the certificate methods. */
 export function connectionOf(request: AnyRequest): Certified | undefined {
   const stream = 'stream' in request ? request.stream : undefined;
-  return (stream === undefined ? request.socket : stream.session?.socket) as Certified | undefined; // of TLS, or of the internal listener
+  return (stream === undefined ? request.socket : stream.session?.socket) as Certified | undefined; // a TLS socket, or one of the internal listener
 }
 
 export function headerOf(request: AnyRequest, name: string): string | undefined {
@@ -80,9 +80,9 @@ export function sendHead(response: AnyResponse, code: number, headers: Record<st
   for (const [name, value] of Object.entries(headers)) writable.setHeader(name, value);
 }
 
-/** Ends an answer of which only a part is written, so that the client does not take that for all of it. */
+/** Aborts a partly written response, so that the client does not take it for complete. */
 export function breakOff(response: AnyResponse): void {
-  // A stream of HTTP/2 that is merely destroyed ends as if nothing were missing.
+  // An HTTP/2 stream that is merely destroyed looks complete to the client.
   if ('stream' in response) response.stream.close(constants.NGHTTP2_INTERNAL_ERROR);
   else response.destroy();
 }

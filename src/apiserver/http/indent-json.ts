@@ -1,6 +1,6 @@
 import { type Exchange, headerOf } from './exchange.ts';
 
-/** People read with these; everybody else is served faster without. */
+/** The user agents of human readers. Other clients get compact JSON, which is faster. */
 const readers = /^(?:curl|Wget|Mozilla\/5\.0)/u;
 
 export function wantsIndented({ url, request, isStream }: Exchange): boolean {
@@ -10,7 +10,7 @@ export function wantsIndented({ url, request, isStream }: Exchange): boolean {
   return readers.test(headerOf(request, 'user-agent') ?? '');
 }
 
-/** Numbers stay as they are written: some have more digits than a number of JavaScript. */
+/** Preserves the source text of numbers, because some have more digits than a JavaScript number can hold. */
 export function indentJson(text: string): string {
   const value = sourceJson.parse(text, (_key, member, { source }) =>
     typeof member === 'number' && source !== undefined ? sourceJson.rawJSON(source) : member,
@@ -20,7 +20,7 @@ export function indentJson(text: string): string {
 
 type Revive = (key: string, member: unknown, context: { readonly source?: string }) => unknown;
 
-// Newer than the types of the standard library that TypeScript has.
+// This API is newer than TypeScript's standard library types.
 const sourceJson = JSON as unknown as {
   parse: (text: string, revive: Revive) => unknown;
   rawJSON: (text: string) => unknown;

@@ -53,7 +53,7 @@ export function createInternalListener(
           ? { getPeerCertificate: () => sender }
           : { getPeerCertificate: () => null, [userKey]: sender };
       open.add(served);
-      // Each end only hears of an orderly end of the other.
+      // Each end of the pair sees only an orderly end of the other, so propagate destruction explicitly.
       client.once('close', () => served.destroy());
       served.once('close', () => {
         open.delete(served);

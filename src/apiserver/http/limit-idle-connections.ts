@@ -8,8 +8,8 @@ import type { AnyResponse } from './exchange.ts';
 const idleLimitMs = { http1: 30_000, http2: 180_000 };
 
 /**
- * Cuts connections on which nothing is asked: half-open ones, and those that send the head of a request byte by byte.
- * Node's own limits do not reach connections that were accepted elsewhere and handed over.
+ * Closes connections without an active request, such as half-open ones and those that send a header byte by byte. Node's
+ * own timeouts do not apply to connections that were accepted elsewhere and handed over.
  */
 export function limitIdleConnections(server: Http2SecureServer, clock: Clock): void {
   const guards = new WeakMap<object, IdleGuard>();
@@ -30,7 +30,7 @@ export function limitIdleConnections(server: Http2SecureServer, clock: Clock): v
   });
 }
 
-/** The time without any request of one connection. */
+/** Times how long one connection has had no active request. */
 class IdleGuard {
   readonly #arm: () => () => void;
   #requestCount = 0;

@@ -11,7 +11,7 @@ export interface RemoteAddresses {
 }
 
 export function createRemoteAddresses(server: Http2SecureServer): RemoteAddresses {
-  // The server makes the TLS socket out of sight; the context of the call is what reaches it.
+  // The server creates the TLS socket internally, so only the async context can carry the address to it.
   const handedOver = new AsyncLocalStorage<string>();
   const addresses = new WeakMap<object, string>();
   const note = (connection: ServerHttp2Session | TLSSocket, own: string | undefined): void => {

@@ -1,7 +1,7 @@
 import { apiError } from '../../api/api-error.ts';
 import type { Exchange } from './exchange.ts';
 
-/** Reads the whole body, or refuses it as soon as it is known to be too large, too slow, or one too many. */
+/** Reads the whole body. Rejects as soon as it is too large, too slow, or exceeds the memory budget. */
 export async function readBody({ request, signal, log, body, clock }: Exchange): Promise<Buffer> {
   const { maxBytes, withinMs } = body.capacity;
   if (Number(request.headers['content-length'] ?? 0) > maxBytes) throw tooLarge(maxBytes);
@@ -15,7 +15,7 @@ export async function readBody({ request, signal, log, body, clock }: Exchange):
       body.take(chunk.length);
       chunks.push(chunk);
     } catch (error) {
-      // What still comes is not kept.
+      // Discard the rest of the body.
       request.off('data', take);
       reject(error);
     }
@@ -28,7 +28,7 @@ export async function readBody({ request, signal, log, body, clock }: Exchange):
   };
   const cancelPatience = clock.after(withinMs, () => reject(tooSlow(withinMs)));
   signal.addEventListener('abort', stop, { once: true });
-  // Not an async iterator: giving one up destroys the connection, and with it the answer that says why.
+  // Not an async iterator, because abandoning one destroys the connection before the error response is sent.
   request.on('data', take).once('end', end).once('error', reject).once('close', stop);
   try {
     signal.throwIfAborted();

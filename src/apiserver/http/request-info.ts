@@ -1,4 +1,4 @@
-/** What a request is about, read from its method and URL alone; authorization and routing stand on it. */
+/** The target of a request, parsed from its method and URL alone. Authorization and routing rely on it. */
 export type RequestInfo = PathRequest | ResourceRequest;
 
 export interface PathRequest {
@@ -25,10 +25,10 @@ export type ResourceVerb =
   'create' | 'delete' | 'deletecollection' | 'get' | 'list' | 'patch' | 'update' | 'watch';
 
 const namespaceSubresources = new Set(['finalize', 'status']);
-/** Whoever connects to these does something, also where the request is the GET that a WebSocket begins with. */
+/** Connecting to these subresources counts as `create`, even with the GET that opens a WebSocket. */
 const connectSubresources = new Set(['attach', 'console', 'exec', 'portforward']);
 
-/** Answers undefined for a path that is not well-formed percent encoding. */
+/** Returns undefined if the path is not validly percent-encoded. */
 export function parseRequestInfo(method: string, url: URL): RequestInfo | undefined {
   const segments = decodeSegments(url.pathname);
   if (segments === undefined) return undefined;
@@ -46,22 +46,22 @@ function findConnectVerb(place: Place, query: URLSearchParams): 'create' | 'upda
   return mayReachFiles && query.getAll('sftp').includes('write') ? 'update' : undefined;
 }
 
-/** Through a proxy, what lies behind it decides: who may only look at the other cluster gets no shell there. */
+/** For a proxy, the proxied path decides, so that read-only access to the other cluster does not allow a shell there. */
 function isConnecting({ subresource = '', rest }: Place): boolean {
   if (subresource !== 'proxy') return connectSubresources.has(subresource);
   const behind = locateResource(rest.split('/'));
-  // Whatever goes on through a further proxy counts as doing something.
+  // A request through a further proxy always counts as connecting.
   return behind?.subresource === 'proxy' || connectSubresources.has(behind?.subresource ?? '');
 }
 
-/** The segments of a path without their escapes; undefined when no object can have that path. */
+/** Returns the decoded segments of a path, or undefined if no object can have that path. */
 export function decodeSegments(path: string): readonly string[] | undefined {
   try {
     const segments = path
       .split('/')
       .filter((segment) => segment !== '')
       .map(decodeURIComponent);
-    // A control character belongs to no name, and would only confuse who reads the log.
+    // No name contains a control character, and one would garble the log.
     return segments.some((segment) => /[\u0000-\u001f\u007f]/u.test(segment)) ? undefined : segments;
   } catch {
     // decodeURIComponent throws on a lone percent sign; no such object can exist.

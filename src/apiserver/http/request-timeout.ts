@@ -5,7 +5,7 @@ const unitMs: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1
 const term = /([0-9]+(?:\.[0-9]+)?)(h|ms|m|s)/g;
 const whole = /^(?:[0-9]{1,9}(?:\.[0-9]{1,9})?(?:h|ms|m|s)){1,4}$/;
 
-/** How long the answer may take: 60 s, or less where `?timeout=` asks for less. Longer is not to be had. */
+/** Returns the request's timeout: 60 s, or less if `?timeout=` asks for less. It cannot be raised. */
 export function readTimeoutMs(query: URLSearchParams): number {
   const text = query.get('timeout') ?? '';
   if (!whole.test(text)) return longestMs;
@@ -14,7 +14,7 @@ export function readTimeoutMs(query: URLSearchParams): number {
   return ms === 0 ? longestMs : Math.min(ms, longestMs);
 }
 
-/** Apart from reading it, because a refusal needs the request to be under way. */
+/** Separate from `readTimeoutMs`, because an error can be sent only once the request is being handled. */
 export function checkTimeout(query: URLSearchParams): void {
   const text = query.get('timeout') ?? '';
   if (text === '' || text === '0' || whole.test(text)) return;

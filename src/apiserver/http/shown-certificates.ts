@@ -46,8 +46,8 @@ export interface ShownCertificatesOptions {
 }
 
 /**
- * Members ask for the member's own certificate by a name of theirs. Everybody else is shown the custom one where it
- * carries what they ask for, so that it never takes away an address that worked before.
+ * Members request the member's own certificate by a dedicated server name. Other clients get the custom certificate only if
+ * it covers the name that they request, so that it never breaks an address that worked before.
  */
 export function createShownCertificates({
   member: first,
@@ -119,7 +119,7 @@ function describeContext(
   return { ...rest, ...(isForLxd ? {} : { ca }), cert: one.certPem, key: one.keyPem };
 }
 
-/** A client may ask for what is no name at all, which Node answers with an exception. */
+/** A client may send an invalid name, on which Node throws. */
 function carriesName({ certPem }: CertificateAndKey, serverName: string): boolean {
   try {
     return new X509Certificate(certPem).checkHost(serverName) !== undefined;
@@ -130,7 +130,7 @@ function carriesName({ certPem }: CertificateAndKey, serverName: string): boolea
 
 const loopback = new Set(['127.0.0.1', '::1', '0:0:0:0:0:0:0:1']);
 
-/** Whether clients may be shown it at every address at which they could be shown the other. */
+/** Whether the custom certificate covers the IP addresses of the member's certificate. */
 function carriesAddressesOf(custom: CertificateAndKey, member: CertificateAndKey): boolean {
   const all = listAddresses(new X509Certificate(member.certPem));
   const outward = all.filter((address) => !loopback.has(address));

@@ -17,7 +17,7 @@ export function trackConnections(server: Http2SecureServer): Connections {
   server.on('secureConnection', (socket: TLSSocket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
-    // A reset connection is the client's business; without a listener it would end the process.
+    // Ignore errors such as a reset by the client. Without a listener, they would end the process.
     socket.on('error', () => undefined);
   });
   server.on('session', (session) => {
@@ -34,7 +34,7 @@ export function trackConnections(server: Http2SecureServer): Connections {
       );
       for (const session of sessions) session.close();
       for (const socket of sockets) {
-        // A socket of HTTP/2 belongs to its session, which has just been told.
+        // An HTTP/2 socket is closed by its session, above.
         if (socket.alpnProtocol !== 'h2') socket.end();
       }
       await Promise.race([closed, clock.sleep(goodbyeMs)]);

@@ -10,8 +10,8 @@ export interface TakenConnection {
 }
 
 /**
- * The answer to a request for another protocol. It is one as any other until a handler takes the connection over, which
- * the event `taken` tells.
+ * The response to an upgrade request. It behaves like any other until a handler takes over the connection, which emits
+ * `taken`.
  */
 export class UpgradeResponse extends ServerResponse {
   readonly #head: Buffer;
@@ -22,7 +22,7 @@ export class UpgradeResponse extends ServerResponse {
     this.#head = head;
     this.#connection = request.socket;
     this.assignSocket(request.socket);
-    // Node leaves such a connection to whoever listens: no other request follows on it.
+    // Node hands the connection to the upgrade listener, so no further request can follow on it.
     this.shouldKeepAlive = false;
     this.once('finish', () => request.socket.end());
   }
@@ -31,7 +31,7 @@ export class UpgradeResponse extends ServerResponse {
     const connection = this.#connection;
     this.detachSocket(this.req.socket);
     this.statusCode = 101;
-    // Whoever waits for the end of the answer waits for that of the connection.
+    // From now on, the response ends when the connection does.
     connection.once('close', () => this.emit('close'));
     this.emit('taken');
     return { connection, head: this.#head };
@@ -44,13 +44,13 @@ export function asUpgrade(response: AnyResponse): UpgradeResponse | undefined {
 
 const offered = /^(?:websocket|sftp|SPDY\/3\.1)$/i;
 
-/** Options of the server: it passes over every other offer, as HTTP allows, and answers the request as it is. */
+/** Server options. Any other upgrade offer is ignored, as HTTP allows, and the request is served normally. */
 export const upgradeOptions = {
   shouldUpgradeCallback: ({ method, headers }: IncomingMessage): boolean =>
     (method === 'GET' || method === 'POST') && offered.test(headers.upgrade ?? ''),
 };
 
-/** Requests for another protocol go the way of all: they are let in, limited and logged in the same place. */
+/** Handles upgrade requests like all others, so that they are authorized, limited and logged in the same place. */
 export function acceptUpgrades(server: EventEmitter): void {
   server.on('upgrade', (request: IncomingMessage, _connection: Socket, head: Buffer) => {
     server.emit('request', request, new UpgradeResponse(request, head));

@@ -1,8 +1,8 @@
 import { decodeSegments } from './request-info.ts';
 
 /**
- * The deprecated form of watches, `/apis/GROUP/VERSION/watch/…`, as the form of today. Old client libraries still send
- * it. A path that is malformed stays as it is, for whoever reads it next to refuse.
+ * Rewrites the deprecated watch form, `/apis/GROUP/VERSION/watch/…`, which old client libraries still send, to the current
+ * one. A malformed path is returned unchanged, and is rejected later.
  */
 export function rewriteWatchPrefix(url: URL): URL {
   const match =
@@ -17,7 +17,7 @@ export function rewriteWatchPrefix(url: URL): URL {
   rewritten.pathname = `${version}/${namespace}${resource}`;
   rewritten.searchParams.set('watch', 'true');
   if (last !== undefined) {
-    // A name is one value, whatever signs of the selector are in it.
+    // Escape selector characters, so that the name stays one value.
     const name = (segments.at(-1) ?? '').replaceAll(/[\\,=]/gu, String.raw`\$&`);
     rewritten.searchParams.set('fieldSelector', `metadata.name=${name}`);
   }

@@ -32,8 +32,8 @@ export type Applied =
   | { readonly kind: 'conflict'; readonly conflicts: readonly Conflict[] };
 
 /**
- * Server-side apply: the live object with everything that the configuration says, and without what the same applier
- * said before, says no more, and nobody else owns. The object is not validated yet.
+ * Server-side apply: merges the configuration into the live object, and removes the fields that this manager applied
+ * before, now omits, and no other manager owns. The result is not validated yet.
  */
 export function applyConfiguration(request: ApplyRequest): Applied {
   const { live, configuration, self, isForced, time, findType } = request;
@@ -49,14 +49,14 @@ export function applyConfiguration(request: ApplyRequest): Applied {
   const kept =
     previous === undefined || previousType === undefined
       ? merged
-      : // An empty list claims nothing, and yet it was asked for: what goes with its parent comes back.
+      : // Merge again: an empty list claims nothing, so it may have been removed with its parent although it was applied.
         mergeValues(
           dropAbandoned(merged, { abandoned: previous.fields, owned, type: previousType }),
           configuration,
           type,
         );
 
-  // Defaults are part of the comparison: one inside an atomic value would make it differ from what was applied.
+  // Apply defaults before comparing, or a default inside an atomic value would look like a change.
   const object = request.applyDefaults(kept as JsonObject); // both of its parts were objects
   const losses = findLosses(others, createComparison({ before: live, after: object, findType }));
   const conflicts = losses
@@ -68,7 +68,7 @@ export function applyConfiguration(request: ApplyRequest): Applied {
   return { kind: 'applied', object, managers: managersAfter };
 }
 
-/** Until somebody applies, an object may have no owners; then whatever it has belongs to nobody's apply. */
+/** An object may have no managers before its first apply. Its existing fields are then assigned to `before-first-apply`. */
 function withFirstOwner({ live, managers, self, time, findType }: ApplyRequest): readonly Manager[] {
   if (managers.length > 0) return retypeManagers(managers, findType);
   if (Object.keys(live).length === 0) return managers;
@@ -82,7 +82,7 @@ function withFirstOwner({ live, managers, self, time, findType }: ApplyRequest):
 interface Abandonment {
   /** What the applier owned until now. */
   readonly abandoned: Manager['fields'];
-  /** What anybody owns from now on, the applier included. */
+  /** The fields that any manager owns from now on, including the applier. */
   readonly owned: Manager['fields'];
   readonly type: FieldType;
 }
@@ -90,14 +90,14 @@ interface Abandonment {
 function dropAbandoned(merged: unknown, { abandoned, owned, type }: Abandonment): unknown {
   const claimed = withNamedParents(abandoned, type);
   const unowned = subtract(claimed, withNamedParents(owned, type));
-  // With an item go the fields in it, whoever owns them; then its parent may be nobody's any more as well.
+  // Removing an item removes its fields, whichever manager owns them. That may leave its parent unowned too.
   const dropped = subtract(claimed, withNamedParents(subtractTrees(owned, unowned), type));
   return isEmptySet(dropped) ? merged : removeFields(merged, dropped, type);
 }
 
 /**
- * The set with every parent that the schema names. Appliers do not claim these, but who was the last to want
- * something in `spec.placement` wanted `spec.placement` too, and takes it along.
+ * Adds every parent that the schema names to the set. Appliers do not claim these, but the last manager of a field in
+ * `spec.placement` implicitly owns `spec.placement` too, which is removed with that field.
  */
 function withNamedParents(set: FieldSet, type: FieldType): FieldSet {
   const children = new Map<PathElement, FieldSet>();
@@ -109,7 +109,7 @@ function withNamedParents(set: FieldSet, type: FieldType): FieldSet {
   return { isMember: set.isMember, children };
 }
 
-/** The entry as it was when it says the same, so that its time stands still. */
+/** Returns the previous entry if it is unchanged, so that its time stays the same. */
 function keepApplier(previous: Manager | undefined, applier: Manager): Manager {
   const isSame = previous?.apiVersion === applier.apiVersion && equalSets(previous.fields, applier.fields);
   return isSame ? previous : applier;

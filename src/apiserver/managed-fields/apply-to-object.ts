@@ -7,7 +7,7 @@ import { managedFieldsOf } from './managed-fields-of.ts';
 
 type Success = Extract<Applied, { readonly kind: 'applied' }>;
 
-/** Applies, or throws the 409 with every conflict; users of client-side apply do not conflict with themselves. */
+/** Applies, or throws a 409 with every conflict. Fields from kubectl's own client-side apply do not conflict. */
 export function applyToObject(applied: Omit<ApplyRequest, 'managers'>): Success {
   const request = { ...applied, managers: decodeStoredManagers(managedFieldsOf(applied.live)) };
   const success = applyOrRefuse(request);

@@ -6,8 +6,8 @@ const maxUpdateManagers = 10;
 const bucketName = 'ancient-changes';
 
 /**
- * Every name under which somebody ever edited an object would stay on it for good. Beyond ten, the oldest are put
- * together under one name. Appliers are never touched: their sets decide what is removed.
+ * Without a cap, every manager that ever updated an object would stay on it. Beyond ten, the oldest are merged into one
+ * entry. Apply managers are never merged, because their sets decide which fields are removed.
  */
 export function capManagers(managers: readonly Manager[]): readonly Manager[] {
   const updaters = managers.filter(({ operation }) => operation === 'Update');
@@ -16,7 +16,7 @@ export function capManagers(managers: readonly Manager[]): readonly Manager[] {
     (left, right) => compareText(left.time, right.time) || compareText(left.name, right.name),
   );
   let count = updaters.length;
-  /** One a version, since only their sets fit together. */
+  /** One bucket per API version, because only sets of the same version can be merged. */
   const buckets = new Map<string, Manager[]>();
   for (const manager of oldestFirst) {
     if (count <= maxUpdateManagers) break;
@@ -33,14 +33,14 @@ export function capManagers(managers: readonly Manager[]): readonly Manager[] {
   return [...managers.filter((manager) => !merged.has(manager)), ...full.map(merge)];
 }
 
-/** From the oldest to the youngest, whose time it gets. */
+/** The bucket is sorted oldest first. The result gets the newest time. */
 function merge(bucket: readonly Manager[]): Manager {
   const { apiVersion = '', time = '' } = bucket.at(-1) ?? {};
   const fields = uniteAll(bucket.map((manager) => manager.fields));
   return { name: bucketName, operation: 'Update', apiVersion, subresource: '', time, fields };
 }
 
-/** By halves: one after the other, each would copy all that came before. */
+/** Merges by halves, because a sequential union would copy all earlier sets at each step. */
 function uniteAll(sets: readonly FieldSet[]): FieldSet {
   const [first = emptySet, second = emptySet] = sets;
   if (sets.length <= 2) return union(first, second);

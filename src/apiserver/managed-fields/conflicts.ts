@@ -9,7 +9,7 @@ export interface Conflict {
   readonly fields: FieldSet;
 }
 
-/** The refusal of an apply, in the words of Kubernetes: clients print them, and some parse the causes. */
+/** Builds the conflict error in Kubernetes' wording, because clients print it and some parse the causes. */
 export function refuseConflicts(conflicts: readonly Conflict[]): ApiError {
   const found = conflicts
     .map(({ manager, fields }) => ({

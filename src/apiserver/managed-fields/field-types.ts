@@ -2,7 +2,7 @@ import type { KindRegistry } from '../registry/kind-registry.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
 import { type FieldType, typeOfObject } from './typed/field-type.ts';
 
-/** The types of a kind in a version; undefined when that version is not served (any more). */
+/** Returns a kind's type in an API version, or undefined if that version is not served. */
 export type FindType = (apiVersion: string) => FieldType | undefined;
 
 /** Objects keep their fields between versions, but each version may type them in its own way. */

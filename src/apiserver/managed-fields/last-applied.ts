@@ -6,14 +6,14 @@ import { compareValues } from './typed/compare-values.ts';
 import { fieldSetOf } from './typed/field-set-of.ts';
 import type { FieldType } from './typed/field-type.ts';
 
-/** Only who applies under the name of kubectl's default can have come from `kubectl apply` without server side. */
+/** Only an apply with kubectl's default field manager can be a migration from client-side `kubectl apply`. */
 export const migratingManager = 'kubectl';
 export const lastAppliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration';
 const maxAnnotationsBytes = 262_144;
 
 /**
- * The fields that client-side apply has put there and that nobody has changed since: when its user moves to
- * server-side apply, a conflict on these would be a conflict with himself.
+ * Returns the fields that client-side apply set and that are unchanged since. When the user moves to server-side apply, a
+ * conflict on these would be one with their own earlier apply.
  */
 export function fieldsOfLastApplied(live: JsonObject, type: FieldType): FieldSet {
   const last = readLastApplied(live);
@@ -22,7 +22,7 @@ export function fieldsOfLastApplied(live: JsonObject, type: FieldType): FieldSet
   return [added, changed, removed].reduce(subtract, fieldSetOf(last, type));
 }
 
-/** Client-side apply may be used again later: it must find what was applied last. */
+/** Keeps the annotation current, because client-side apply may be used again later. */
 export function rewriteLastApplied(object: JsonObject, configuration: JsonObject): JsonObject {
   const annotations = annotationsOf(object);
   if (!Object.hasOwn(annotations, lastAppliedAnnotation)) return object;
@@ -43,14 +43,14 @@ function readLastApplied(object: JsonObject): JsonObject | undefined {
     const { value } = decodeJson(text);
     return isJsonObject(value) ? value : undefined;
   } catch {
-    return undefined; // Edited by hand: then nothing is known to have been applied.
+    return undefined; // The annotation was edited by hand, so the last applied state is unknown.
   }
 }
 
 function withoutOwn(configuration: JsonObject): JsonObject {
   const { managedFields: _managers, ...metadata } = configuration['metadata'] as JsonObject; // checked before
   const { [lastAppliedAnnotation]: _last, ...annotations } = annotationsOf(configuration);
-  // kubectl writes the annotations out even when there are none: with the same text it finds nothing to do.
+  // kubectl writes `annotations` even when it is empty. Matching its text keeps its next apply a no-op.
   return { ...configuration, metadata: { ...metadata, annotations } };
 }
 

@@ -16,7 +16,7 @@ export interface Manager {
 
 export type ManagerIdentity = Omit<Manager, 'fields' | 'time'>;
 
-/** An applier stays the same when it moves to another version of the kind. */
+/** An Apply manager keeps its identity across API versions. */
 export function isSameManager(left: ManagerIdentity, right: ManagerIdentity): boolean {
   return (
     left.name === right.name &&
@@ -26,17 +26,17 @@ export function isSameManager(left: ManagerIdentity, right: ManagerIdentity): bo
   );
 }
 
-/** Entries that nobody changed are written back as they were, without encoding their fields again. */
+/** Unchanged entries are written back in their stored form, without encoding their fields again. */
 const rawEntries = new WeakMap<Manager, JsonObject>();
 
-/** As a client sent them; undefined when the list, or any entry of it, cannot be understood. */
+/** Decodes the managers that a client sent. Returns undefined if the list or any entry is invalid. */
 export function decodeManagers(list: unknown): readonly Manager[] | undefined {
   if (!Array.isArray(list)) return undefined;
   const managers = list.map(decodeManager);
   return managers.every((manager) => manager !== undefined) ? managers : undefined;
 }
 
-/** What cannot be understood is left out: then nobody owns those fields. */
+/** Invalid entries are skipped, which leaves their fields unowned. */
 export function decodeStoredManagers(list: unknown): readonly Manager[] {
   if (!Array.isArray(list)) return [];
   return list.flatMap((entry: unknown) => {
@@ -64,7 +64,7 @@ function isTimestamp(value: unknown): value is string {
   return typeof value === 'string' && /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z$/u.test(value);
 }
 
-/** In the order of Kubernetes: appliers first, then by age. */
+/** Sorted as in Kubernetes: Apply managers first, then by time. */
 export function encodeManagers(managers: readonly Manager[]): JsonObject[] {
   return managers.toSorted(compareManagers).map(encodeManager);
 }
@@ -82,7 +82,7 @@ function encodeManager(manager: Manager): JsonObject {
   };
 }
 
-/** Only a changed entry is a new one: the others keep the form in which they are stored. */
+/** Returns the same object if the fields are unchanged, so that it keeps its stored encoding. */
 export function withFields(manager: Manager, fields: FieldSet): Manager {
   return fields === manager.fields ? manager : { ...manager, fields };
 }
@@ -99,7 +99,7 @@ function compareManagers(left: Manager, right: Manager): number {
 
 const maxNameLength = 128;
 
-/** Clients that do not say who they are, are called after their program: `kubectl/v1.32.3 (linux)` is kubectl. */
+/** The default field manager is the program in the User-Agent: `kubectl/v1.32.3 (linux)` gives kubectl. */
 export function managerOfUserAgent(userAgent = ''): string {
   const [program = ''] = userAgent.split('/');
   const printable = program.replace(/[^\x20-\x7e\u00a1-\uffff]/gu, '').slice(0, maxNameLength);

@@ -16,7 +16,10 @@ export interface UpdateRecord {
   readonly findType: FindType;
 }
 
-/** Who owns what after a write that was no apply: the writer owns what it changed, and nobody what is gone. */
+/**
+ * Returns the managers after a write that is not an apply. The writer owns what it changed, and removed fields lose their
+ * owners.
+ */
 export function recordUpdate(record: UpdateRecord): readonly Manager[] {
   const { before, after, self, time, findType } = record;
   const managers = retypeManagers(record.managers, findType);

@@ -20,7 +20,7 @@ const serverOwned: FieldSet = {
   children: new Map([...leavesOf(['apiVersion', 'kind']), [fieldElement('metadata'), metadata]]),
 };
 
-/** What names the object, and what only the server writes, is never anybody's. */
+/** Removes the fields that identify the object or that only the server writes. No manager owns those. */
 export function withoutServerOwned(fields: FieldSet): FieldSet {
   return subtract(fields, serverOwned);
 }

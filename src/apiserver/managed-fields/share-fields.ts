@@ -6,10 +6,10 @@ const maxShared = 512;
 const maxTextLength = 16_384; // far beyond any real set, so that no client can fill the memory
 
 /**
- * To be called on an object fresh from the store, which nobody else has yet: it is changed in place.
+ * Modifies the object in place, so it must be freshly decoded from the store and not shared yet.
  *
- * Objects that were made alike have owners with the very same fields, and these trees of many small objects would be
- * most of what a decoded object takes. All of them get one copy, which is then also parsed only once.
+ * Similar objects have identical managed fields, and these trees of small objects would be most of a decoded object's
+ * memory. So they share one copy, which is then also parsed only once.
  */
 export function shareFields(object: JsonObject): void {
   const entries = managedFieldsOf(object);

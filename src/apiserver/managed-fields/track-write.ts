@@ -12,7 +12,7 @@ import {
 } from './manager.ts';
 import { recordUpdate } from './record-update.ts';
 
-/** How a write is to be remembered. */
+/** How a write is recorded in managedFields. */
 export type Tracking = ApplyTracking | UpdateTracking;
 
 export interface UpdateTracking {
@@ -42,7 +42,7 @@ export interface TrackedWrite {
   readonly findType: FindType;
 }
 
-/** The object with its new managedFields; the very same list when nothing about them has changed. */
+/** Returns the object with updated managedFields, or the same object if they are unchanged. */
 export function trackWrite(tracking: Tracking, write: TrackedWrite): JsonObject {
   const stored = write.stored === undefined ? undefined : managedFieldsOf(write.stored);
   const managers =
@@ -58,7 +58,7 @@ export function trackWrite(tracking: Tracking, write: TrackedWrite): JsonObject 
   };
 }
 
-/** Undefined when everything stays as it is. */
+/** Returns undefined if the managers stay unchanged. */
 function ownersAfterUpdate(
   { self, sent, isPatch }: UpdateTracking,
   { stored, object, isChanged, time, findType }: TrackedWrite,
@@ -68,26 +68,26 @@ function ownersAfterUpdate(
   const isReset = isResetList(given) || (isPatch && isEmptyList(given));
   if (isReset) return [];
   const managers = sentManagers(given, storedList) ?? decodeStoredManagers(storedList);
-  // Nobody has ever owned anything: only an apply begins to track an object that is there already.
+  // Only an apply starts tracking an existing object that has no managers.
   if (managers.length === 0 && stored !== undefined) return undefined;
   if (!isChanged) return managers;
   return recordUpdate({ before: stored ?? {}, after: object, managers, self, time, findType });
 }
 
-/** The list that a client sent, unless it is the stored one, empty, or nonsense: then the stored one stays. */
+/** Returns the client's managers, or undefined to keep the stored ones if the list is unchanged, empty or invalid. */
 function sentManagers(sent: unknown, stored: unknown): readonly Manager[] | undefined {
   if (sent === undefined || isEmptyList(sent) || isDeepStrictEqual(sent, stored)) return undefined;
   return decodeManagers(sent);
 }
 
-/** An applier's time moves with its fields, and with their values. */
+/** An applier's time also advances when only the values of its fields change. */
 function markApplied({ self, managers }: ApplyTracking, { isChanged, time }: TrackedWrite): Manager[] {
   return managers.map((manager) =>
     isChanged && isSameManager(manager, self) ? { ...manager, time } : manager,
   );
 }
 
-/** `[{}]` is the agreed way to say that nobody shall own anything. */
+/** `[{}]` is Kubernetes' convention for clearing all managers. */
 function isResetList(list: unknown): boolean {
   if (!Array.isArray(list) || list.length !== 1) return false;
   const only: unknown = list[0];

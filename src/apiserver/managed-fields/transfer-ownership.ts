@@ -19,7 +19,7 @@ export interface Loss {
   readonly rest: Manager;
 }
 
-/** The differences that a write makes, in the terms of every version that somebody owns fields in. */
+/** Returns a function that computes a write's differences for an API version, cached per version. */
 export function createComparison({
   before,
   after,
@@ -35,7 +35,7 @@ export function createComparison({
   };
 }
 
-/** Managers in a version that is no longer served are left out: nobody can say what their fields mean. */
+/** Managers of a version that is no longer served are dropped, because their fields cannot be interpreted. */
 export function findLosses(
   others: readonly Manager[],
   compare: (apiVersion: string) => Difference | undefined,
@@ -50,7 +50,7 @@ export function findLosses(
   });
 }
 
-/** The managers in the terms of the schema as it is now. */
+/** Adapts the managers' fields to the current schema. */
 export function retypeManagers(managers: readonly Manager[], findType: FindType): Manager[] {
   return managers.map((manager) => {
     const type = findType(manager.apiVersion);

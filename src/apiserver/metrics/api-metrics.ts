@@ -77,7 +77,10 @@ export function createApiMetrics({ store, registry, flow, version }: ApiMetricsD
 
 type Labels = Record<(typeof labelNames)[number], string>;
 
-/** Words of clients become labels only where they name something that exists: each new label costs memory for ever. */
+/**
+ * Client-supplied names become labels only if they name something that exists, because each label value uses memory
+ * forever.
+ */
 export function labelsOf(info: RequestInfo | undefined, registry: Pick<KindRegistry, 'find'>): Labels {
   const nothing = { verb: 'other', group: '', version: '', resource: '', subresource: '' };
   if (info === undefined) return nothing;

@@ -25,8 +25,8 @@ const metrics: readonly (readonly [name: string, help: string, read: () => numbe
 ];
 
 /**
- * The usual figures of a process, read when somebody asks. The library's own set is left out: it keeps a timer of
- * 10 ms running, and a member that has nothing to do should do nothing.
+ * Adds the usual process metrics, read at each scrape. The library's default set is not used, because it runs a 10 ms
+ * timer, and an idle member should do no work.
  */
 export function addProcessMetrics(registers: Registry[]): void {
   for (const [name, help, read] of metrics) addReadMetric(registers, name, help, read);

@@ -6,7 +6,7 @@ type NumberName = {
   [K in keyof StoreStatistics]: StoreStatistics[K] extends number ? K : never;
 }[keyof StoreStatistics];
 
-/** By name: the field of the statistics and what it says. Fields in milliseconds are shown in seconds. */
+/** Maps each metric name to its statistics field and help text. Fields in milliseconds are exposed in seconds. */
 type Descriptions = Readonly<Record<string, readonly [field: NumberName, help: string]>>;
 
 const gauges: Descriptions = {
@@ -39,7 +39,7 @@ const counters: Descriptions = {
   failovers_total: ['failovers', 'Leader changes seen by this member.'],
 };
 
-/** The store counts by itself; its figures are read when somebody asks. */
+/** The store keeps its own counters, which are read at each scrape. */
 export function addStoreMetrics(registers: Registry[], store: Store): void {
   const add = (name: string, help: string, read: () => number): void =>
     addReadMetric(registers, `muster_store_${name}`, help, read);

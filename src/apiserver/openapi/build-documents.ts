@@ -43,7 +43,7 @@ export function buildV2Document(kinds: readonly ServedKind[]): JsonObject {
   return { swagger: '2.0', info, paths, definitions: Object.fromEntries(definitions) as JsonObject };
 }
 
-/** What both versions say in the same way; the functions add what they say differently. */
+/** Builds the parts that OpenAPI v2 and v3 share. The callbacks add the parts that differ. */
 function buildPaths(
   kinds: readonly ServedKind[],
   describe: (kind: ServedKind, operation: Operation) => JsonObject,

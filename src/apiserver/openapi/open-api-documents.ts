@@ -24,13 +24,13 @@ export interface OpenApiDocuments {
   readonly v2Protobuf: () => OpenApiDocument;
 }
 
-/** Clients ask for the protobuf form by the first name; it is labelled with the second. */
+/** Clients request the protobuf form with the first media type, and the response has the second. */
 export const v2ProtobufTypes = {
   accepted: 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf',
   sent: 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf',
 };
 
-/** The kinds never change: after a change of what is served, make a new one. */
+/** The documents are built for a fixed set of kinds. Call this again when the served kinds change. */
 export function createOpenApiDocuments(kinds: readonly ServedKind[]): OpenApiDocuments {
   const groups = Map.groupBy(kinds, documentPath);
   const v3 = new Map<string, OpenApiDocument>();

@@ -92,7 +92,7 @@ function readAddress(text: string): Parsed {
   );
 }
 
-/** No zones, and no IPv4 in the dress of IPv6: both have led to rules that were got around. */
+/** Rejects zones and IPv4-mapped IPv6 addresses, because both have been used to bypass rules. */
 function parseAddress(text: string): Parsed | undefined {
   if (isIPv4(text)) return ipaddr.IPv4.parse(text);
   if (!isIPv6(text) || text.includes('%')) return undefined;

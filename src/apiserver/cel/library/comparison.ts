@@ -4,11 +4,11 @@ import { compareNumbers, isEqual } from '../equality.ts';
 import { type Overload, costing, overload } from '../overload.ts';
 
 const surrogate = /[\ud800-\udfff]/;
-/** Nothing for what fits into a line; a long text is walked, and rules may ask for its size again and again. */
+/** Free for short strings. A long one must be scanned, and rules may ask for its size repeatedly. */
 const countCost = { cost: ([size = 0]: readonly number[]): number => Math.floor(size / 200) };
 const cheapest = { cost: (sizes: readonly number[]): number => Math.ceil(Math.min(...sizes) * 0.1) };
 const free = { cost: (): number => 0 };
-/** Each item of the second argument. */
+/** One step per item of the second argument. */
 const search = { cost: ([, size = 0]: readonly number[]): number => size };
 
 type Ordered = readonly [sign: string, holds: (order: number) => boolean];
@@ -52,7 +52,7 @@ export const comparisonOverloads: readonly Overload[] = [
   overload('dyn(A): dyn', (value: CelValue) => value),
 ];
 
-/** A text counts in characters, not in the units that JavaScript stores. */
+/** The size of a string is its number of code points, not of UTF-16 code units. */
 function countParts(value: CelValue): bigint {
   if (typeof value !== 'string') return BigInt(sizeOf(value));
   if (!surrogate.test(value)) return BigInt(value.length);
@@ -61,7 +61,7 @@ function countParts(value: CelValue): bigint {
   return BigInt(count);
 }
 
-/** Below 0, 0 or above 0 as the left one is smaller, equal or greater; NaN when there is no order. */
+/** Returns a negative number, 0 or a positive number if `left` is less, equal or greater, and NaN if they are unordered. */
 export function compareValues(left: CelValue, right: CelValue): number {
   const order = compareNumbers(left, right);
   if (order !== undefined) return order;
@@ -74,7 +74,7 @@ export function compareValues(left: CelValue, right: CelValue): number {
   throw new CelEvaluationError('no such overload');
 }
 
-/** By code points, as bytes of UTF-8 compare; JavaScript's own order differs beyond 65,535. */
+/** Compares by code point, like UTF-8 bytes. JavaScript's own order differs above U+FFFF. */
 function compareText(left: string, right: string): number {
   if (left === right) return 0;
   return Buffer.compare(Buffer.from(left), Buffer.from(right));

@@ -77,7 +77,7 @@ function truncate(value: number): bigint {
   return BigInt(Math.trunc(value));
 }
 
-/** Whether the edge itself was meant, or a value beyond it that was rounded, nobody can tell any more. */
+/** Also rejects exactly -2^63, because that double may be a rounded value from outside the range. */
 function toIntInside(value: number): bigint {
   if (Math.abs(value) >= 2 ** 63) throw new CelEvaluationError('integer overflow');
   return toInt(truncate(value));

@@ -2,7 +2,7 @@ import { floorDivide } from './numbers.ts';
 
 const nanosPerSecond = 1_000_000_000n;
 
-/** RFC 3339 with as many digits of the second as there are. */
+/** Formats as RFC 3339, with only as many fractional digits as needed. */
 export function formatTimestamp(nanos: bigint): string {
   const seconds = floorDivide(nanos, nanosPerSecond);
   const whole = new Date(Number(seconds) * 1000).toISOString().slice(0, 19);
@@ -23,7 +23,7 @@ function formatFraction(nanos: bigint): string {
 
 const timestamp = /^(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(?:\.(\d{1,9})\d*)?([Zz]|[+-]\d\d:\d\d)$/u;
 
-/** Undefined when the text is no time. */
+/** Returns undefined if the text is not a valid timestamp. */
 export function parseTimestamp(text: string): bigint | undefined {
   const [, date, time, fraction = '', zone = 'Z'] = timestamp.exec(text) ?? [];
   if (date === undefined || time === undefined) return undefined;
@@ -45,7 +45,7 @@ const unitNanos: Readonly<Record<string, number>> = {
 };
 const durationPart = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/guy;
 
-/** `1h30m`, as Go writes it; undefined when the text is no duration. */
+/** Parses Go's format, such as `1h30m`. Returns undefined if the text is not a valid duration. */
 export function parseDuration(text: string): bigint | undefined {
   const [, sign = '', body = ''] = /^([-+]?)(.*)$/u.exec(text) ?? [];
   if (body === '0') return 0n;

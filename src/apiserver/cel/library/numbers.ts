@@ -8,7 +8,7 @@ const nanosPerSecond = 1_000_000_000n;
 const firstSecond = -62_135_596_800n;
 const lastSecond = 253_402_300_799n;
 
-/** 64 bits, as in every CEL: what does not fit is an error, never a wrap-around. */
+/** CEL integers have 64 bits. An overflow is an error, and never wraps around. */
 export function toInt(value: bigint): bigint {
   if (value >= -intLimit && value < intLimit) return value;
   throw new CelEvaluationError('integer overflow');

@@ -24,7 +24,7 @@ export const optionalOverloads: readonly Overload[] = [
   overload('optional<A>.or(optional<A>): optional<A>', (one: CelOptional, other: CelOptional) =>
     one.value === undefined ? other : one,
   ),
-  // A null that is there counts as a value.
+  // A present null counts as a value.
   overload('optional<A>.orValue(A): A', ({ value }: CelOptional, otherwise: CelValue) =>
     value === undefined ? otherwise : value,
   ),

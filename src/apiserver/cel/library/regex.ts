@@ -2,7 +2,7 @@ import { RE2JS } from 're2js';
 import { CelEvaluationError } from '../cel-error.ts';
 import { type Overload, costing } from '../overload.ts';
 
-/** The text is walked once for every state of the pattern. */
+/** The text is scanned once for every state of the pattern. */
 const matchCost = ([text = 0, pattern = 0]: readonly number[]): number =>
   Math.ceil((text + 1) * 0.1) * Math.max(1, Math.ceil(pattern * 0.25));
 const options = { cost: matchCost };
@@ -41,7 +41,7 @@ function findAll(text: string, pattern: string, limit = Number.POSITIVE_INFINITY
 const compiled = new Map<string, RE2JS>();
 const maxCompiled = 256;
 
-/** RE2: linear time, whatever the pattern. Rules ask for the same few again and again. */
+/** RE2 matches in linear time for any pattern. Cached, because rules use the same few patterns repeatedly. */
 export function compilePattern(pattern: string): RE2JS {
   const known = compiled.get(pattern);
   if (known !== undefined) return known;

@@ -4,7 +4,7 @@ import { type Overload, costing, scan, sumOf } from '../overload.ts';
 import { formatText } from './format-text.ts';
 
 const firstSize = { ...scan, size: ([size = 0]: readonly number[]): number => size };
-/** Each position of the first text may start the second one. */
+/** The second string may start at any position of the first. */
 const search = {
   cost: ([text = 0, part = 0]: readonly number[]): number =>
     Math.ceil(text * 0.1) * Math.max(1, Math.ceil(part * 0.1)),
@@ -56,10 +56,10 @@ export const stringOverloads: readonly Overload[] = [
   costing(firstSize, 'strings::quote(string): string', quote),
 ];
 
-/** White space as Unicode has it; JavaScript's \s takes the byte order mark for white space as well. */
+/** Unicode white space. JavaScript's \s would also match the byte order mark. */
 const blanks = /^[\p{White_Space}]+|[\p{White_Space}]+$/gu;
 
-/** Positions count characters. */
+/** Indexes count code points. */
 function charAt(text: string, index: bigint): string {
   const characters = Array.from(text);
   if (index === BigInt(characters.length)) return '';

@@ -8,7 +8,7 @@ const msPerDay = 86_400_000;
 
 type Part = (time: Date) => number;
 
-/** Days, months and weekdays count from 0, but for `getDate`. */
+/** Days, months and weekdays count from 0, except for `getDate`. */
 const parts: readonly (readonly [name: string, part: Part])[] = [
   ['getFullYear', (time) => time.getUTCFullYear()],
   ['getMonth', (time) => time.getUTCMonth()],
@@ -46,7 +46,7 @@ function dateOf({ nanos }: CelTimestamp): Date {
   return new Date(Number(ms));
 }
 
-/** A date whose UTC fields are those of the zone. */
+/** Returns a Date whose UTC fields are the local time in `zone`. */
 function dateIn(timestamp: CelTimestamp, zone: string): Date {
   const time = dateOf(timestamp);
   const [, sign, hours = '0', minutes = '0'] = /^([+-]?)(\d{1,2}):(\d\d)$/u.exec(zone) ?? [];

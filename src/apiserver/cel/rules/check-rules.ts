@@ -16,11 +16,11 @@ import { canCorrelateItems, canCorrelateMembers } from './correlate.ts';
 import { maxSizeOf } from './size-limits.ts';
 import { dynamicShape, shapeOf } from './value-shape.ts';
 
-/** As in Kubernetes: for one rule, and for all rules of a schema. */
+/** Kubernetes' cost limits for one rule, and for all rules of a schema. */
 const maxRuleCost = 10_000_000;
 const maxSchemaCost = 100_000_000;
 
-/** What is wrong with the rules of a schema, which is structural. Each is a rule that could never do its work. */
+/** Returns the errors in the rules of a structural schema. Each marks a rule that could never work. */
 export function checkRules(schema: OpenApiSchema, path: string): StatusCause[] {
   const total: Total = { cost: 0 };
   const causes = [...visit({ schema, path, isRoot: true, count: 1, uncorrelated: undefined }, total)];
@@ -39,9 +39,9 @@ interface Total {
 
 interface Node extends PlacedSchema {
   readonly isRoot: boolean;
-  /** How many values of the node one object can have at most. */
+  /** The maximum number of values that one object can have at this node. */
   readonly count: number;
-  /** The list or map in which nobody can say what a value was before. */
+  /** The path of the enclosing list or map whose old and new values cannot be correlated, if any. */
   readonly uncorrelated: string | undefined;
 }
 
@@ -61,7 +61,7 @@ function* visit(node: Node, total: Total): Generator<StatusCause> {
   yield* checkBranches(node);
 }
 
-/** Branches only restrict values; rules belong to the tree outside of them. */
+/** Branches such as `anyOf` only restrict values, and may not have rules. */
 function* checkBranches({ schema, path }: PlacedSchema): Generator<StatusCause> {
   for (const branch of branchesOf(schema, path)) {
     if (rulesOfSchema(branch.schema).length > 0) {
@@ -123,7 +123,7 @@ function* checkTexts(rule: RuleDefinition, path: string, { schema }: Node): Gene
 
 const pathPart = /\.([A-Za-z0-9_$/-]+)|\['([^']+)'\]/guy;
 
-/** `.spec.replicas` and `.labels['a.b']`: fields that the schema knows, outside of lists. */
+/** Accepts paths such as `.spec.replicas` and `.labels['a.b']` to fields that the schema declares outside of lists. */
 function isFieldPath(schema: OpenApiSchema, fieldPath: string): boolean {
   const parts = [...fieldPath.matchAll(pathPart)];
   if (parts.length === 0 || parts.map(([whole]) => whole).join('') !== fieldPath) return false;

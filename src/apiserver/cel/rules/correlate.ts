@@ -1,7 +1,7 @@
 import { isJsonObject, type JsonObject, ownProperty } from '../../../base/json-object.ts';
 import type { OpenApiSchema } from '../../schema/open-api-schema.ts';
 
-/** Whether it can be said which item of the old list an item was: only the keys of a list map do. */
+/** Whether an item can be matched to its old version. Only the keys of a list map allow that. */
 export function canCorrelateItems(schema: OpenApiSchema): boolean {
   return schema['x-kubernetes-list-type'] === 'map';
 }
@@ -10,11 +10,11 @@ export function canCorrelateMembers(schema: OpenApiSchema): boolean {
   return schema['x-kubernetes-map-type'] !== 'atomic';
 }
 
-/** Answers what finds the item of the old list with the same keys. */
+/** Returns a function that finds the old list's item with the same keys. */
 export function indexOldItems(schema: OpenApiSchema, old: unknown): (item: unknown) => unknown {
   if (!canCorrelateItems(schema) || !Array.isArray(old)) return () => undefined;
   const keys = schema['x-kubernetes-list-map-keys'] ?? [];
-  // The schema lets only scalars be keys.
+  // The schema allows only scalars as keys.
   const identify = (item: JsonObject): string =>
     JSON.stringify(keys.map((key) => [typeof item[key], String(ownProperty(item, key))]));
   const byKeys = new Map<string, unknown>();

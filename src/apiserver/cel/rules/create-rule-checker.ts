@@ -5,10 +5,10 @@ import { CelCompileError } from '../cel-error.ts';
 import { type RuleNode, buildRuleTree } from './rule-tree.ts';
 import { runRules } from './run-rules.ts';
 
-/** What the rules of a schema have against an object, in which `found` is wrong already. */
+/** Returns an object's violations of a schema's rules. `found` holds the errors that are already known. */
 export type RuleChecker = (object: unknown, stored: unknown, found: readonly StatusCause[]) => StatusCause[];
 
-/** Rules rely on the types of the schema; a number that is merely too big does not disturb them. */
+/** These errors skip the rules, which rely on the schema's types. A number that is merely out of range does not. */
 const blocking = new Set([
   'FieldValueNotSupported',
   'FieldValueRequired',
@@ -23,7 +23,7 @@ export function createRuleChecker(schema: OpenApiSchema): RuleChecker {
     try {
       compiled ??= { tree: buildRuleTree(schema) };
     } catch (error) {
-      // Only a definition that an older release has stored can get here: it must not be taken for one without rules.
+      // Only a CRD stored by an older release can get here. Fail, rather than treat it as having no rules.
       if (!(error instanceof CelCompileError)) throw error;
       return [fieldCause.invalid('<nil>', null, `rule compile error: ${error.message}`)];
     }

@@ -10,12 +10,12 @@ import type { CompiledRule } from './compile-rule.ts';
 import { indexOldItems } from './correlate.ts';
 import type { RuleNode } from './rule-tree.ts';
 
-/** As in Kubernetes: for one rule at one place, and for all of an object. */
+/** Kubernetes' cost limits for one evaluation of a rule, and for all rules on an object. */
 const maxStepsPerRule = 1_000_000;
 const maxStepsPerObject = 10_000_000;
 const maxMessageLength = 5 * 1024;
 
-/** What the rules have against the object. `stored` is what it replaces, for rules that compare. */
+/** Returns the object's rule violations. `stored` is the previous version, for transition rules. */
 export function runRules(root: RuleNode, object: unknown, stored: unknown): StatusCause[] {
   const run: Run = { remaining: maxStepsPerObject, causes: [] };
   visit({ node: root, value: object, old: stored, path: '' }, run);
@@ -31,14 +31,14 @@ interface Run {
 interface Place {
   readonly node: RuleNode;
   readonly value: unknown;
-  /** Undefined where nothing was, and where nobody can tell what it was. */
+  /** Undefined if there was no old value, or if it cannot be correlated. */
   readonly old: unknown;
   readonly path: string;
 }
 
 function visit(place: Place, run: Run): void {
   const { node, value, path } = place;
-  // Whatever is null counts as absent.
+  // Null counts as absent.
   if (value === null || value === undefined) return;
   runOwnRules(place, run);
   if (Array.isArray(value)) visitItems(place, value, run);
@@ -69,7 +69,7 @@ function runOwnRules({ node, value, old, path }: Place, run: Run): void {
   const oldSelf = old === undefined || old === null ? undefined : node.shape.convert(old);
   for (const rule of node.rules) {
     if (run.remaining < 0) return;
-    // A rule that is stricter than the one of yesterday must not freeze what nobody has touched.
+    // Ratcheting: a rule that has become stricter must not reject unchanged values.
     if (isUnchanged && !rule.isTransition) continue;
     const values = valuesFor(rule, self, oldSelf);
     if (values !== undefined) run.causes.push(...runRule(rule, { values, path, node }, run));
@@ -157,7 +157,7 @@ function describeBroken(rule: CompiledRule, input: RuleInput, budget: CelBudget)
   }
 }
 
-/** A message that cannot be built gives way to the fixed one. */
+/** Returns undefined if the message expression fails, so that the fixed message is used. */
 function buildMessage(
   { message }: CompiledRule,
   { values }: RuleInput,
@@ -182,7 +182,7 @@ function textOf({ message, rule }: CompiledRule['definition']): string {
   return message ?? rule.trim();
 }
 
-/** `.spec['a.b']` is relative to where the rule stands. */
+/** `fieldPath`, such as `.spec['a.b']`, is relative to the rule's location. */
 function joinFieldPath(path: string, fieldPath = ''): string {
   const relative = fieldPath.replaceAll(/\['([^']*)'\]/gu, '.$1');
   const joined = path === '' ? relative.replace(/^\./u, '') : `${path}${relative}`;

@@ -1,12 +1,12 @@
 import type { OpenApiSchema } from '../../schema/open-api-schema.ts';
 import { maxRequestBytes } from '../estimate-cost.ts';
 
-/** A character of a text is at most four bytes. */
+/** A character takes at most four bytes in UTF-8. */
 const maxBytesPerCharacter = 4;
 const textSizes: Readonly<Record<string, number>> = { date: 12, 'date-time': 64, datetime: 64, duration: 32 };
 const smallest: Readonly<Record<string, number>> = { boolean: 4, integer: 1, number: 1 };
 
-/** The most parts that a value of the schema can have: as declared, or as fits into a request. */
+/** Returns the maximum size of a value of the schema: the declared one, or what fits in a request. */
 export function maxSizeOf(schema: OpenApiSchema): number {
   switch (schema.type) {
     case 'array':
@@ -34,7 +34,7 @@ function valuesOf({ additionalProperties }: OpenApiSchema): OpenApiSchema | unde
   return typeof additionalProperties === 'object' ? additionalProperties : undefined;
 }
 
-/** The shortest JSON of a value that satisfies the schema. */
+/** Returns the length of the shortest JSON value that satisfies the schema. */
 function smallestBytes(schema: OpenApiSchema | undefined): number {
   const { type = '', properties = {}, required = [] } = schema ?? {};
   const own = smallest[type] ?? 2;

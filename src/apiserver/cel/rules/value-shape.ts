@@ -24,7 +24,7 @@ const resourceFields: Readonly<Record<string, OpenApiSchema>> = {
   metadata: nameOnly,
 };
 
-/** Undefined for content that no schema describes: rules cannot look into it. */
+/** Returns undefined for content without a schema, which rules cannot access. */
 export function shapeOf(schema: OpenApiSchema, isRoot = false): ValueShape | undefined {
   if (schema['x-kubernetes-int-or-string'] === true) return dynamicShape;
   switch (schema.type) {
@@ -45,7 +45,7 @@ export function shapeOf(schema: OpenApiSchema, isRoot = false): ValueShape | und
   }
 }
 
-/** The value decides about its type, as where an integer or a string may stand. */
+/** The type depends on the value, as for an int-or-string. */
 export const dynamicShape: ValueShape = { type: celTypes.dyn, convert: convertDynamic };
 
 function convertDynamic(value: unknown): CelValue {
@@ -140,8 +140,8 @@ function mapShape(schema: OpenApiSchema, values: OpenApiSchema): ValueShape {
 }
 
 /**
- * The entries of a JSON object, converted when somebody asks for them for the first time: a rule may ask for the same
- * long list in each round of a macro, and pays for no more than the look.
+ * The entries of a JSON object, converted on first access and cached: a rule may read the same long list in every iteration
+ * of a macro, and is charged only for the lookup.
  */
 class JsonMap extends CelMap {
   readonly #known = new Map<string, CelValue>();
@@ -184,7 +184,7 @@ interface Fields {
   readonly fields: ReadonlyMap<string, Field>;
   /** From the name in JSON to the one in rules. */
   readonly names: ReadonlyMap<string, string>;
-  /** Whether content that rules cannot see makes objects differ all the same. */
+  /** Whether fields that rules cannot access still count when objects are compared. */
   readonly keepsUnknown: boolean;
 }
 
@@ -238,7 +238,7 @@ const replacements: Readonly<Record<string, string>> = {
   '/': '__slash__',
 };
 
-/** How a rule writes the name of a property; undefined when it cannot be written at all. */
+/** Returns a property's name as rules write it, or undefined if it cannot be escaped. */
 function escapeName(name: string): string | undefined {
   if (reserved.has(name)) return `__${name}__`;
   if (!accessible.test(name)) return undefined;

@@ -22,7 +22,7 @@ export interface ControlHead {
   readonly length: number;
 }
 
-/** Undefined where the bytes are no head of this version. */
+/** Returns undefined if the bytes are not a frame header of this SPDY version. */
 export function readHead(bytes: Buffer): ControlHead | DataHead | undefined {
   const isLast = (bytes.readUInt8(4) & lastFlag) !== 0;
   const length = bytes.readUIntBE(5, 3);
@@ -60,9 +60,9 @@ function numberBytes(value: number): Buffer {
   return bytes;
 }
 
-/** zlib's head without a dictionary: the first of our header blocks begins the stream. */
+/** A zlib header without a dictionary, which precedes our first header block. */
 const streamStart = Buffer.from([0x78, 0x01]);
-/** No headers, stored as they are; then an empty block, at which readers hand out what they have. */
+/** An empty header list in a stored block, followed by an empty block that makes the reader flush. */
 const noHeaders = Buffer.from([0, 4, 0, 0xfb, 0xff, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff]);
 
 export function buildAcceptance(streamId: number, { isFirst }: { readonly isFirst: boolean }): Buffer {

@@ -1,4 +1,4 @@
-/** What draft 3 of SPDY presets for the compression of headers: the words that were usual in them, each behind its length. */
+/** The header compression dictionary of SPDY draft 3: common header words, each preceded by its length. */
 const words =
   'options head post put delete trace accept accept-charset accept-encoding accept-language accept-ranges age allow ' +
   'authorization cache-control connection content-base content-encoding content-language content-length content-location ' +

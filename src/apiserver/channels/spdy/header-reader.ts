@@ -9,8 +9,8 @@ const zlibHead = { bytes: 6, presetFlag: 0x20 };
 export type SpdyHeaders = ReadonlyMap<string, string>;
 
 /**
- * Reads the header blocks of one connection. They are pieces of one compressed stream, each ending at a whole byte, so that
- * what came last is all that has to be kept between them.
+ * Reads the header blocks of one connection. They are parts of one compressed stream, each ending on a byte boundary, so
+ * only the compression window must be kept between them.
  */
 export class HeaderReader {
   #window: Buffer | undefined;

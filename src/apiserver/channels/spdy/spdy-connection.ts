@@ -17,13 +17,13 @@ import { SpdyError } from './spdy-error.ts';
 import { SpdyStream } from './spdy-stream.ts';
 
 const most = { controlBytes: 16 * 1024, streams: 256 };
-const openingBytes = 10; // before the headers: its id, that of another one, and its priority
+const openingBytes = 10; // before the headers: the stream ID, the associated stream ID and the priority
 const idMask = 0x7fff_ffff;
-const ownPing = 2; // even, as all that the server begins; its answer means nothing
+const ownPing = 2; // even, like all IDs from the server; the reply is ignored
 
 /**
- * The server's side of SPDY/3.1 as Kubernetes' clients speak it: they open the streams, and know no flow control but that of
- * the connection. So one stream that is read slowly holds up the others of its client, and nothing piles up here.
+ * The server side of SPDY/3.1, as Kubernetes' clients use it: they open all streams, and have no flow control except that
+ * of the connection. So a slowly read stream blocks the client's other streams, and no data piles up here.
  */
 export class SpdyConnection {
   readonly #connection: Duplex;
@@ -33,7 +33,7 @@ export class SpdyConnection {
   readonly #headers = new HeaderReader();
   #lastId = 0;
   #rest: Buffer = Buffer.alloc(0);
-  /** The frame of which bytes are still to come. */
+  /** The data frame that has been only partly received. */
   #data: DataHead | undefined;
   #hasAccepted = false;
 
@@ -43,17 +43,17 @@ export class SpdyConnection {
     this.#onStream = onStream;
   }
 
-  /** Resolves when the connection has ended, for whatever reason, and with it all streams. */
+  /** Resolves when the connection and all its streams have ended, for any reason. */
   async serve(): Promise<void> {
     const cut = (): void => {
       for (const stream of [...this.#streams.values()]) stream.destroy();
     };
-    // Also while a stream is full, and nothing more is read.
+    // This also covers a close while reading is paused for a full stream.
     this.#connection.once('close', cut);
     try {
       await this.#read();
     } catch {
-      // Broken, or no SPDY: there is nobody to tell.
+      // The connection is broken or does not speak SPDY, so no error can be sent.
     } finally {
       this.#connection.destroy();
       cut();
@@ -67,7 +67,7 @@ export class SpdyConnection {
     }
   }
 
-  /** Answers false when it takes further bytes to go on. */
+  /** Processes the next frame. Returns false if more bytes are needed. */
   async #takeNext(): Promise<boolean> {
     if (this.#data !== undefined) return this.#takeData(this.#data);
     if (this.#rest.length < headBytes) return false;
@@ -82,7 +82,7 @@ export class SpdyConnection {
     return true;
   }
 
-  /** However long the frame is said to be, its bytes go on as they come. */
+  /** Delivers the bytes as they arrive, without buffering the frame, whatever length it declares. */
   async #takeData({ streamId, isLast, length }: DataHead): Promise<boolean> {
     if (streamId > this.#lastId) throw new SpdyError(`stream ${streamId} was never opened`);
     const content = this.#cut(length);
@@ -95,7 +95,7 @@ export class SpdyConnection {
     return left === 0;
   }
 
-  /** At most so many bytes of those that are there. */
+  /** Takes up to `length` bytes from the buffer. */
   #cut(length: number): Buffer {
     const cut = this.#rest.subarray(0, length);
     this.#rest = this.#rest.subarray(length);
@@ -121,7 +121,7 @@ export class SpdyConnection {
         if (readId(content) % 2 === 1) await this.#send(buildControl(controlTypes.ping, content));
         return;
       case controlTypes.headers:
-        // Of no use here, but the next ones are compressed by what was in these.
+        // These headers are unused, but later ones depend on them for decompression.
         this.#headers.read(content.subarray(4));
     }
   }
@@ -144,7 +144,7 @@ export class SpdyConnection {
           this.#connection.write(buildControl(controlTypes.reset, id, resetReasons.cancelled));
       },
     });
-    stream.on('error', () => undefined); // whoever uses it finds it closed
+    stream.on('error', () => undefined); // the stream's user sees it as closed
     this.#streams.set(id, stream);
     await this.#send(buildAcceptance(id, { isFirst: !this.#hasAccepted }));
     this.#hasAccepted = true;
@@ -152,7 +152,7 @@ export class SpdyConnection {
     if (isLast) stream.deliverEnd();
   }
 
-  /** Waits until it has left: whoever asks for answers and takes none is not read any further. */
+  /** Waits until the frame is written, so that a client that does not read its replies is not read from either. */
   #send(frame: Buffer): Promise<void> {
     return untilWritten((done) => this.#connection.write(frame, done));
   }

@@ -1,4 +1,4 @@
-/** The other side does not speak SPDY/3.1, or wants too much: its connection ends. */
+/** The peer violated SPDY/3.1 or exceeded a limit. Its connection is closed. */
 export class SpdyError extends Error {
   override readonly name = 'SpdyError';
 }

@@ -10,7 +10,7 @@ export interface StreamOutput {
   leave(isComplete: boolean): void;
 }
 
-/** One stream that the client has opened. Each side ends its own half. */
+/** A stream that the client has opened. Each side closes its own direction. */
 export class SpdyStream extends Duplex {
   readonly headers: SpdyHeaders;
   readonly #output: StreamOutput;
@@ -22,12 +22,12 @@ export class SpdyStream extends Duplex {
     this.#output = output;
   }
 
-  /** Resolves when it has left. */
+  /** Resolves when the content has been written. */
   send(content: Uint8Array): Promise<void> {
     return untilWritten((done) => this.write(content, done));
   }
 
-  /** Answers whether there is room for more. */
+  /** Returns whether the stream can buffer more. */
   deliver(content: Uint8Array): boolean {
     return this.destroyed || this.push(content);
   }
@@ -35,7 +35,7 @@ export class SpdyStream extends Duplex {
   untilWritable(): Promise<void> {
     return new Promise<void>((resolve) => {
       this.#continue = resolve;
-      // It may have been destroyed by whoever reads it.
+      // Its reader may have destroyed it.
       if (this.destroyed) resolve();
     });
   }

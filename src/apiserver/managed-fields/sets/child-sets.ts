@@ -1,7 +1,7 @@
 import { emptySet, type FieldSet, isEmptySet, leafSet } from './field-set.ts';
 import type { PathElement } from './path-element.ts';
 
-/** Puts a set together from what is below it; nothing is made as long as nothing comes. */
+/** Builds a set from its children. Allocates nothing until a non-empty child is added. */
 export class ChildSets {
   #children: Map<PathElement, FieldSet> | undefined;
 
@@ -11,7 +11,7 @@ export class ChildSets {
     this.#children.set(element, set);
   }
 
-  /** The set; `isMember` tells whether the place itself is in it. */
+  /** `isMember` is whether the node itself is in the set. */
   build(isMember: boolean): FieldSet {
     const children = this.#children;
     if (children !== undefined) return { isMember, children };

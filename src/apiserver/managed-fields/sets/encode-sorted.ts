@@ -1,7 +1,7 @@
 import { encodeJson } from '../../schema/encode-json.ts';
 import { isJsonObject } from '../../../base/json-object.ts';
 
-/** JSON with the keys in order: equal values give equal texts, and the same ones that clients written in Go produce. */
+/** JSON with sorted keys, so that equal values give equal text, and the same text as in Go clients. */
 export function encodeSorted(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value);
   return encodeJson(sortKeys(value));

@@ -11,7 +11,7 @@ export interface FieldSet {
 
 const noChildren: ReadonlyMap<PathElement, FieldSet> = new Map();
 export const emptySet: FieldSet = { isMember: false, children: noChildren };
-/** A member with nothing below it, which most nodes are: one for all of them. */
+/** A member without children. Most nodes are like this, so they share one object. */
 export const leafSet: FieldSet = { isMember: true, children: noChildren };
 
 export function isEmptySet({ isMember, children }: FieldSet): boolean {
@@ -29,7 +29,7 @@ export function union(left: FieldSet, right: FieldSet): FieldSet {
   return { isMember: left.isMember || right.isMember, children };
 }
 
-/** The paths of `left` that are not in `right`; the very same set when there is nothing to take out. */
+/** Returns the paths of `left` that are not in `right`. Returns `left` itself if nothing is removed. */
 export function subtract(left: FieldSet, right: FieldSet): FieldSet {
   if (isEmptySet(right) || isEmptySet(left)) return left;
   let children: Map<PathElement, FieldSet> | undefined;

@@ -3,7 +3,7 @@ import { memoize } from '../../../base/memoize.ts';
 import { emptySet, type FieldSet, leafSet } from './field-set.ts';
 import { normalizeElement, type PathElement } from './path-element.ts';
 
-/** In FieldsV1 a leaf is `{}`, and a node that has children says with this key that it is a member itself. */
+/** In FieldsV1 a leaf is `{}`, and this key marks a node with children as a member itself. */
 const selfKey = '.';
 
 /** FieldsV1 as JSON, keys in a stable order. The root is never a member. */
@@ -25,7 +25,7 @@ function encodeChildren(children: FieldSet['children']): JsonObject {
   return encoded;
 }
 
-/** Undefined when it is no FieldsV1. Decoded objects are shared and never change, so each is parsed once. */
+/** Returns undefined for invalid FieldsV1. Decoded objects are shared and immutable, so each is parsed only once. */
 export function parseFields(fields: unknown): FieldSet | undefined {
   return isJsonObject(fields) ? parseRoot(fields) : undefined;
 }

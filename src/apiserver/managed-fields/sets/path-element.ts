@@ -23,12 +23,12 @@ export function valueElement(value: unknown): PathElement {
   return `v:${encodeSorted(value)}`;
 }
 
-// The same few steps are in the entries of all objects of a kind, and each would be decoded with every write.
+// A cache: all objects of a kind share the same few elements, which would otherwise be decoded on every write.
 const normalized = new Map<string, PathElement>();
 const maxNormalized = 4096;
 const maxTextLength = 256;
 
-/** Clients may write JSON in another form than ours; undefined when the text is no step at all. */
+/** Normalizes the JSON in an element, which clients may format differently. Returns undefined if it is invalid. */
 export function normalizeElement(text: string): PathElement | undefined {
   if (text.startsWith('f:')) return text;
   const known = normalized.get(text);
@@ -59,7 +59,7 @@ function normalizeJson(text: string): PathElement | undefined {
   }
 }
 
-/** `.spec.ports[name="http"].port`, as conflicts name it. */
+/** Formats a path as in conflict messages, such as `.spec.ports[name="http"].port`. */
 export function formatPath(path: Path): string {
   return path.map(formatElement).join('');
 }

@@ -4,7 +4,7 @@ import { fieldElement, formatPath, type Path } from '../sets/path-element.ts';
 import { entriesOf, type FieldType, type MapType, typeOfKey } from './field-type.ts';
 import { identifyItems, keysOfItem, type ListType, typeOfItem } from './list-items.ts';
 
-/** Why the object cannot be applied: fields that are not declared, wrong shapes, list items that cannot be told apart. */
+/** Returns why the object cannot be applied: undeclared fields, wrong types, or list items without a unique identity. */
 export function checkConfiguration(value: unknown, type: FieldType, path: Path = []): string[] {
   if (value === null || value === undefined) return [];
   switch (type.kind) {

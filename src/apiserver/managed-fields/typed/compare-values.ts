@@ -18,7 +18,7 @@ const addedHere: Difference = { ...none, added: leafSet };
 const changedHere: Difference = { ...none, changed: leafSet };
 const removedHere: Difference = { ...none, removed: leafSet };
 
-/** Absent is undefined. The order of list items does not count, except in atomic lists. */
+/** `undefined` means absent. The order of list items matters only in atomic lists. */
 export function compareValues(before: unknown, after: unknown, type: FieldType): Difference {
   if (before === after) return none;
   const [left, right] = [typeOfValue(type, before), typeOfValue(type, after)];
@@ -36,7 +36,7 @@ function compareLeaves(before: unknown, after: unknown): Difference {
   return isDeepStrictEqual(before, after) ? none : changedHere;
 }
 
-/** An object became a list or a text, or the other way round: nothing below the one is below the other. */
+/** The value changed its kind, such as from an object to a list, so the old and new values share no paths. */
 function compareKinds(before: unknown, after: unknown, type: FieldType): Difference {
   const { removed } = isBlank(before) ? none : compareValues(before, emptied(before), type);
   const { added } = isBlank(after) ? none : compareValues(emptied(after), after, type);
@@ -65,7 +65,7 @@ function compareItems(before: unknown, after: unknown, type: ListType): Differen
   const below = new DifferencesBelow();
   const compareGroup = (element: PathElement): void => {
     const [old = [], fresh = []] = [left.get(element), right.get(element)];
-    // Items that nothing tells apart are one field together.
+    // Items with the same identity are compared together, as one field.
     const difference =
       old.length <= 1 && fresh.length <= 1
         ? compareValues(old[0], fresh[0], typeOfItem(type))
@@ -77,7 +77,7 @@ function compareItems(before: unknown, after: unknown, type: ListType): Differen
   return below.build(before, after);
 }
 
-/** The differences of all that is in one object or list. */
+/** Collects the differences of the children of one object or list. */
 class DifferencesBelow {
   readonly #added = new ChildSets();
   readonly #changed = new ChildSets();
@@ -89,7 +89,7 @@ class DifferencesBelow {
     this.#removed.add(element, removed);
   }
 
-  /** The place itself has come or gone when it was, or is, absent. */
+  /** The node itself counts as added if it was absent before, and as removed if it is absent now. */
   build(before: unknown, after: unknown): Difference {
     return {
       added: this.#added.build(before === undefined),

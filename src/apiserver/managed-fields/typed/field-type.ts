@@ -77,7 +77,7 @@ function buildListType(schema: OpenApiSchema): FieldType {
   return { kind: 'keyed-list', keys, item: typeOf(items) };
 }
 
-/** Whether the schema names the key, so that it belongs to the type and not to whoever wrote it first. */
+/** Whether the schema declares the key, so that it belongs to the type and not to the manager that first wrote it. */
 export function isNamedKey({ schema: { properties } }: MapType, key: string): boolean {
   return properties !== undefined && Object.hasOwn(properties, key);
 }
@@ -90,7 +90,7 @@ export function typeOfKey(type: MapType, key: string): FieldType | undefined {
   return child === undefined ? type.rest : typeOf(child);
 }
 
-/** The same for objects that may be older than their schema. */
+/** Like `typeOfKey`, for stored objects, which may predate their schema. */
 export function typeOfStoredKey(type: MapType, key: string): FieldType {
   return typeOfKey(type, key) ?? deduced;
 }
@@ -109,8 +109,8 @@ export function stepInto(
 }
 
 /**
- * The type that the value really has: what is deduced is told by the value, and a value of the wrong shape (older than
- * its schema, or about to be refused) is a leaf. Null and absent fit every type.
+ * Returns the effective type of a value. A deduced type follows from the value, and a value of the wrong shape (older than
+ * its schema, or about to be rejected) is a leaf. Null and absent fit every type.
  */
 export function typeOfValue(type: FieldType, value: unknown): Exclude<FieldType, DeducedType> {
   switch (type.kind) {

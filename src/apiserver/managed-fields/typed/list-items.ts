@@ -9,13 +9,13 @@ export interface ListItem {
   readonly value: unknown;
 }
 
-/** The items with what tells them apart, in order. */
+/** Returns the items in order, each with its path element. */
 export function identifyItems(list: unknown, type: ListType): ListItem[] {
   const items: readonly unknown[] = Array.isArray(list) ? list : [];
   return items.map((value) => ({ element: identify(value, type), value }));
 }
 
-/** A list that is older than its list type may hold an item twice. */
+/** Groups items by path element, because a list that predates its list type may have duplicates. */
 export function groupItems(list: unknown, type: ListType): Map<PathElement, unknown[]> {
   return Map.groupBy<PathElement, unknown>(Array.isArray(list) ? list : [], (value) => identify(value, type));
 }
@@ -25,7 +25,7 @@ export function typeOfItem(type: ListType): FieldType {
   return type.kind === 'set' ? { kind: 'leaf', shape: 'any' } : type.item;
 }
 
-/** The fields that tell an item apart, with their defaults; those that have neither are left out. */
+/** Returns an item's key fields, with defaults applied. Keys without a value or a default are omitted. */
 export function keysOfItem(item: unknown, { keys }: KeyedListType): (readonly [string, unknown])[] {
   const present: (readonly [string, unknown])[] = [];
   for (const { name, default: otherwise } of keys) {

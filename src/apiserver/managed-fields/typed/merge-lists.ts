@@ -7,7 +7,7 @@ export function mergeLists(live: unknown, applied: unknown, type: ListType, merg
   const liveGroups = groupItems(live, type);
   return orderItems(identifyItems(live, type), identifyItems(applied, type)).map(({ item, isApplied }) => {
     const twins = liveGroups.get(item.element) ?? [];
-    // Of items that the live list holds twice none is the one to merge with: the applied one replaces them all.
+    // If the live list has duplicates of an item, the applied item replaces them all instead of merging.
     if (!isApplied || twins.length !== 1) return item.value;
     return mergeItem(twins[0], item.value, typeOfItem(type));
   });
@@ -25,7 +25,7 @@ interface OrderedItem {
 function orderItems(live: readonly ListItem[], applied: readonly ListItem[]): OrderedItem[] {
   const inLive = new Set(live.map(({ element }) => element));
   const inApplied = new Set(applied.map(({ element }) => element));
-  /** Items of both lists, in the applied order, and the first of them that is not taken yet. */
+  /** The items that are in both lists, in applied order. `next` indexes the first one not taken yet. */
   const shared = applied.map(({ element }) => element).filter((element) => inLive.has(element));
   let [left, right, next] = [0, 0, 0];
   const ordered: OrderedItem[] = [];

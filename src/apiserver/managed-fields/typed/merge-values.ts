@@ -9,7 +9,7 @@ import {
 } from './field-type.ts';
 import { mergeLists } from './merge-lists.ts';
 
-/** `live` with everything that `applied` says: maps and keyed lists merge, sets unite, leaves are replaced. */
+/** Merges `applied` into `live`: maps and keyed lists are merged, sets are united, and leaves are replaced. */
 export function mergeValues(live: unknown, applied: unknown, type: FieldType): unknown {
   if (applied === undefined) return live;
   if (live === undefined) return applied;

@@ -32,7 +32,7 @@ function removeItems(list: readonly unknown[], set: FieldSet, type: ListType): u
   );
 }
 
-/** Nothing, or the one value that is left. */
+/** Returns the remaining value in a list, which is empty if the value is removed. */
 function keep({ children }: FieldSet, element: PathElement, value: unknown, type: FieldType): unknown[] {
   const below = children.get(element);
   if (below === undefined) return [value];

@@ -3,9 +3,9 @@ import type { PathElement } from '../sets/path-element.ts';
 import { stepInto, type FieldType } from './field-type.ts';
 
 /**
- * A field that was a map or a list of many fields may be a single one in a newer schema: who owned anything in it owns
- * it now. (The other way round nothing is done: an owner of the whole keeps the name of the whole.) Answers the same
- * set where every path fits the schema.
+ * A map or list may have become atomic in a newer schema. A manager that owned anything inside it then owns all of it. The
+ * opposite change needs nothing: the owner of the whole keeps that path. Returns the same set if every path fits the
+ * schema.
  */
 export function retypeFields(set: FieldSet, type: FieldType): FieldSet {
   let children: Map<PathElement, FieldSet> | undefined;
