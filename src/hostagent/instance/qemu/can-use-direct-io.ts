@@ -1,8 +1,8 @@
 import { dirname } from 'node:path';
 import type { CommandRunner } from '../../exec/command.ts';
 
-// ZFS and FUSE cache the data themselves. btrfs reports checksum errors if a guest changes a page that is being written, so only
-// its NOCOW files qualify, which have no checksums.
+// The file systems that suit direct I/O. ZFS and FUSE cache the data themselves. btrfs reports checksum errors
+// if a guest changes a page that is being written, so only its NOCOW files qualify, which have no checksums.
 const directFileSystems = ['ext2/ext3', 'xfs'];
 // QEMU cannot write a file whose end is not aligned for direct I/O.
 const largestSectorBytes = 4_096;
@@ -18,7 +18,7 @@ export async function canUseDirectIo(
 ): Promise<boolean> {
   const script =
     'stat --file-system --format=%T -- "$0" && stat --format=%s -- "$1" && { lsattr -d -- "$1" 2>&- || :; }';
-  // Opening a missing file reports that better.
+  // Errors are ignored, because opening a missing file later gives a better message.
   const output = await commands
     .run({ program: 'sh', args: ['-c', script, dirname(file), file] }, signal)
     .catch(() => '');

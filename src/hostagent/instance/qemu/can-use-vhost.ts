@@ -15,7 +15,10 @@ export async function canUseVhost(
   return device !== undefined;
 }
 
-/** A NIC of version 1 offers to reset its queues. With the vhost-net of Linux before 6.2 it would not, and saved memory would not load. */
+/**
+ * A NIC of hardware version 1 offers queue reset. vhost-net before Linux 6.2 lacks that feature, so saved memory
+ * would not load.
+ */
 export function keepsNicFeatures(spec: Pick<InstanceSpec, 'machine'>, kernel: string): boolean {
   const [major = 0, minor = 0] = kernel.split('.').map((part) => parseInt(part, 10));
   return !isVersion1(spec) || major > 6 || (major === 6 && minor >= 2);

@@ -8,7 +8,7 @@ import { sizeOf } from './machine-shape.ts';
 import type { Monitor } from './monitor.ts';
 import { describeBackend } from './hardware/memory.ts';
 
-/** Each part asks QEMU what is there first: a change that was cut off is simply made again. */
+/** Grows the disk, CPUs and memory. Each step queries QEMU first, so an interrupted change can simply be repeated. */
 export async function growMachine(
   monitor: Monitor,
   { limits, machine }: InstanceSpec,
@@ -20,7 +20,7 @@ export async function growMachine(
   await addMemory(monitor, machine, memoryMib * mebibyte, signal);
 }
 
-/** How far `growMachine` has come. */
+/** Returns the VM's actual size, which shows how far `growMachine` got. */
 export async function readSize(monitor: Monitor, signal: AbortSignal): Promise<InstanceLimits> {
   return {
     cpuCount: (await monitor.list('query-cpus-fast', {}, signal)).length,
@@ -37,7 +37,7 @@ async function readMemory(
     'query-memory-size-summary',
     signal,
   );
-  // Main memory may be a little larger than asked: see `sizeMainMemory`.
+  // Main memory may be slightly larger than requested: see `sizeMainMemory`.
   return {
     addedBytes: Number(added),
     allBytes: Math.round(Number(base) / mebibyte) * mebibyte + Number(added),
@@ -101,7 +101,7 @@ async function growDisk(monitor: Monitor, bytes: number, signal: AbortSignal): P
   const present = await readDiskBytes(monitor, signal);
   const size = Math.ceil(bytes / mebibyte) * mebibyte;
   if (size > present) await monitor.ask('block_resize', { device: 'root', size }, signal);
-  // A disk that has been in a pool of block devices is rounded up.
+  // The size of a disk that has been in a block device pool is rounded up.
   if (roundRawBytes(size) >= present) return;
   const has = `${Math.ceil(present / mebibyte)}MiB`;
   throw new HostError(
@@ -110,7 +110,7 @@ async function growDisk(monitor: Monitor, bytes: number, signal: AbortSignal): P
   );
 }
 
-/** QEMU refuses to remove what is gone already, or on its way out. */
+/** Ignores QEMU's refusal to remove something that is already gone or being removed. */
 export function ignoreRefusal(error: unknown): void {
   if (!isHostError(error, 'CommandFailed', 'NotFound')) throw error;
 }

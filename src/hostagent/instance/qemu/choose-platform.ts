@@ -31,7 +31,7 @@ export async function choosePlatform(
   return { platform: { accelerator, cpu: baseline === undefined ? own : undefined, hotplugMib }, cpuOption };
 }
 
-/** Returns why this member cannot continue from memory of this layout. */
+/** Returns why this member cannot resume from memory with this layout, or undefined if it can. */
 export async function findMisfitHere(
   tools: MachineTools,
   layout: Layout,
@@ -48,7 +48,7 @@ async function readOffer(
   resumed: Layout | undefined,
   signal: AbortSignal,
 ) {
-  // Any member can emulate, also one that has got KVM since.
+  // A VM that booted under emulation stays emulated. Any member can do that, even one that has gained KVM since.
   const accelerator = resumed?.features[0] === 'tcg' ? 'tcg' : await tools.findAccelerator();
   const own =
     accelerator === 'kvm'

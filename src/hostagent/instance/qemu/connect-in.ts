@@ -4,12 +4,12 @@ import { connect, createServer, type Socket } from 'node:net';
 import { hostErrorFrom } from '../../exec/host-error.ts';
 import { orAborted } from '../../../base/or-aborted.ts';
 
-/** To a socket in a directory whose path may be longer than that of a socket can be. */
+/** Connects to a socket through a directory descriptor, because the full path may exceed the limit for socket paths. */
 export async function connectIn(directory: string, name: string): Promise<Socket> {
   try {
     await using opened = await open(directory, 'r');
     const socket = connect(`/proc/self/fd/${opened.fd}/${name}`);
-    // Its user sees it close.
+    // The caller learns of an error when the socket closes.
     socket.on('error', () => undefined);
     await once(socket, 'connect');
     return socket;
@@ -18,7 +18,7 @@ export async function connectIn(directory: string, name: string): Promise<Socket
   }
 }
 
-/** Listens there for the one connection that `bring` has somebody make. */
+/** Listens on a socket in the directory, and returns the one connection that `bring` causes. */
 export async function acceptIn(
   directory: string,
   name: string,

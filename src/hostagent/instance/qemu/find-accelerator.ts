@@ -21,7 +21,7 @@ const nobody = 65_534;
 const probeMs = 15_000;
 const retryMs = 5 * 60_000;
 
-/** Why this host runs no VMs; undefined where it does. */
+/** Returns why this host cannot run VMs, or undefined if it can. */
 export function findMachineLack(): string | undefined {
   if (machine() !== 'x86_64') return 'virtual machines are supported only on x86_64';
   const missing = needed.filter(([path]) => !existsSync(path)).map(([, name]) => name);
@@ -29,8 +29,8 @@ export function findMachineLack(): string | undefined {
 }
 
 /**
- * Returns a function that answers with the result of the last probe. A probe can fail on a busy host, and the module can be loaded
- * later, so a failure is tried again after a while, in the background.
+ * Returns a function that returns the result of the last probe. A probe can fail on a busy host, and the KVM
+ * module can be loaded later, so a failed probe is repeated after a while, in the background.
  */
 export function createAcceleratorFinder(
   clock: Clock,
@@ -50,13 +50,13 @@ export function createAcceleratorFinder(
   };
 }
 
-/** /dev/kvm proves nothing: inside other hypervisors it is often there, and hangs. */
+/** Runs a test guest, because /dev/kvm often exists inside other hypervisors, but hangs when it is used. */
 export async function probeAccelerator(commands: CommandRunner, directory: string): Promise<Accelerator> {
   const mayWork = existsSync('/dev/kvm') && /\b(vmx|svm)\b/.test(await readText('/proc/cpuinfo'));
   return mayWork && (await runsGuest(commands, directory, 'kvm')) ? 'kvm' : 'tcg';
 }
 
-/** Boots a firmware whose first instructions end QEMU with a code that nothing else gives. */
+/** Boots a tiny firmware whose first instructions make QEMU exit with a distinctive code. */
 export async function runsGuest(
   commands: CommandRunner,
   directory: string,

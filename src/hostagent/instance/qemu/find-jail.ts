@@ -10,7 +10,7 @@ export function standInOf({ home }: Pick<MachineTools, 'home'>): string {
   return join(home, 'stand-in');
 }
 
-/** Where the VM keeps its UEFI variables, its TPM state and its saved memory. */
+/** Returns the directory in which the VM keeps its UEFI variables, its TPM state and its saved memory. */
 export async function findJail(
   tools: MachineTools,
   { rootfs }: InstanceSpec,

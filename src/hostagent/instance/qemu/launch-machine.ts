@@ -28,7 +28,8 @@ import type { Layout } from './migration/layout.ts';
 
 const longestComplaint = 1_000;
 
-// In the jail: a volume may come from a tenant's backup, with links in place of these files, or pipes, which would be read for ever.
+// Runs in the jail, because a volume from a tenant's backup may have symlinks in place of these files, or pipes,
+// which would block a read forever.
 const prepareScript = `
 [ -z "$(find . -maxdepth 1 -type l,p -print -quit)" ] || { echo 'its volume has links or pipes, where a virtual machine has plain files' >&2; exit 1; }
 [ -f ${machineDiskFile} ] || [ "$4" = true ] || { echo 'its volume has no disk: the image is not one of a virtual machine' >&2; exit 1; }
@@ -36,7 +37,10 @@ const prepareScript = `
 exec truncate --size=">$3" ${machineDiskFile}
 `;
 
-/** Brings up a QEMU that has all its devices and is paused before the guest's first instruction, or waits for memory. Its taps are down. */
+/**
+ * Starts a QEMU with all its devices, either paused before the guest's first instruction or waiting for incoming
+ * memory. Its taps are down.
+ */
 export async function launchMachine(
   tools: MachineTools,
   { spec: defined, slots }: MachineState,
@@ -96,7 +100,7 @@ export async function launchMachine(
     if (resumed === undefined) await growMachine(monitor, spec, signal);
     await monitor.hand('socket', 'screen', signal);
     await monitor.ask('display-update', { type: 'vnc', addresses: [{ type: 'fd', str: 'screen' }] }, signal);
-    // The size of the disk may have been changed meanwhile: the next look finds it missing, and sees to it.
+    // A resumed VM's disk size is not recorded, because it may have changed meanwhile. The next reconcile then applies it.
     const { diskBytes: _bytes, ...limits } = spec.limits;
     return {
       platform,
@@ -116,7 +120,7 @@ export async function launchMachine(
   }
 }
 
-/** Resolves when none of its processes and interfaces is left. */
+/** Kills the VM, and resolves when none of its processes and interfaces is left. */
 export async function endMachine({ commands, home }: MachineTools, signal: AbortSignal): Promise<void> {
   await commands.run({ program: vmProgram, args: ['end', `--home=${home}`] }, signal);
 }

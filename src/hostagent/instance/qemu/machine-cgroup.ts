@@ -16,7 +16,7 @@ const overheadShare = 1 / 64;
 const leavingMs = 5_000;
 const leavingCheckMs = 20;
 
-/** Makes a cgroup in each hierarchy, where liblxc would, so that the share of all instances holds for machines too. */
+/** Creates a cgroup in each hierarchy, where liblxc would, so that the combined limits of all instances also apply to VMs. */
 export async function makeCgroup(path: string): Promise<readonly string[]> {
   const ofInit = await readText('/proc/1/cgroup');
   const wanted = ofInit.replaceAll(/(?<=^\d+:[^:]*:).*$/gm, (own) =>
@@ -35,11 +35,11 @@ async function makeBelow(parent: string, name: string): Promise<string> {
   await mkdir(own, { recursive: true });
   const controllers =
     (await readText(join(parent, 'cgroup.controllers'))).match(/\b(cpu|cpuset|io|memory|pids)\b/g) ?? [];
-  // One that cannot be passed on is missed by the limit that needs it.
+  // Errors are ignored: a controller that cannot be enabled is reported by the limit that needs it.
   for (const controller of controllers)
     await writeFile(join(parent, 'cgroup.subtree_control'), `+${controller}`).catch(() => undefined);
   if (controllers.length > 0) return own;
-  // In cgroup v1 a new set has no CPUs, and takes no process.
+  // In cgroup v1, a new cpuset has no CPUs, and accepts no process until it gets some.
   for (const file of ['cpuset.cpus', 'cpuset.mems']) {
     if ((await readText(join(own, file))) === '\n')
       await writeFile(join(own, file), await readText(join(parent, file)));
@@ -47,7 +47,10 @@ async function makeBelow(parent: string, name: string): Promise<string> {
   return own;
 }
 
-/** A supervisor that ends gives up its lock first, then the mounts of its jail, and only then its cgroup. */
+/**
+ * Retries while the cgroup is busy: an exiting supervisor releases its lock, then its jail's mounts, and only
+ * then its cgroup.
+ */
 export async function removeMachineCgroup(
   { cgroup, clock }: MachineTools,
   name: string,
@@ -68,7 +71,7 @@ export async function removeMachineCgroup(
   }
 }
 
-/** What the kernel holds QEMU to. The number of CPUs and the rates of the disk are for QEMU itself to keep. */
+/** Returns the cgroup limits for QEMU. QEMU itself enforces the CPU count and the disk's I/O rates. */
 export function machineSettings(limits: InstanceLimits, host: Limiter): readonly CgroupSetting[] {
   const { cpuCount: _cpus, diskRead: _read, diskWrite: _write, ...others } = limits;
   const memoryBytes = Math.ceil(sizeOf(limits).memoryMib * (1 + overheadShare) + overheadMib) * mebibyte;

@@ -5,7 +5,7 @@ import { HostError } from '../../exec/host-error.ts';
 import { hotplugLimits } from '../backend/machine-changes.ts';
 import type { InstanceLimits, InstanceSpec } from '../driver.ts';
 
-/** The ids of NICs by their PCI slot; an empty one is free. Guests name interfaces after the slot. */
+/** The IDs of NICs by PCI slot. An empty string is a free slot. Guests name interfaces after the slot. */
 export type Slots = readonly string[];
 
 export function nicsOf({ devices }: Pick<InstanceSpec, 'devices'>): readonly NicSpec[] {
@@ -29,7 +29,7 @@ export function fitHotplugMib(memoryMib: number, addressBits: number): number {
   );
 }
 
-/** A device stays where it was; new ones take the free slots in the order of their names. */
+/** Existing devices keep their slots. New ones take the free slots in the order of their names. */
 export function assignSlots(
   before: Slots,
   devices: readonly Pick<NicSpec, 'id' | 'name'>[],

@@ -15,7 +15,7 @@ export interface MachineState {
   readonly start?: MachineStart;
 }
 
-/** What a VM got from the member on which it booted. It keeps this until it stops, on any member. */
+/** The settings that a VM got from the member on which it booted. It keeps them on any member until it stops. */
 export interface Platform {
   readonly accelerator: Accelerator;
   /** Absent under emulation and with a baseline, whose models are the same everywhere. */
@@ -44,7 +44,7 @@ export interface MachineStart {
 
 const fileName = 'state.json';
 
-/** Undefined when there is none that can be understood. A start from before the host booted is forgotten. */
+/** Returns undefined if the file is missing or corrupt. A start from before the host's last boot is dropped. */
 export async function readMachineState(home: string): Promise<MachineState | undefined> {
   const { spec, slots = [], start } = parse(await readText(join(home, fileName))) ?? {};
   if (spec === undefined) return undefined;
@@ -57,5 +57,5 @@ export async function writeMachineState(home: string, state: MachineState): Prom
 }
 
 function parse(text: string): Partial<MachineState> | null {
-  return parseJson(text) ?? null; // written above, whole or not at all
+  return parseJson(text) ?? null; // this module wrote the file atomically
 }

@@ -44,7 +44,7 @@ import { GuestMounts } from './guest/guest-mounts.ts';
 import { isOfMember, plugAtStart, plugMemberDevice, unplugMemberDevice } from './devices/member-devices.ts';
 import { refuseTies } from '../backend/memory-ties.ts';
 
-/** The life of one VM on this host. Changes are written down last: one that was cut off is made again. */
+/** Manages the life cycle of one VM on this host. Each change is recorded last, so that an interrupted one is repeated. */
 export class Machine {
   readonly agent: GuestAgent;
   readonly departure: Departure;
@@ -56,10 +56,10 @@ export class Machine {
   readonly #mounts: GuestMounts;
   #qemuAgent: QemuAgent | undefined;
   #state: MachineState | undefined;
-  /** A stop that keeps the memory. Not written down until it is done: the next musterd is asked again. */
+  /** A stateful stop in progress. It is recorded only when it is done, so after a restart of musterd it is requested again. */
   #saving: { readonly atMs: number; readonly ended: Promise<void> } | undefined;
   #savingFailure: Error | undefined;
-  /** `Pauses.stillMs` when it was asked to shut down. */
+  /** The value of `Pauses.stillMs` when the shutdown was requested. */
   #stillAtStopMs = 0;
   #isMemoryInUse = false;
   #changed = Promise.resolve();
@@ -75,7 +75,7 @@ export class Machine {
     this.#files = new GuestFiles(deps.clock, this.agent);
     this.agent.onUp = () => {
       this.#files.repeat();
-      // A guest that is booting misses its power button.
+      // The stop is requested again, because a booting guest misses the power button.
       const isToStop = this.#state?.start?.stopRequestedAtMs !== undefined;
       void (isToStop ? this.agent.powerOff() : this.#mounts.mountAll());
     };
@@ -97,7 +97,7 @@ export class Machine {
     return (this.#state ??= read);
   }
 
-  /** Undefined when it does not run. */
+  /** Returns undefined if the VM is not running. */
   async findRun(): Promise<Required<MachineState> | undefined> {
     const state = await this.load();
     return state?.start !== undefined && (await isAlive(state.start.process))
@@ -123,12 +123,12 @@ export class Machine {
     } as const;
     if (start === undefined) return stopped;
     const { atMs, process, unconnected = [] } = start;
-    // Its time to shut down does not pass during a copy.
+    // The grace period does not elapse while the VM is paused for a copy.
     const stopRequestedAtMs =
       start.stopRequestedAtMs === undefined
         ? this.#saving?.atMs
         : start.stopRequestedAtMs + this.pauses.stillMs - this.#stillAtStopMs;
-    // A device that was changed during the move has to be seen, to be taken out.
+    // A device that was changed during the move must stay in the observation, so that it gets unplugged.
     const awaitsPlug = (device: DeviceSpec): boolean =>
       unconnected.includes(device.id) && spec.devices.some((wanted) => isDeepStrictEqual(wanted, device));
     const runsWith = { ...start.spec, devices: start.spec.devices.filter((device) => !awaitsPlug(device)) };
@@ -237,7 +237,7 @@ export class Machine {
     this.departure.forget();
     const { isTwin, spec, unconnected = [] } = (await this.#requireRun('resuming it')).start;
     if (isTwin === true) throw new HostError('Busy', 'resuming it: the other cluster has not released it');
-    // It has just arrived, and its people are waiting.
+    // A VM that has just arrived by a live move has nothing to clean up, and should resume without delay.
     if (unconnected.length > 0 && (await this.pauses.readStatus(signal)) === 'paused') return;
     await this.departure.cancel();
     await forgetMemory(this.tools, spec, signal);
@@ -246,7 +246,7 @@ export class Machine {
   async #define(spec: InstanceSpec, signal: AbortSignal): Promise<void> {
     const state = await this.load();
     if (state !== undefined) refuseDefinition(state.spec, spec);
-    // Its state was lost: from now on it would run without anybody knowing.
+    // A running QEMU whose state file is lost is killed, because it would otherwise keep running untracked.
     else if ((await this.observe(signal)).state === 'Running') await endMachine(this.tools, signal);
     if (!isDeepStrictEqual(state?.spec, spec)) await this.#save({ slots: [], ...state, spec });
   }
@@ -289,13 +289,13 @@ export class Machine {
     if (before === undefined)
       throw new HostError('NotFound', `starting virtual machine ${this.#name}: it is not defined`);
     await this.#clear(signal);
-    // Without the last start: one that fails is told by its reason, and not as one more exit.
+    // The last start is dropped, so that a failed start is reported with its error, and not as another exit.
     const state = { spec: before.spec, slots: assignSlots(before.slots, nicsOf(before.spec)) };
     await this.#save(state);
     return state;
   }
 
-  /** Snapshots come from another worker than changes do, and memory has to be saved with the hardware that is written down. */
+  /** Excludes changes during a snapshot, which runs on another worker. Saved memory must match the recorded hardware. */
   async #change(work: () => Promise<void>): Promise<void> {
     if (this.#isMemoryInUse || this.pauses.isStill)
       throw new HostError('Busy', 'the VM cannot be changed until its snapshot has finished');
@@ -312,15 +312,16 @@ export class Machine {
     const { limits } = findReachable(spec, run.spec).spec;
     await enterSettings(cgroups, machineSettings(spec.limits, host), machineSettings(limits, host));
     this.departure.forget();
-    // The mirror of a move that ended with an earlier musterd would keep the disk from growing.
+    // A mirror that is left from a move under an earlier musterd would prevent the disk from growing.
     await giveUpSending(this.tools);
-    // QEMU crashes when it is to grow a disk that it has let go of.
+    // QEMU crashes if it has to grow a disk that it has released.
     await takeBack(this.tools, spec, signal);
     await throttleDisk(monitor, limits, signal);
     try {
       await growMachine(monitor, { ...spec, limits }, signal);
     } catch (error) {
-      // What it has got cannot be taken back. Its cgroup, and the next QEMU that gets its memory, are sized by this note.
+      // Partial growth cannot be undone, so it is recorded. The cgroup, and any QEMU that loads this memory, are
+      // sized from it.
       await this.#note(run, {
         spec: { ...spec, limits: { ...limits, ...(await readSize(monitor, signal)) } },
       });
@@ -381,7 +382,7 @@ export class Machine {
       this.#beginSaving(run);
       return;
     }
-    // A QEMU that hangs is killed when its time is over, like a guest that does.
+    // Errors are ignored: a hung QEMU is killed after the grace period, like a hung guest.
     await this.pauses.setFrozen(false, signal).catch(() => undefined);
     if (run.start.stopRequestedAtMs === undefined) this.#stillAtStopMs = this.pauses.stillMs;
     await this.#note(run, { stopRequestedAtMs: run.start.stopRequestedAtMs ?? this.tools.clock.now() });
@@ -390,7 +391,7 @@ export class Machine {
     await this.tools.monitor.ask('system_powerdown', {}, signal).catch(() => undefined);
   }
 
-  /** What the last try has failed of is thrown once; the machine has gone on. */
+  /** Starts a stateful stop. If the last attempt failed and the VM was resumed, throws that error once instead. */
   #beginSaving(run: Required<MachineState>): void {
     const failure = this.#savingFailure;
     this.#savingFailure = undefined;
@@ -423,7 +424,7 @@ export class Machine {
     this.#state = undefined;
   }
 
-  /** Removes what an earlier start has left, also one that was cut off. */
+  /** Removes the leftovers of an earlier start, including an interrupted one. */
   async #clear(signal: AbortSignal): Promise<void> {
     this.#qemuAgent?.end();
     this.#qemuAgent = undefined;

@@ -12,11 +12,11 @@ import { vmProgram } from '../../exec/jail.ts';
 import { acceptIn, connectIn } from './connect-in.ts';
 
 const answerMs = 30_000;
-// A guest may have taken its QEMU over.
+// Responses are limited, because a guest may have compromised its QEMU.
 const mostBytes = 256 * 1024;
 const longestComplaint = 500;
 
-/** QMP. Each command has a connection of its own, so there is nothing to take up again after musterd was restarted. */
+/** A QMP client. Each command uses its own connection, so no state has to be restored after musterd restarts. */
 export class Monitor {
   readonly #clock: Clock;
   readonly #commands: CommandRunner;
@@ -38,7 +38,7 @@ export class Monitor {
     return await this.#inTurn(() => this.#exchange(command, args, deadline.signal), deadline.signal);
   }
 
-  /** Of a command that answers one object. */
+  /** Runs a command that returns one object. */
   async read(
     command: string,
     signal: AbortSignal,
@@ -48,7 +48,7 @@ export class Monitor {
     return isJsonObject(answer) ? answer : {};
   }
 
-  /** Of a command that answers a list of objects. */
+  /** Runs a command that returns a list of objects. */
   async list(
     command: string,
     args: object,
@@ -58,7 +58,7 @@ export class Monitor {
     return Array.isArray(answer) ? answer.filter(isJsonObject) : [];
   }
 
-  /** Makes an interface or a listening socket, which the next command can name as a descriptor. */
+  /** Creates a tap or a socket and passes it to QEMU, so that the next command can refer to the descriptor by name. */
   async hand(
     kind: 'connect' | 'socket' | 'tap',
     name: string,
@@ -69,7 +69,7 @@ export class Monitor {
     await this.#inTurn(() => this.#commands.run({ program: vmProgram, args }, signal), signal);
   }
 
-  /** Has QEMU do a command with a file that it could not open itself. `flags` are those of `native/muster-vm/descriptors.c`. */
+  /** Runs a command with a file that QEMU cannot open itself. `flags` are defined in `native/muster-vm/descriptors.c`. */
   async lend(
     { file, flags }: { readonly file: string; readonly flags: string },
     execute: string,
@@ -90,7 +90,7 @@ export class Monitor {
     await this.#inTurn(() => this.#commands.run({ program: vmProgram, args }, signal), signal);
   }
 
-  /** A connection whose other end the next command can name as a descriptor. It ends with the signal. */
+  /** Opens a connection whose other end the next command can refer to by name. It closes when the signal aborts. */
   async openStream(name: string, signal: AbortSignal): Promise<Socket> {
     return addAbortSignal(
       signal,
@@ -98,14 +98,14 @@ export class Monitor {
     );
   }
 
-  /** QEMU serves one connection at a time, and lets hardly any wait. */
+  /** QEMU serves one connection at a time, and has a very short backlog. */
   #inTurn(work: () => Promise<unknown>, signal: AbortSignal): Promise<unknown> {
     return orAborted(this.#inOrder(work), signal);
   }
 
   async #exchange(execute: string, args: object, signal: AbortSignal): Promise<unknown> {
     signal.throwIfAborted();
-    // The answer to a command that was given up comes to whoever is connected then.
+    // The ID is needed because QEMU sends the response to an abandoned command to whichever client is connected then.
     const id = `${process.pid}-${(this.#lastId += 1)}`;
     const socket = addAbortSignal(signal, await connectIn(this.#home, 'monitor')).setEncoding('utf8');
     let rest = '';

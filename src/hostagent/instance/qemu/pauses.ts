@@ -4,28 +4,28 @@ import type { InstanceObservation } from '../driver.ts';
 import type { Monitor } from './monitor.ts';
 
 const statusMs = 1_000;
-// In these QEMU refuses to go on.
+// QEMU cannot resume from these states.
 const deadEnds: ReadonlySet<unknown> = new Set(['internal-error', 'shutdown']);
 
 interface Pausable {
-  /** Whether it has a QEMU that is written down. */
+  /** Whether the VM has a recorded QEMU that is running. */
   isUp(): Promise<boolean>;
-  /** Whether a live move has sent all of it. The target may then be writing to its disks, so only a thaw resumes it. */
+  /** Whether a live move has sent the whole VM. The target may then be writing to its disks, so only a thaw resumes it. */
   hasLeft(): boolean;
-  /** Where this fails, it stays paused. */
+  /** If this fails, the VM stays paused. */
   beforeRun(signal: AbortSignal): Promise<void>;
 }
 
 /**
- * Whether a machine's CPUs run: when it is not frozen, and no copy keeps it still. QEMU is asked, since it also pauses by itself,
- * when the pool is full: a thaw tries the write again.
+ * Pauses and resumes a VM, which runs unless it is frozen or a copy has paused it. The state is read from QEMU,
+ * which also pauses by itself when the pool is full. A thaw then retries the write.
  */
 export class Pauses {
   readonly #clock: Clock;
   readonly #monitor: Monitor;
   readonly #machine: Pausable;
   readonly #inTurn = oneAtATime();
-  /** As last seen; during copies, as it is to be after them. */
+  /** The last observed state or, during copies, the state to restore after them. */
   #isFrozen = false;
   #copyCount = 0;
   #stillSinceMs = 0;
@@ -41,12 +41,12 @@ export class Pauses {
     return this.#copyCount > 0;
   }
 
-  /** How long copies have kept it still, in all. */
+  /** The total time for which copies have paused the VM. */
   get stillMs(): number {
     return this.#stillBeforeMs + (this.isStill ? this.#clock.monotonicMs() - this.#stillSinceMs : 0);
   }
 
-  /** Undefined where no QEMU answers in time. */
+  /** Returns undefined if QEMU does not respond in time. */
   async readStatus(signal: AbortSignal): Promise<unknown> {
     return (await this.#monitor.read('query-status', signal, statusMs).catch(() => undefined))?.['status'];
   }
@@ -57,7 +57,7 @@ export class Pauses {
     return { isFrozen: this.#isFrozen, ...(deadEnds.has(status) ? { hasCrashed: true } : {}) };
   }
 
-  /** During a copy it is only noted. */
+  /** During a copy, the request is only recorded, and applied afterwards. */
   setFrozen(isWanted: boolean, signal: AbortSignal): Promise<void> {
     return this.#inTurn(async () => {
       if (this.#copyCount === 0)
@@ -66,12 +66,12 @@ export class Pauses {
     });
   }
 
-  /** Nothing lets it run meanwhile. */
+  /** Runs the work while nothing can resume the VM. */
   withoutChange(work: () => Promise<void>): Promise<void> {
     return this.#inTurn(work);
   }
 
-  /** See `InstanceDriver`. It holds also for a machine that is started meanwhile. */
+  /** See `InstanceDriver.whileStill`. It also keeps a VM paused that is started during the work. */
   async whileStill(mostMs: number, work: () => Promise<void>): Promise<boolean> {
     const { signal } = new AbortController();
     let ended: Promise<void> | undefined;
@@ -99,7 +99,7 @@ export class Pauses {
 
   async #endCopy(signal: AbortSignal): Promise<void> {
     if (this.#machine.hasLeft()) this.#isFrozen = true;
-    // Where this fails it does not run, or the next look finds it frozen, and that nobody wishes it.
+    // If this fails, either the VM has exited, or the next reconcile finds it frozen and thaws it.
     if (this.#copyCount === 1 && !this.#isFrozen) await this.#resume(signal).catch(() => undefined);
     if (this.#copyCount === 1) this.#stillBeforeMs = this.stillMs;
     this.#copyCount -= 1;

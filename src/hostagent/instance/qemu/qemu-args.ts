@@ -18,7 +18,7 @@ import { describeRootDrive, type RootDrive } from './root-drive.ts';
 
 export const qemuProgram = '/usr/bin/qemu-system-x86_64';
 
-/** As muster-vm passes them on, given the options of `describeLaunch`. */
+/** The file descriptors that muster-vm passes to QEMU, given the options of `describeLaunch`. */
 const descriptors = { serial: 100, tpm: 101, monitor: 102, agent: 103, qga: 104, firstTap: 105 } as const;
 
 export interface Launch {
@@ -27,7 +27,7 @@ export interface Launch {
   readonly words: readonly string[];
 }
 
-/** What depends on the member, or on an earlier run. */
+/** The settings that depend on the member, or on an earlier run. */
 export interface LaunchSettings extends MemorySettings, RootDrive {
   /** The value of `-cpu`. The default is that of a first boot. */
   readonly cpuOption?: string;
@@ -35,7 +35,10 @@ export interface LaunchSettings extends MemorySettings, RootDrive {
   readonly nowMs?: number;
 }
 
-/** A VM that waits, paused, for its first instruction. Paths are those of its jail. No free text of a tenant gets in here. */
+/**
+ * Returns the command line of a VM that starts paused. Paths are relative to its jail. It contains no free text
+ * from a tenant.
+ */
 export function describeLaunch(
   spec: InstanceSpec,
   slots: Slots,
@@ -55,7 +58,7 @@ export function describeLaunch(
   const words = [
     ...[qemuProgram, '-S', '-nodefaults', '-no-user-config', '-display', 'none', '-vnc', 'none'],
     ...['-name', spec.name, '-uuid', toUuid(spec.uid)],
-    // Each pause and its end go into qemu.log.
+    // Logs each pause and resume to qemu.log.
     ...['-msg', 'timestamp=on', '-trace', 'vm_state_notify'],
     ...['-sandbox', 'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny'],
     ...describeBoard(spec, { accelerator, cpuOption, nowMs }),

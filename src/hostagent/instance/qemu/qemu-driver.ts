@@ -43,7 +43,7 @@ export async function createQemuDriver(deps: QemuDriverDeps): Promise<MachineDri
   );
 }
 
-/** Its agents cannot answer then. */
+/** Whether the VM is paused, in which case its guest agents cannot respond. */
 async function isAtRest({ pauses }: Machine): Promise<boolean> {
   return (await pauses.observe(new AbortController().signal)).isFrozen;
 }
@@ -129,7 +129,7 @@ class QemuDriver implements MachineDriver {
     return this.#find(name).agent.isListening(port);
   }
 
-  /** As the host sees it, but for memory and processes, which only the guest knows. Nothing is decided by them. */
+  /** Uses the host's figures, except for memory and processes, which only the guest knows. No decision depends on those. */
   async readUsage(name: string): Promise<InstanceUsage | undefined> {
     const machine = this.#find(name);
     const start = (await machine.findRun())?.start;
@@ -149,7 +149,7 @@ class QemuDriver implements MachineDriver {
     const machine = this.#find(name);
     const paused = (): Promise<boolean> => machine.pauses.whileStill(mostMs, work);
     if ((await machine.findRun()) === undefined || (await isAtRest(machine))) return paused();
-    // qemu-guest-agent comes first, because it runs the guest's own hooks. Our agent skips what is frozen already.
+    // qemu-guest-agent comes first, because it runs the guest's own hooks. Muster's agent skips frozen file systems.
     return machine.qemuAgent.whileFrozen(mostMs, () => machine.agent.whileFrozen(mostMs, paused));
   }
 
@@ -169,7 +169,7 @@ class QemuDriver implements MachineDriver {
     return (await agent.isListening(port)) ? agent.open({ port }, signal) : undefined;
   }
 
-  /** Only while it runs: the host never mounts a guest's file system. */
+  /** Works only while the VM runs, because the host never mounts a guest's file system. */
   async files(name: string, work: FileWork, signal: AbortSignal): Promise<Session> {
     const { agent } = await this.#findRunning(name, signal);
     return agent.open({ isFiles: true, words: describeFileWork(work) }, signal);
@@ -208,7 +208,7 @@ class QemuDriver implements MachineDriver {
     try {
       yield* this.#find(name).send(target, signal);
     } finally {
-      // The move may have been cancelled a moment before it paused the machine.
+      // Triggers a reconcile, because the move may have been cancelled just before it paused the VM.
       this.#report(name);
     }
   }

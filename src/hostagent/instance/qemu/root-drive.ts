@@ -15,7 +15,7 @@ export interface RootDrive {
   readonly hasIoUring?: boolean;
 }
 
-/** As muster-vm passes it on. */
+/** The file descriptor on which muster-vm passes the device. */
 const deviceDescriptor = 99;
 
 export async function findRootDrive(

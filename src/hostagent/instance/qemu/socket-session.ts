@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { addAbortSignal, PassThrough } from 'node:stream';
 import type { Session } from '../../exec/session.ts';
 
-/** A serial line or a screen: it has no size, no signals and no end of input, and lasts until either side goes. */
+/** Wraps a serial console or a screen. It has no size, signals or end of input, and lasts until either side closes. */
 export function toSocketSession(socket: Socket, signal: AbortSignal): Session {
   const [stdin, stdout] = [new PassThrough(), new PassThrough()];
   stdin.pipe(addAbortSignal(signal, socket), { end: false }).pipe(stdout);
@@ -10,7 +10,7 @@ export function toSocketSession(socket: Socket, signal: AbortSignal): Session {
     socket.once('close', () => {
       stdout.end();
       if (signal.aborted)
-        reject(signal.reason as Error); // ours are errors
+        reject(signal.reason as Error); // abort reasons here are always Errors
       else resolve(0);
     });
   });

@@ -169,7 +169,7 @@ function observe(instance: SimInstance | undefined): InstanceObservation | undef
   };
 }
 
-/** Half a CPU, as long as it runs. */
+/** Simulates a constant load of half a CPU. */
 function readUsage(instance: SimInstance | undefined, nowMs: number): InstanceUsage | undefined {
   if (instance?.running === undefined) return undefined;
   const cpuSeconds = (nowMs - (instance.startedAtMs ?? nowMs)) / 2_000;
@@ -188,7 +188,7 @@ function readAddresses({ instances, networks }: SimHost, name: string): readonly
   });
 }
 
-/** The same for the same hardware address, as a DHCP server would have it. */
+/** Returns the same address for the same MAC address, as a DHCP server would. */
 function leaseOf(gateway: string, { hwaddr }: NicSpec): string {
   const [first, second, third] = gateway.split('.');
   const last = 2 + ((createHash('sha256').update(hwaddr).digest()[0] ?? 0) % 250);

@@ -8,7 +8,7 @@ type StateOf = (name: string) => 'Busy' | 'Ready' | undefined;
 
 const notFound = 127;
 
-/** A simulated instance has the programs `cat`, `true` and `false`, and a console that repeats what is typed, as port 80 does. */
+/** A simulated instance has the programs `cat`, `true` and `false`. Its console and its port 80 echo their input. */
 export function createSimSessions(
   stateOf: StateOf,
 ): Pick<InstanceDriver, 'connect' | 'console' | 'log' | 'open'> {

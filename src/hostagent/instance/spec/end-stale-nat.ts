@@ -4,8 +4,8 @@ import { takeSteps, type TakeStepsDeps } from '../take-steps.ts';
 import { listSoundDevices } from './resolve-instance.ts';
 
 /**
- * An instance whose spec cannot be carried out keeps the devices that it has. Its network follows the spec all the same, and
- * lends an address that was given up to a neighbour. So nat that is not asked for any more ends before anything can fail.
+ * Removes outdated NAT proxies before any step can fail. An instance whose spec cannot be applied keeps its
+ * devices, but its network still follows the spec, and may lease a released address to another instance.
  */
 export async function endStaleNat(deps: TakeStepsDeps, pass: Pass, signal: AbortSignal): Promise<void> {
   const { hostName: name, observed, stored, world } = pass;

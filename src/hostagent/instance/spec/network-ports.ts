@@ -14,7 +14,7 @@ import type { InstanceInformers } from '../instance-tools.ts';
 import type { StrayList } from '../strays/stray-list.ts';
 import { shouldRun } from '../../../api/instance/should-run.ts';
 
-/** What DHCP and DNS of a network have to know of the instances on this host, strays that run included. */
+/** Returns the NICs that a network's DHCP and DNS must know: those of this host's instances, including running strays. */
 export function listNetworkHosts(
   network: Network,
   {
@@ -28,7 +28,7 @@ export function listNetworkHosts(
 ): readonly NetworkHost[] {
   return [...instances.list(), ...strays.listRunning()].flatMap((instance) => {
     const { namespace = 'default' } = instance.metadata;
-    // Also while a profile is missing: what the network takes back has to reach the NIC.
+    // Works even while a profile is missing, so that a grant that the network revokes still reaches the NIC.
     const { devices } = expandPresent(instance, (name) => profiles.get(formatKey({ namespace, name })));
     return [...devices].flatMap(([device, { nic }]) => {
       if (nic?.network !== network.metadata.name) return [];
@@ -38,7 +38,7 @@ export function listNetworkHosts(
   });
 }
 
-/** The network of a port here that holds something else than before: its NIC may be in use. */
+/** Returns the network of a local port whose allocation has changed, because its NIC may be in use. */
 export function listConcernedNetworks(
   { before, after }: InformerChange<NetworkPort>,
   memberName: string,
@@ -54,8 +54,8 @@ export function listConcernedNetworks(
 }
 
 /**
- * Whether the networks of this host have to go through all their interfaces again. Not for a launch, a start or a stop: an
- * instance enters its own interfaces before it starts.
+ * Whether this host's networks must reconcile all their NICs again. A launch, start or stop does not require
+ * that, because an instance registers its own NICs before it starts.
  */
 export function concernsNetworks({ before, after }: InformerChange<Instance>): boolean {
   if (after === undefined) return true;
@@ -70,7 +70,7 @@ export function concernsNetworks({ before, after }: InformerChange<Instance>): b
   return !isDeepStrictEqual(wiringOf(before), wiringOf(after));
 }
 
-/** Whether any instance that is up on this host has an interface on the bridge, whoever knows of it. */
+/** Whether any running instance on this host has a NIC on the bridge, including instances that the API does not know. */
 export async function hasPortsOn(
   driver: Pick<InstanceDriver, 'list' | 'observe'>,
   bridge: string,

@@ -16,7 +16,7 @@ import { formatOrders, planLaunch, type Launch } from './plan-launch.ts';
 
 const launchProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-launch');
 
-/** Undefined for a container that boots its init. */
+/** Returns undefined for a container that boots an init. */
 export async function findLaunch(
   commands: CommandRunner,
   spec: InstanceSpec,
@@ -25,7 +25,10 @@ export async function findLaunch(
   return planLaunch(await readApplication(commands, spec.rootfs, signal), spec);
 }
 
-/** Root of the container may have put anything there: a link to a file of the host, a pipe, a terabyte. */
+/**
+ * Reads the file defensively, because the container's root could have made it a symlink to a host file, a pipe
+ * or a huge file.
+ */
 async function readApplication(
   commands: CommandRunner,
   rootfs: string,
@@ -40,12 +43,12 @@ async function readApplication(
   try {
     return text === undefined ? undefined : parseApplication(JSON.parse(text));
   } catch {
-    // Why is not told: whoever may read the status need not be allowed to read the disk.
+    // The parse error is omitted, because a user who may read the status need not be allowed to read the disk.
     throw new HostError('NotSupported', `reading /${applicationFile}: it is damaged; rebuild the instance`);
   }
 }
 
-/** Writes the orders beside the container, and answers what it is lent to carry them out: all of it read-only. */
+/** Writes the launcher's input files beside the container, and returns the read-only mounts of those files and the helpers. */
 export async function prepareLaunch(
   directory: string,
   launch: Launch,
@@ -65,7 +68,7 @@ export async function prepareLaunch(
     launch: formatOrders(launch, nics, volumes),
     network: networkScript,
     ...formatNameFiles(application),
-    // Unless the instance says otherwise, any user may listen on any port, as in Docker.
+    // As in Docker, any user may listen on any port, unless the instance sets this sysctl itself.
     ...('net.ipv4.ip_unprivileged_port_start' in sysctl && { 'own-port-start': '' }),
   };
   for (const [name, text] of Object.entries(files)) await writeFile(join(orders, name), text);
@@ -84,7 +87,7 @@ export async function prepareLaunch(
   return { application: [lend(launchProgram, 'launch'), lend(busybox, 'busybox'), lend(orders, 'orders')] };
 }
 
-/** What the network script adds to /etc/hosts and /etc/resolv.conf. */
+/** Returns the entries that the network script adds to /etc/hosts and /etc/resolv.conf. */
 function formatNameFiles({
   extraHosts = [],
   nameServers = [],

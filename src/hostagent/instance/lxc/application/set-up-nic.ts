@@ -10,10 +10,13 @@ interface NicDeps {
   readonly directory: string;
 }
 
-// The DHCP client goes on in the background after five seconds.
+// The DHCP client moves to the background after five seconds.
 const longestMs = 10_000;
 
-/** No init in an application container hears of a new NIC. What its root has made of the container may keep this from working. */
+/**
+ * Configures a hot-plugged NIC, which no init does in an application container. Changes by the container's root
+ * may break this.
+ */
 export async function setUpNic(
   { clock, directory, sessions }: NicDeps,
   name: string,
@@ -32,6 +35,6 @@ export async function setUpNic(
     for (const output of [session.stdout, session.stderr]) output.resume();
     await session.ended;
   } catch {
-    signal.throwIfAborted(); // The NIC is there all the same, and is set up at the next start.
+    signal.throwIfAborted(); // The NIC is still attached, and is configured at the next start.
   }
 }

@@ -11,8 +11,8 @@ export interface CpuBalancerDeps {
 }
 
 /**
- * Pins each container that has `resources.cpus` to that many CPUs, as LXD does. `nproc` and most runtimes size themselves by
- * the CPU affinity and do not see a quota. The cgroups are the only record of who has which CPUs.
+ * Pins each container that has `resources.cpus` to that many CPUs, as LXD does. `nproc` and most runtimes size
+ * themselves by the CPU affinity and do not see a quota. The assignments are recorded only in the cgroups.
  */
 export class CpuBalancer {
   readonly #deps: CpuBalancerDeps;
@@ -77,7 +77,8 @@ export class CpuBalancer {
     for (const { name, current } of running) {
       const cpus = plan.get(name)?.join();
       if (cpus === undefined || cpus === current.join()) continue;
-      // It may have just stopped. And cgroup v1 refuses to take away CPUs that a nested cgroup has.
+      // Errors are ignored: the container may have just stopped, and cgroup v1 refuses to remove CPUs that a
+      // nested cgroup uses.
       await pinCpus(await this.#deps.listCgroups(name), cpus).catch(() => undefined);
     }
   }
@@ -98,7 +99,7 @@ export class CpuBalancer {
     return [...this.#reserved].map(([name, current]) => ({ name, current }));
   }
 
-  /** Undefined if the user has chosen the CPUs, or the container may use all. */
+  /** Returns the number of CPUs to pin. Undefined if the user has chosen the CPUs, or the container may use all of them. */
   #countOf({ cpuCount = Infinity, cpuSet }: InstanceLimits): number | undefined {
     const count = Math.ceil(cpuCount);
     return cpuSet === undefined && count < this.#available.length ? count : undefined;

@@ -23,7 +23,7 @@ export function planCpus(
   };
   const movable = claims.flatMap(({ name, current, count }) => {
     const usable = current.filter((cpu) => available.includes(cpu));
-    // One that is not pinned yet has all CPUs, and no preference among them.
+    // A container that is not pinned yet has all CPUs, and no preference among them.
     const held = count !== undefined && usable.length === available.length ? [] : usable;
     add(held, 1);
     return count === undefined ? [] : [{ name, held, count }];
@@ -45,7 +45,7 @@ export function planCpus(
   return plan;
 }
 
-/** Breaks ties by the name, so that members that share a machine do not all begin with CPU 0. */
+/** Breaks ties by the name, so that members that share a host do not all begin with CPU 0. */
 function rotate(cpus: readonly number[], name: string): readonly number[] {
   const start = Number.parseInt(sha256Hex(name).slice(0, 6), 16) % cpus.length;
   return [...cpus.slice(start), ...cpus.slice(0, start)];

@@ -22,7 +22,7 @@ export function answerGuest(method: string, url: string, { data, seed }: GuestVi
   if (data === undefined) return text('not authorized\n', 403);
   if (method !== 'GET') return text('the guest API is read-only\n', 405);
   const path = decodePath(url);
-  // The seed decides, so that cloud-init sees the same instance through either of its data sources.
+  // The seed takes precedence, so that cloud-init sees the same instance through either of its data sources.
   const fromSeed = Object.entries(seed).filter(([file]) => seedKeys.includes(file));
   const config = new Map([
     ...Object.entries(data.config),

@@ -6,7 +6,7 @@ import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
 import { InputStore } from '../../backend/input-store.ts';
 import type { CloudSeed } from '../../driver.ts';
 
-/** What the socket needs of a run, also after a restart of musterd. */
+/** The facts about a run that the socket needs. They are stored, so that they survive a restart of musterd. */
 export interface GuestRun {
   /** The host ID of the container's root. */
   readonly owner: number;
@@ -17,7 +17,9 @@ export interface GuestRun {
 export const socketDirectory = 'guest';
 const runFile = 'guest.json';
 
-/** Returns the mounts of the socket's directory. A directory, because the socket is replaced when musterd restarts. */
+/**
+ * Returns the mounts of the socket's directory. The socket itself is not mounted, because musterd replaces it on a restart.
+ */
 export async function prepareGuestSocket(
   directory: string,
   seedDirectory: string,
@@ -37,5 +39,5 @@ export async function prepareGuestSocket(
 export async function readGuestRun(directory: string): Promise<GuestRun> {
   const onTmpfs = join(new InputStore(directory).directory, runFile);
   const file = (await isThere(onTmpfs)) ? onTmpfs : join(directory, runFile);
-  return JSON.parse(await readFile(file, 'utf8')) as GuestRun; // written above
+  return JSON.parse(await readFile(file, 'utf8')) as GuestRun; // this module wrote the file
 }

@@ -6,7 +6,7 @@ import type { CommandRunner } from '../../../exec/command.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import type { KernelSpec } from '../../driver.ts';
 
-/** Loads a container's kernel modules, and then sets its sysctls of the whole host. Neither is undone when it stops. */
+/** Loads a container's kernel modules, and then sets its host-wide sysctls. Neither is undone when it stops. */
 export async function prepareHost(
   commands: CommandRunner,
   { kernelModules = [], sysctl = {} }: KernelSpec,

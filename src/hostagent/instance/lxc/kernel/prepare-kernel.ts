@@ -25,7 +25,7 @@ export interface KernelPlaces {
   readonly interception?: { readonly profile: string; readonly socket: string };
 }
 
-/** Writes the files, into the container's directory. */
+/** Writes the hook and the seccomp profile into the container's directory. */
 export async function prepareKernel(
   directory: string,
   { intercepted, sysctl = {} }: KernelSpec,

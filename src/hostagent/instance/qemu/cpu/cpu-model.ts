@@ -5,7 +5,7 @@ export type Accelerator = 'kvm' | 'tcg';
 /** The host's CPU as QEMU gives it to a guest. Unlike /proc/cpuinfo, it has no flags that only the kernel defines. */
 export interface ExpandedCpu {
   readonly vendor: string;
-  /** The features that are on. */
+  /** The enabled features. */
   readonly flags: readonly string[];
   readonly numbers: Readonly<Record<string, number>>;
 }
@@ -15,7 +15,7 @@ export interface CpuChoice {
   /** A named model, with its flags as `,NAME=on`. */
   readonly baseline?: string | undefined;
   readonly isNesting?: boolean | undefined;
-  /** This host's CPU, with nesting as it is asked for. */
+  /** This host's CPU, with nesting as requested. */
   readonly own?: ExpandedCpu | undefined;
   /** For a VM that continues from its memory: the CPU that it booted with, if that was recorded. */
   readonly resumed?: { readonly cpu?: ExpandedCpu | undefined } | undefined;
@@ -28,18 +28,18 @@ const mostFlags = 1_000;
 
 /** Returns the value of `-cpu`. */
 export function describeCpu({ accelerator, baseline, isNesting = false, own, resumed }: CpuChoice): string {
-  // Without `enforce`, QEMU leaves out what the host lacks, also under a guest that is using it.
+  // Without `enforce`, QEMU silently drops the features that the host lacks, even if the guest is using them.
   if (accelerator === 'tcg') return baseline === undefined ? 'Westmere' : `${baseline},enforce`;
   const nesting = nestingFlags.map(
     (flag) => `${flag}=${isNesting && own?.flags.includes(flag) ? 'on' : 'off'}`,
   );
   if (baseline !== undefined) return [baseline, ...nesting, 'enforce'].join(',');
-  // An earlier release has booted it, with all of the host's features.
+  // An earlier release booted this VM, with all of the host's features.
   if (resumed !== undefined && resumed.cpu === undefined) return 'host';
   return ['host', ...nesting, ...(resumed?.cpu && own ? reduceTo(resumed.cpu, own) : [])].join(',');
 }
 
-/** A guest must not see new features on a richer member, or it could not move back. */
+/** Hides the features that the VM did not boot with. If the guest used them, it could not move back. */
 function reduceTo(booted: ExpandedCpu, own: ExpandedCpu): readonly string[] {
   return [
     ...own.flags.filter((flag) => !booted.flags.includes(flag)).map((flag) => `${flag}=off`),
@@ -47,14 +47,14 @@ function reduceTo(booted: ExpandedCpu, own: ExpandedCpu): readonly string[] {
   ];
 }
 
-/** Returns what a guest that booted with one CPU would miss on the other. */
+/** Returns the features of the `booted` CPU that `own` lacks, or the vendor if that differs. */
 export function listLacking(booted: ExpandedCpu, own: ExpandedCpu): readonly string[] {
   return booted.vendor === own.vendor
     ? booted.flags.filter((flag) => !own.flags.includes(flag))
     : [booted.vendor];
 }
 
-/** Reads the lines that QMP has answered to a static `query-cpu-model-expansion`. */
+/** Parses QMP's response to a static `query-cpu-model-expansion`. */
 export function parseExpansion(output: string): ExpandedCpu | undefined {
   const properties = output
     .split('\n')

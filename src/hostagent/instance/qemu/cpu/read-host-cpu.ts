@@ -6,10 +6,10 @@ import { nestingFlags, parseExpansion, type Accelerator, type ExpandedCpu } from
 
 const nobody = 65_534;
 const answerMs = 15_000;
-/** What QEMU gives an emulated CPU, and any named model. */
+/** The number of address bits that QEMU gives an emulated CPU, and any named model. */
 const usualAddressBits = 40;
 
-/** Asks QEMU what it can give a guest here. Undefined if it does not say. */
+/** Asks QEMU which CPU features it can give a guest on this host. Returns undefined if the query fails. */
 export async function expandHostCpu(
   commands: CommandRunner,
   { accelerator, isNesting }: { readonly accelerator: Accelerator; readonly isNesting: boolean },

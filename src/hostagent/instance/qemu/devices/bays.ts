@@ -3,13 +3,13 @@ import type { DeviceSpec } from '../../../device/driver.ts';
 import type { InstanceSpec } from '../../driver.ts';
 import { assignSlots, type Slots } from '../machine-shape.ts';
 
-/** Where the devices of the member are in a machine: at a SCSI target, or in a PCI port. */
+/** The positions of host devices in a VM: a SCSI target or a PCI port. */
 export type Bays = Readonly<Record<'cards' | 'drives', Slots>>;
 
-// The firmware looks at 32 targets, and each port makes every boot longer.
+// The firmware scans 32 SCSI targets, and each PCI port makes every boot longer.
 export const bayCounts = { drives: 32, cards: 8 } as const;
 
-/** All USB devices share this card, which stays until the machine stops. */
+/** All USB devices share this controller, which stays until the VM stops. */
 export const usbController = 'usb';
 
 export function assignBays(
@@ -49,7 +49,7 @@ export function portOf({ cards }: Bays, id: string): string {
   return `card${cards.indexOf(id)}`;
 }
 
-/** The firmware tries the lowest first. */
+/** The firmware tries the lowest index first. */
 export function bootIndexOf({ machine }: Pick<InstanceSpec, 'machine'>, id: string, slot = 0): number {
   const order = machine?.bootOrder ?? ['root'];
   return order.includes(id) ? order.indexOf(id) : order.length + slot;

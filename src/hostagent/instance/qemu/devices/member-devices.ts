@@ -10,14 +10,14 @@ import { plugDrive, plugVolume, unplugDrive } from './plug-drive.ts';
 import { plugDirectory, unplugDirectory } from './plug-directory.ts';
 import { endHelper, isPlugged, removeDevice, startHelper, toQemuId, type Plugging } from './plugging.ts';
 
-/** Something of the member that a machine has. It is plugged in the same way before the first instruction and after it. */
+/** A host resource that is attached to a VM. It is plugged in the same way before the boot and while the VM runs. */
 type MemberDevice = Exclude<DeviceSpec, NicSpec | TpmSpec>;
 
 export function isOfMember(device: DeviceSpec): device is MemberDevice {
   return device.type !== 'nic' && device.type !== 'tpm';
 }
 
-/** Into a QEMU that has not run its guest yet. */
+/** Plugs the host devices into a QEMU that has not run its guest yet. */
 export async function plugAtStart(
   tools: MachineTools,
   start: MachineStart,
@@ -27,11 +27,11 @@ export async function plugAtStart(
   if (devices.length === 0) return;
   const plugging = await prepare(tools, start);
   for (const device of devices) await plug(plugging, device, signal);
-  // The firmware is told the boot order at a reset. Saved memory comes with none of these devices.
+  // The firmware receives the boot order only at a reset. A VM with saved memory has none of these devices.
   if (devices.some(({ type }) => type !== 'proxy')) await tools.monitor.ask('system_reset', {}, signal);
 }
 
-/** Into a QEMU that waits for the memory of one that had them in these bays. */
+/** Plugs the drives into a QEMU that waits for incoming memory, in the bays that they had on the source. */
 export async function plugDrivesAt(
   tools: MachineTools,
   start: MachineStart,
@@ -44,13 +44,13 @@ export async function plugDrivesAt(
   for (const device of start.spec.devices) if (device.type === 'drive') await plug(plugging, device, signal);
 }
 
-/** Undefined if no volume is attached as a drive. */
+/** Returns undefined if no volume is attached as a drive. */
 export async function readDriveBays(tools: MachineTools, { spec }: MachineStart): Promise<Slots | undefined> {
   if (spec.devices.every(({ type }) => type !== 'drive')) return undefined;
   return (await createRecordStore<Bays>(tools.home).get('bays'))?.drives;
 }
 
-/** `start` has the device already. */
+/** `start` must already include the device. */
 export async function plugMemberDevice(
   tools: MachineTools,
   start: MachineStart,
@@ -72,7 +72,7 @@ export function unplugMemberDevice(
 
 async function prepare(tools: MachineTools, start: MachineStart): Promise<Plugging> {
   const records = createRecordStore<Bays>(tools.home);
-  // A record that cannot be read costs the order of the devices, and not the start.
+  // An unreadable record only loses the order of the devices, and does not fail the start.
   const bays = assignBays(
     await records.get('bays').catch(() => undefined),
     start.spec.devices,

@@ -11,7 +11,7 @@ import type { MachineTools } from '../machine-tools.ts';
 import { portOf } from './bays.ts';
 import { awaitRelease, endHelper, isPlugged, removeDevice, startHelper, type Plugging } from './plugging.ts';
 
-/** The package of that name, and else what QEMU brought until 7.2. */
+/** The program of the virtiofsd package, and as a fallback the one that QEMU shipped up to 7.2. */
 const servers = [
   [
     '/usr/libexec/virtiofsd',
@@ -50,13 +50,13 @@ export async function plugDirectory(
   }
 }
 
-/** The guest has to let go of the card. It loses the files whether it does or not. */
+/** The guest must release the PCI device. It loses access to the files even if it does not. */
 export async function unplugDirectory(
   tools: MachineTools,
   { id, isCutOff }: DirectorySpec,
   signal: AbortSignal,
 ): Promise<void> {
-  // One that never does must not hold a worker at each further try.
+  // Retries do not wait, so that a guest that never releases the device does not block a worker each time.
   await removeDevice(tools, id, signal, isCutOff ? 0 : undefined).finally(() => endHelper(tools, id, signal));
   await disconnect(tools, id, signal);
 }

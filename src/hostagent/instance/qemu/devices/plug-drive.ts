@@ -15,7 +15,7 @@ import { bootIndexOf, countSataBays } from './bays.ts';
 import { awaitRelease, isPlugged, removeDevice, toQemuId, type Plugging } from './plugging.ts';
 import { ejectCd, findSataDrive, insertCd } from './sata-media.ts';
 
-/** A raw file or a block device of this host. QEMU gets it as a descriptor, so neither its place nor its owner matters. */
+/** A raw file or a block device of this host. QEMU gets it as a descriptor, so neither its path nor its owner matters. */
 interface Drive extends Partial<DriveSpec> {
   readonly id: string;
   readonly name: string;
@@ -36,7 +36,7 @@ export async function plugVolume(tools: Plugging, volume: DriveSpec, signal: Abo
   await plugDrive(tools, { ...volume, ...place }, signal);
 }
 
-/** Of one that is there, the guest is told the new size. */
+/** If the drive is already attached, only notifies the guest of its new size. */
 export async function plugDrive(tools: Plugging, drive: Drive, signal: AbortSignal): Promise<void> {
   const { bays, monitor, start } = tools;
   const id = toQemuId(drive.id);
@@ -61,7 +61,7 @@ export async function plugDrive(tools: Plugging, drive: Drive, signal: AbortSign
   }
 }
 
-/** SCSI does not ask the guest. */
+/** A SCSI unplug needs no cooperation from the guest. */
 export async function unplugDrive(tools: MachineTools, id: string, signal: AbortSignal): Promise<void> {
   const sataDrive = await findSataDrive(tools.monitor, id, signal);
   if (sataDrive === undefined) await removeDevice(tools, id, signal);
@@ -98,7 +98,7 @@ async function openDrive(
     });
 }
 
-/** QEMU lets go of the file a moment after the device. */
+/** QEMU releases the file shortly after the device. */
 function closeDrive(tools: MachineTools, id: string, signal: AbortSignal): Promise<void> {
   const isHeld = async (): Promise<boolean> => {
     await tools.monitor.ask('blockdev-del', { 'node-name': id }, signal).catch(ignoreRefusal);
@@ -112,7 +112,7 @@ async function announceSize(
   { id, isReadOnly, sizeBytes: size }: Drive,
   signal: AbortSignal,
 ): Promise<void> {
-  // QEMU resizes nothing that it cannot write, and would cut off a disk that is larger.
+  // QEMU cannot resize a read-only disk, and would truncate a disk that is already larger.
   if (size === undefined || isReadOnly === true || size <= ((await readBytes(tools, id, signal)) ?? size))
     return;
   await tools.monitor.ask('block_resize', { 'node-name': id, size }, signal);

@@ -10,7 +10,7 @@ import type { MachineTools } from '../machine-tools.ts';
 import type { Monitor } from '../monitor.ts';
 import { isPlugged, removeDevice } from './plugging.ts';
 
-// Linux looks at a lost carrier once a second.
+// Linux processes a loss of carrier at most once a second.
 const cableMs = 1_100;
 const releaseMs = 3_000;
 const mostDescriptors = 8;
@@ -33,7 +33,10 @@ export async function plugNic(
   await connectTap(tools, nic, signal);
 }
 
-/** What the guest may send is settled before anybody hears it; without rules it is not attached. */
+/**
+ * Loads the port's rules before connecting the tap, so that no unfiltered packet is sent. If that fails, the tap
+ * stays detached.
+ */
 export async function connectTap(
   { commands, portsDirectory }: MachineTools,
   { id, bridge, mtu, isIsolated, queueLength }: NicSpec,
@@ -58,7 +61,7 @@ export async function connectTap(
     await commands.run({ program: 'ip', args: ['link', 'set', 'dev', id, ...words] }, signal);
 }
 
-/** Each member has a bridge and a DHCP server of its own. This has a guest that has moved here ask for its address again. */
+/** Toggles the link, so that a guest that has moved here repeats DHCP. Each member has its own bridge and DHCP server. */
 export async function replugCable(
   { clock, monitor }: MachineTools,
   name: string,
@@ -69,7 +72,7 @@ export async function replugCable(
   await monitor.ask('set_link', { name, up: true }, signal);
 }
 
-/** The guest has to let go of the NIC. It loses the network at once, whether it does or not. */
+/** The guest must release the NIC. It loses the network at once, even if it does not. */
 export async function unplugNic(tools: MachineTools, id: string, signal: AbortSignal): Promise<void> {
   await dropTap(tools.monitor, id, signal);
   await tools.commands.run(portUndoCommand(tools.portsDirectory, id), signal);
@@ -82,7 +85,7 @@ async function dropTap(monitor: Monitor, id: string, signal: AbortSignal): Promi
     await monitor.ask('closefd', { fdname }, signal).catch(ignoreRefusal);
 }
 
-/** As `hand_over_tap` of muster-vm names them. */
+/** Returns the names that muster-vm's `hand_over_tap` gives to the descriptors. */
 function nameDescriptors(id: string, length: number): readonly string[] {
   return Array.from({ length }, (_, index) => (index === 0 ? id : `${id}.${index}`));
 }

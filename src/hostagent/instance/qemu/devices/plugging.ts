@@ -15,7 +15,7 @@ export interface Plugging extends MachineTools {
 const releaseMs = 10_000;
 const releaseCheckMs = 100;
 
-/** The id of a node that was found on the host is its path. */
+/** A discovered device node has its path as its ID, which QEMU does not accept, so it is hashed. */
 export function toQemuId(id: string): string {
   return /^\w+$/.test(id) ? id : `node${sha256Hex(id).slice(0, 12)}`;
 }
@@ -48,7 +48,7 @@ export async function awaitRelease(
   }
 }
 
-/** See `native/muster-vm/helper.c`. It takes the place of one with the same id. */
+/** Starts a helper process, replacing any with the same ID. See `native/muster-vm/helper.c`. */
 export function startHelper(
   { commands, home, start }: Plugging,
   id: string,

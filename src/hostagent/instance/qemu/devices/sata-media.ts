@@ -24,7 +24,7 @@ export async function insertCd(
   await monitor.ask('blockdev-close-tray', { id }, signal);
 }
 
-/** Also if the guest has locked the tray. */
+/** Ejects the CD even if the guest has locked the tray. */
 export async function ejectCd(monitor: Monitor, id: string, signal: AbortSignal): Promise<void> {
   await setBootIndex(monitor, id, -1, signal);
   await monitor.ask('eject', { id, force: true }, signal);

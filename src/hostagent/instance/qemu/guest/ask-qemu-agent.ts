@@ -4,12 +4,13 @@ import { isJsonObject } from '../../../../base/json-object.ts';
 import { HostError } from '../../../exec/host-error.ts';
 
 const mostBytes = 256 * 1024;
-// Or a guest that sends byte by byte would have all of it searched again for each.
+// The whole buffer is searched after each chunk, which a guest could exploit by sending one byte at a time.
 const mostChunks = 256;
 
 /**
- * One command to qemu-guest-agent, after which the connection is closed. The port may hold the rest of an earlier exchange, and keeps
- * what nobody reads: so the command is sent only once the agent has repeated a number. The byte 0xff starts both sides afresh.
+ * Sends one command to qemu-guest-agent, and then closes the connection. The port may hold the rest of an
+ * earlier exchange, and buffers unread data, so the command is sent only after the agent has echoed a random ID.
+ * The byte 0xff resets both sides.
  */
 export async function askQemuAgent(socket: Duplex, execute: string): Promise<unknown> {
   const id = randomInt(2 ** 31);

@@ -12,10 +12,10 @@ import { GuestSession, type GuestProgram } from './guest-session.ts';
 import { parseGuestUsage, type GuestUsage } from './parse-guest-usage.ts';
 
 const greetingMs = 8_000;
-// For an agent that was there: the guest may only be busy.
+// The timeout for an agent that has responded before. It is long, because the guest may only be busy.
 const answerMs = 30_000;
 const greetingCheckMs = 50;
-// A pass waits for these, and holds one of few workers meanwhile.
+// These timeouts are short, because a reconcile waits for them and holds one of few workers.
 const addressesMs = 300;
 const socketsMs = 3_000;
 const silentMs = 10_000;
@@ -26,9 +26,9 @@ const freezeMs = 20_000;
 // Listening sockets come first in the kernel's tables.
 const mostTableBytes = 256 * 1024;
 
-/** What can be asked of the agent in one machine, if it has one. */
+/** The client for Muster's guest agent in one VM, which may not have one. */
 export class GuestAgent {
-  /** Called when an agent answers: after each boot, and each start of musterd. */
+  /** Called when the agent first responds: after each boot of the guest, and after each start of musterd. */
   onUp: (() => void) | undefined;
   readonly #clock: Clock;
   readonly #home: string;
@@ -42,7 +42,7 @@ export class GuestAgent {
     this.#home = home;
   }
 
-  /** It has long owed its addresses: it has ended or hangs, or the machine is paused. */
+  /** Whether an address request has long been unanswered: the agent has exited or hangs, or the VM is paused. */
   get isSilent(): boolean {
     return this.#clock.monotonicMs() - (this.#askedAtMs ?? Infinity) > silentMs;
   }
@@ -63,7 +63,7 @@ export class GuestAgent {
     }
   }
 
-  /** Only through an agent that is there now: a later one may be that of the next start. */
+  /** Uses only an agent that is up now, because one that appears later may belong to the next start. */
   async powerOff(): Promise<void> {
     const link = await this.#connect();
     if (link?.isUp !== true || this.#isPoweringOff) return;
@@ -74,7 +74,7 @@ export class GuestAgent {
       { words: ['poweroff'], environment: usualEnvironment },
       deadline.signal,
     );
-    // It ends with the machine, or the machine is killed when its time is over.
+    // The session ends with the VM. If it fails, the VM is killed after the grace period.
     await session.ended.catch(() => undefined);
     this.#isPoweringOff = false;
   }
@@ -108,7 +108,7 @@ export class GuestAgent {
     }
   }
 
-  /** The agent's lines; of a slow guest those that it said last. Undefined without an agent. */
+  /** Returns the agent's address lines, or the previous ones if the guest is slow. Undefined without an agent. */
   async readAddresses(): Promise<string | undefined> {
     const link = await this.#connect();
     if (link?.isUp !== true) return (this.#addresses = undefined);
@@ -134,11 +134,11 @@ export class GuestAgent {
     return (await this.#readTcpTables()).some((table) => hasListener(table, port));
   }
 
-  /** Undefined without an agent, or if a table is too long to be read completely. */
+  /** Returns undefined without an agent, or if a table is too long to be read completely. */
   async readTcpSockets(): Promise<string | undefined> {
     const tables = await this.#readTcpTables();
     const [ipv4 = ''] = tables;
-    // The description of the file is cut off, so a truncated table may be a little shorter than the limit.
+    // The file's header is stripped, so a truncated table may be slightly shorter than the limit.
     return ipv4 === '' || tables.some(({ length }) => length > mostTableBytes / 2)
       ? undefined
       : tables.join('');
@@ -153,7 +153,7 @@ export class GuestAgent {
     );
   }
 
-  /** Undefined without an agent that answers in time. */
+  /** Returns undefined unless an agent responds in time. */
   async readUsage(sizeBytes: number): Promise<GuestUsage | undefined> {
     const link = await this.#connect();
     if (link?.isUp !== true) return undefined;
@@ -162,7 +162,7 @@ export class GuestAgent {
     return parseGuestUsage(...(await Promise.all([read('/proc/meminfo'), read('/proc/loadavg')])), sizeBytes);
   }
 
-  /** The port does not tell that an agent has ended, and a session with it would wait for ever. */
+  /** Pings the agent. The port does not signal that the agent has exited, and a session would then wait forever. */
   async #answers(link: GuestLink, signal: AbortSignal): Promise<boolean> {
     using deadline = createDeadline(this.#clock, answerMs, 'asking the guest agent', signal);
     const { promise, resolve, reject } = Promise.withResolvers<true>();
@@ -177,7 +177,7 @@ export class GuestAgent {
       .finally(() => channel.close());
   }
 
-  /** One after the other: the port takes a single connection. */
+  /** Connection attempts are serialized, because the port accepts only one connection. */
   #connect(): Promise<GuestLink | undefined> {
     this.#link = this.#link.then(async (known) => {
       if (known?.isClosed === false) return known;
@@ -196,6 +196,6 @@ async function readStart(link: GuestLink, path: string, signal: AbortSignal): Pr
     if (text.length > mostTableBytes) break;
   }
   session.stdin.destroy();
-  // A description of the file comes first.
+  // Strips the header with the file's attributes.
   return text.slice(text.indexOf('\0') + 1);
 }

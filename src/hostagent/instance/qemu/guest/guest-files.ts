@@ -34,7 +34,7 @@ export class GuestFiles {
     return this.#findDue() === undefined ? {} : { pendingFiles: { failure: this.#failure } };
   }
 
-  /** `paths` are those of the start. One that `directories` lacks is emptied. */
+  /** `paths` are the directories that the VM was started with. A path that `directories` lacks is emptied. */
   update(paths: readonly string[], directories: InputValues['directories']): void {
     this.#wanted = paths.map((path) => directories.find((one) => one.path === path) ?? { path, files: [] });
     void this.#deliver();
@@ -46,7 +46,7 @@ export class GuestFiles {
     this.repeat();
   }
 
-  /** The guest may have booted. */
+  /** Delivers all files again, because the guest may have rebooted. */
   repeat(): void {
     this.#delivered = new Map();
     this.#failure = undefined;
@@ -79,7 +79,7 @@ export class GuestFiles {
     this.#isBusy = false;
   }
 
-  /** The layout is that of a container's. Contents travel on standard input, and never in arguments. */
+  /** Uses the same layout as in a container. Contents travel on standard input, and never in arguments. */
   async #publish(path: string, files: readonly InputFile[]): Promise<void> {
     using deadline = createDeadline(this.#clock, deliveryMs, 'writing files in the guest');
     const [directory, generation] = [quoteForShell(path), nameGeneration(files)];

@@ -15,21 +15,22 @@ export interface GuestChannel {
   close(): void;
 }
 
-// As `native/muster-guest/guest.h` has them.
+// These must match `native/muster-guest/guest.h`.
 export const chunkBytes = 49_152;
 export const messageBytes = 4 * chunkBytes;
 
 const longestLine = 2 * chunkBytes;
 const mostUnsentBytes = 16 * 1024 * 1024;
 const mostUnsentMessages = 4_096;
-// How long a guest has to wait for what it has sent: many times what that takes of musterd, which serves everybody in one thread.
+// The delay that a guest is charged for its input. It is many times the processing time, because musterd has
+// only one thread.
 const priceMs = { read: 0.2, line: 0.2, byte: 1 / 2 ** 17, junk: 10, endlessLine: 1_000 };
 const creditMs = 200;
 const longestPauseMs = 5_000;
 
 /**
- * The host's end of the port that `native/muster-guest/main.c` describes. Root of the guest can write anything into it: all that is held
- * has a bound, and a guest that sends too much is not listened to for a while.
+ * The host's end of the port that `native/muster-guest/main.c` describes. The guest's root can write anything to
+ * it, so all buffers are bounded, and reading pauses for a while if a guest sends too much.
  */
 export class GuestLink {
   readonly #socket: Duplex;
@@ -52,7 +53,7 @@ export class GuestLink {
     this.#greet();
   }
 
-  /** Whether an agent has answered. It may have hung or ended since. */
+  /** Whether an agent has responded. It may have hung or exited since. */
   get isUp(): boolean {
     return this.#isUp;
   }

@@ -9,14 +9,14 @@ import type { GuestAgent } from './guest-agent.ts';
 const longestTag = 35;
 const scriptMs = 15_000;
 
-/** What the guest mounts: `muster.srv.www` for /srv/www, and a digest for a path that does not fit. */
+/** Returns the virtiofs tag that the guest mounts: `muster.srv.www` for /srv/www, or a digest if the path does not fit. */
 export function tagOf(path: string): string {
   const plain = `muster${path.replaceAll('/', '.')}`;
   if (/^[\w/-]+$/.test(path) && plain.length <= longestTag) return plain;
   return `muster-${sha256Hex(path).slice(0, 16)}`;
 }
 
-/** A script that mounts what is not mounted yet. The guest takes a moment to find a new card, hence `tries`. */
+/** Returns a script that adds the missing mounts. `tries` gives the guest time to detect a new PCI device. */
 export function describeMounts(devices: readonly DeviceSpec[], tries: number): string {
   const calls = devices
     .filter((device) => device.type === 'directory')
@@ -39,7 +39,10 @@ export function describeMounts(devices: readonly DeviceSpec[], tries: number): s
 ${calls.join('')}`;
 }
 
-/** Has the agent mount and unmount directories. A guest that cannot or will not holds up nothing for long, and tells its console. */
+/**
+ * Mounts and unmounts directories through the guest agent. A failure is logged to the guest's console, and
+ * blocks only briefly.
+ */
 export class GuestMounts {
   readonly #clock: Clock;
   readonly #agent: GuestAgent;
@@ -53,7 +56,7 @@ export class GuestMounts {
     this.#listDevices = listDevices;
   }
 
-  /** At most one waits, however often a guest says that its agent has started. */
+  /** At most one run is queued, however often a guest reports that its agent has started. */
   mountAll(): Promise<void> {
     if (this.#isDue) return this.#last;
     this.#isDue = true;

@@ -10,7 +10,7 @@ import {
   type GuestListener,
 } from './guest-link.ts';
 
-/** `isFiles` and `port` as in a `SessionCommand`. */
+/** `isFiles` and `port` have the same meaning as in `SessionCommand`. */
 export type GuestProgram = Partial<InstanceProgram> & { readonly isFiles?: true; readonly port?: number };
 
 /** A program that the guest's agent runs. */
@@ -34,13 +34,13 @@ export class GuestSession implements Session, GuestListener {
     const request = describeRequest(program);
     this.#channel = link.open(this);
     this.#channel.send('O', request);
-    const abort = (): void => this.fail(signal.reason as Error); // ours are errors
+    const abort = (): void => this.fail(signal.reason as Error); // abort reasons here are always Errors
     const forget = (): void => signal.removeEventListener('abort', abort);
     signal.addEventListener('abort', abort);
     this.ended.then(forget, forget);
     this.stdin.on('error', () => undefined);
     this.stdin.on('close', () => {
-      // Input that broke off must not be taken for a whole file.
+      // Interrupted input must not be mistaken for a complete file.
       if (!this.stdin.writableFinished)
         this.fail(new HostError('Unavailable', "the session's input was interrupted"));
     });
@@ -110,7 +110,7 @@ export class GuestSession implements Session, GuestListener {
   }
 }
 
-/** The fields of `native/muster-guest/program.c`. */
+/** Encodes the fields that `native/muster-guest/program.c` reads. */
 function describeRequest({
   isFiles,
   user = 0,

@@ -10,7 +10,7 @@ import type { InstanceAddress } from '../../driver.ts';
 
 const mostLines = 256;
 
-/** A guest names its interfaces as it likes: those that are ours are told by the names of their devices. */
+/** A guest chooses its own interface names, so NICs that Muster attached are reported under their device names instead. */
 export function parseGuestAddresses(lines: string, nics: readonly NicSpec[]): readonly InstanceAddress[] {
   return [...new Set(lines.split('\n'))].flatMap((line) => {
     const [, hwaddr, inside = '', address = ''] = /^(\S+) ([!-~]{1,15}) ([\da-f.:]+)$/.exec(line) ?? [];
@@ -20,7 +20,7 @@ export function parseGuestAddresses(lines: string, nics: readonly NicSpec[]): re
   });
 }
 
-/** What qemu-guest-agent says of its interfaces, as the lines of our own agent. */
+/** Converts qemu-guest-agent's interface list to the line format of Muster's agent. */
 export function toAddressLines(answer: unknown): string | undefined {
   if (!Array.isArray(answer)) return undefined;
   const records = (list: unknown) => (Array.isArray(list) ? list.filter(isJsonObject) : []);
@@ -35,7 +35,7 @@ export function toAddressLines(answer: unknown): string | undefined {
   return lines.slice(0, mostLines).join('\n');
 }
 
-/** What DHCP has lent to these NICs, as lines of its file. A line changes each time that the guest asks. */
+/** Returns the lines of the DHCP lease files for these NICs. A line changes each time the guest requests its lease. */
 export async function readLeaseLines(
   networksDirectory: string,
   nics: readonly NicSpec[],

@@ -2,7 +2,9 @@ import type { InstanceUsage } from '../../driver.ts';
 
 export type GuestUsage = Pick<InstanceUsage, 'memoryBytes' | 'memoryLimitBytes' | 'processCount'>;
 
-/** Of a guest's /proc/meminfo and /proc/loadavg. Undefined for what cannot be true of a machine of that size. */
+/**
+ * Parses a guest's /proc/meminfo and /proc/loadavg. Returns undefined for values that are impossible for a VM of that size.
+ */
 export function parseGuestUsage(meminfo: string, loadavg: string, sizeBytes: number): GuestUsage | undefined {
   const read = (name: string): number =>
     1024 * Number(new RegExp(`^${name}: +(\\d{1,12}) kB$`, 'm').exec(meminfo)?.[1]);

@@ -9,10 +9,10 @@ import { askQemuAgent } from './ask-qemu-agent.ts';
 import { toAddressLines } from './machine-addresses.ts';
 
 const answerMs = 20_000;
-// A pass waits for them, and holds one of few workers meanwhile.
+// This timeout is short, because a reconcile waits for the addresses and holds one of few workers.
 const addressesMs = 300;
 
-/** Undefined when nothing in the guest has the port open. */
+/** Returns undefined if no process in the guest has the port open. */
 type Connect = (signal: AbortSignal) => Promise<Duplex | undefined>;
 
 export async function connectQemuAgent(
@@ -25,7 +25,7 @@ export async function connectQemuAgent(
     : undefined;
 }
 
-/** The qemu-guest-agent that a guest may have, for as long as one QEMU lives. Nothing fails for its sake. */
+/** The client for a guest's optional qemu-guest-agent, for the lifetime of one QEMU. Its failures never fail an operation. */
 export class QemuAgent {
   readonly #clock: Clock;
   readonly #connect: Connect;
@@ -34,7 +34,10 @@ export class QemuAgent {
   #addresses: string | undefined;
   #isAsking = false;
   #snapshotCount = 0;
-  /** At first too: by a musterd that died, on the member that it came from, or when its memory was saved. */
+  /**
+   * Initially true: the guest may have been frozen by a musterd that crashed, on another member, or before its
+   * memory was saved.
+   */
   #mayBeFrozen = true;
 
   constructor(clock: Clock, connect: Connect) {
@@ -42,12 +45,12 @@ export class QemuAgent {
     this.#connect = connect;
   }
 
-  /** What was meant for this QEMU does not reach the next. */
+  /** Cancels pending commands, so that they do not reach the next QEMU. */
   end(): void {
     this.#ended.abort();
   }
 
-  /** As `GuestAgent` answers them. */
+  /** Returns the same format as `GuestAgent.readAddresses`. */
   async readAddresses(): Promise<string | undefined> {
     if (this.#isAsking) return this.#addresses;
     this.#isAsking = true;
@@ -58,19 +61,19 @@ export class QemuAgent {
     return await orAborted(asked, deadline.signal).catch(() => this.#addresses);
   }
 
-  /** An agent that obeys does not answer. */
+  /** Does not wait, because the agent sends no response to a successful shutdown. */
   requestShutdown(): void {
     this.#ask('guest-shutdown').catch(() => undefined);
   }
 
-  /** The guest writes out what it has cached, and then nothing until the work is done or `mostMs` are over. */
+  /** Flushes and freezes the guest's file systems until the work is done or `mostMs` have passed. */
   async whileFrozen<T>(mostMs: number, work: () => Promise<T>): Promise<T> {
     this.#snapshotCount += 1;
     await this.#ask('guest-fsfreeze-freeze').catch(() => undefined);
     using release = new DisposableStack();
     release.defer(() => {
       this.#snapshotCount -= 1;
-      // Also one that did not answer: it may just be late.
+      // A thaw follows even if the agent did not respond to the freeze, because it may only be late.
       this.#mayBeFrozen = true;
       this.ensureThawed();
     });
@@ -78,11 +81,11 @@ export class QemuAgent {
     return await work();
   }
 
-  /** For each look at a machine that runs: a thaw that has failed is tried again. */
+  /** Called on each observation of a running VM, so that a failed thaw is retried. */
   ensureThawed(): void {
     if (!this.#mayBeFrozen || this.#snapshotCount > 0) return;
     this.#mayBeFrozen = false;
-    // Asked first, because a thaw also ends a freeze that somebody inside has made without the agent.
+    // The status is checked first, because a thaw would also end a freeze that a user in the guest made without the agent.
     this.#inTurn(
       async (ask) => (await ask('guest-fsfreeze-status')) === 'frozen' && ask('guest-fsfreeze-thaw'),
     ).catch(() => (this.#mayBeFrozen = true));
@@ -92,7 +95,7 @@ export class QemuAgent {
     return this.#inTurn((ask) => ask(command));
   }
 
-  /** The port takes a single connection. */
+  /** The port accepts only one connection. */
   async #inTurn(work: (ask: (command: string) => Promise<unknown>) => Promise<unknown>): Promise<unknown> {
     using deadline = createDeadline(this.#clock, answerMs, 'asking qemu-guest-agent', this.#ended.signal);
     const ask = async (command: string): Promise<unknown> => {

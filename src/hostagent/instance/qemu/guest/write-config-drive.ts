@@ -36,7 +36,7 @@ else
 fi
 `;
 
-/** cloud-init runs a boothook early in every boot, and no setting of the user takes its place. */
+/** cloud-init runs a boothook early in every boot, and no user setting overrides it. */
 const boothook = `#cloud-boothook
 #!/bin/sh
 drive=$(mktemp -d)
@@ -44,7 +44,7 @@ mount -o ro LABEL=cidata "$drive" && sh "$drive/start-agent"
 umount "$drive" && rmdir "$drive"
 `;
 
-/** The read-only drive that has cloud-init's seed ("NoCloud") and the guest agent. Answers its path. */
+/** Writes the read-only drive with cloud-init's NoCloud seed and the guest agent, and returns its path. */
 export async function writeConfigDrive(
   commands: CommandRunner,
   home: string,
@@ -56,7 +56,7 @@ export async function writeConfigDrive(
   // The seed may have values of Secrets.
   const place = inputs === undefined ? home : store.directory;
   const [directory, drive] = [join(place, 'config'), join(place, guestFiles.config)];
-  // A machine has no other way to learn its name.
+  // A VM always gets a seed, because it has no other way to learn its host name.
   const cloudInit = withSeedInputs(
     spec.cloudInit ?? buildCloudSeed({ name: spec.hostname, uid: spec.uid }, {}),
     inputs?.seed,
@@ -92,11 +92,14 @@ export async function writeIso(
 ): Promise<void> {
   const args = ['-quiet', '-volid', label, '-joliet', '-rational-rock', '-graft-points', '-output', file];
   await commands.run({ program: 'genisoimage', args: [...args, ...sources] }, signal);
-  // For QEMU, in its jail. Only root can enter the directory.
+  // The jailed QEMU must be able to read it. Only root can enter the directory.
   await chmod(file, 0o644);
 }
 
-/** cloud-init tells what a plain part is by its first line; one that is MIME itself has its own headers. */
+/**
+ * Builds a multipart message. cloud-init detects a plain part's type by its first line, and a MIME part keeps
+ * its own headers.
+ */
 function joinParts(parts: readonly string[]): string {
   const boundary = sha256Hex(parts.join());
   const wrap = (part: string): string =>

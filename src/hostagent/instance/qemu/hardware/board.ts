@@ -18,7 +18,7 @@ export const firmware = {
   },
 } as const;
 
-// QEMU's package depends on the one that has these.
+// QEMU's package depends on the package with these files.
 const seabios = { code: '/usr/share/seabios/bios-256k.bin', vga: '/usr/share/seabios/vgabios-stdvga.bin' };
 
 /**
@@ -53,7 +53,7 @@ export function describeBoard(
   const mostCpus = Math.max(cpuCount, hotplugLimits.cpuCount);
   const onOff = (isOn: boolean): string => (isOn ? 'on' : 'off');
   return [
-    // That of the oldest supported QEMU, so that an upgrade changes nothing that the guest sees.
+    // The machine type of the oldest supported QEMU, so that an upgrade changes nothing that the guest sees.
     ...['-machine', `pc-q35-7.2,sata=${onOff(isWindows)},vmport=off,smm=${onOff(hasSecureBoot)}`],
     ...['-accel', accelerator === 'kvm' ? 'kvm' : 'tcg,tb-size=256'],
     ...['-cpu', [cpuOption, ...(isWindows && accelerator === 'kvm' ? enlightenments : [])].join(',')],

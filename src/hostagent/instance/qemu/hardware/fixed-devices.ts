@@ -4,7 +4,7 @@ import { bayCounts, bootIndexOf } from '../devices/bays.ts';
 import { describeVga } from './board.ts';
 import { countQueues, hasAgentLoader, isVersion1 } from './version.ts';
 
-/** Their names in QEMU's jail. */
+/** The file names in QEMU's jail. */
 export const guestFiles = { config: 'config.iso', loaderShare: 'loader', loaderCd: 'loader.iso' } as const;
 
 /** udev starts an image's agent loader when it finds one of these ports. No data goes through them. */
@@ -24,7 +24,7 @@ export function describePorts(count: number): readonly string[] {
   );
 }
 
-/** What a VM has regardless of its devices. It uses the drive `root` and the chardevs `agent` and `qga`. */
+/** Returns the devices that every VM has. They use the drive `root` and the chardevs `agent` and `qga`. */
 export function describeFixedDevices(spec: InstanceSpec): readonly string[] {
   const named = hasAgentLoader(spec) ? loaderPorts : [];
   const root = `drive=root,serial=root,bootindex=${bootIndexOf(spec, 'root')}`;
@@ -58,7 +58,7 @@ export function describeFixedDevices(spec: InstanceSpec): readonly string[] {
 const loaderMedia = [
   ...['-fsdev', `local,id=loader,path=/${guestFiles.loaderShare},security_model=none,readonly=on`],
   ...['-device', 'virtio-9p-pci,bus=port0,fsdev=loader,mount_tag=config'],
-  // After the attached drives, which so keep the first names.
+  // These come after the attached drives, so that those keep the first device names.
   ...loaderSerials.flatMap((serial, index) => [
     ...['-drive', `if=none,id=${serial},format=raw,readonly=on,file=/${guestFiles.loaderCd}`],
     '-device',
@@ -66,7 +66,7 @@ const loaderMedia = [
   ]),
 ];
 
-/** What Windows' installer has drivers for. SATA drives cannot be hot-plugged, so they are always there, and only their media change. */
+/** The devices that Windows' installer has drivers for. SATA drives cannot be hot-plugged, so only their media change. */
 const windowsDevices = toWords([
   ...Array.from({ length: mostSataDrives }, (_, port) => `ide-cd,id=cd${port},bus=ide.${port}`),
   'qemu-xhci,id=input,addr=7',

@@ -6,11 +6,11 @@ import { sizeOf } from '../machine-shape.ts';
 
 export interface MemorySettings {
   readonly hotplugMib?: number | undefined;
-  /** See `Layout`. With it, the VM waits for the memory of one that ran before. */
+  /** See `Layout`. If set, the VM waits for incoming memory. */
   readonly addedMib?: readonly number[] | undefined;
 }
 
-/** In bytes. Under TCG, QEMU before 9.0 loses writes in a live move if the size is a multiple of 256 KiB: see ADR 100. */
+/** Returns bytes. Under TCG, QEMU before 9.0 loses writes in a live move if the size is a multiple of 256 KiB: see ADR 100. */
 export function sizeMainMemory(mib: number, accelerator: Accelerator): number {
   return mib * mebibyte + (accelerator === 'tcg' ? 8192 : 0);
 }

@@ -32,7 +32,7 @@ export function listTapOptions({ queues, hasVhost }: TapSettings): readonly stri
   return [...(queues > 1 ? [`--queues=${queues}`] : []), ...(hasVhost ? ['--vhost'] : [])];
 }
 
-/** A tap has a descriptor for each queue, and then as many of vhost-net. */
+/** A tap has one descriptor per queue, followed by as many vhost-net descriptors. */
 export function countDescriptors({ queues, hasVhost }: TapSettings): number {
   return hasVhost ? 2 * queues : queues;
 }

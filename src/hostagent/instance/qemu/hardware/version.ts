@@ -19,7 +19,9 @@ export function hasAgentLoader(spec: Versioned): boolean {
   return !isVersion1(spec) && spec.machine?.isWindows !== true;
 }
 
-/** What the guest sees of these settings, for the comparison with saved memory. Empty for every VM of an earlier release. */
+/**
+ * Lists the settings that the guest can see, for the comparison with saved memory. Empty for every VM of an earlier release.
+ */
 export function listTraits({ machine }: Versioned): readonly string[] {
   return [
     ...(machine?.version === undefined ? [] : [`version ${machine.version}`]),

@@ -11,7 +11,7 @@ import { sendMachine } from './send-machine.ts';
 export class Departure {
   readonly #tools: MachineTools;
   #sending = new AbortController();
-  /** When a VM that a move has paused has waited long enough for the handover. */
+  /** The deadline for the handover of a VM that a move has paused. */
   #dueMs = Infinity;
   #sent: { readonly run: string | undefined; isWhole: boolean; isEnded: boolean } | undefined;
 
@@ -24,7 +24,7 @@ export class Departure {
     target: LiveTarget,
     signal: AbortSignal,
   ): AsyncGenerator<Buffer> {
-    // A move that was given up must not pause the VM later on.
+    // A move that was cancelled must not pause the VM later.
     const { signal: resumed } = (this.#sending = new AbortController());
     const run = await findRun();
     const { devices } = run.start.spec;
@@ -54,7 +54,7 @@ export class Departure {
     return this.#tools.clock.monotonicMs() > this.#dueMs;
   }
 
-  /** Nothing may resume the VM meanwhile. */
+  /** The caller must prevent the VM from being resumed meanwhile. */
   async endSent(run: string, signal: AbortSignal): Promise<void> {
     const sent = this.#sent;
     if (sent?.run !== run || !sent.isWhole || sent.isEnded || this.isOverdue()) return;
@@ -66,7 +66,7 @@ export class Departure {
     return this.#sent?.run === run && this.#sent.isEnded;
   }
 
-  /** For whatever lets the guest run, if only for a moment: what was sent is then out of date. */
+  /** Call this before the guest runs, however briefly, because the state that was sent is then outdated. */
   forget(): void {
     this.#sent = undefined;
   }

@@ -20,7 +20,7 @@ export interface Layout {
   readonly uid: string;
   /** A digest of the hardware that the guest sees. */
   readonly hardware: string;
-  /** The accelerator and, under KVM, the vendor and flags in /proc/cpuinfo. Those count only without `cpu`. */
+  /** The accelerator and, under KVM, the vendor and flags from /proc/cpuinfo. They are compared only if `cpu` is absent. */
   readonly features: readonly string[];
   /** The CPU baseline that the VM booted with. */
   readonly cpuModel?: string | undefined;
@@ -61,7 +61,7 @@ export async function readLayout(
   };
 }
 
-/** Those of a `cpuModel` are left out: QEMU itself refuses to start without them. */
+/** Omits the flags if a `cpuModel` is set, because QEMU itself refuses to start without that model's features. */
 export async function readFeatures(accelerator: Accelerator, cpuModel?: string): Promise<readonly string[]> {
   const cpus = accelerator === 'kvm' ? await readText('/proc/cpuinfo') : '';
   return [
@@ -89,7 +89,7 @@ export function digestHardware(spec: InstanceSpec): string {
   return sha256Hex(JSON.stringify(parts));
 }
 
-/** Why memory of this layout cannot go on under this definition, on a host with these features. */
+/** Returns why memory with this layout cannot be resumed under this spec on a host with these features, or undefined. */
 export function findMisfit(
   layout: Layout,
   spec: InstanceSpec,
@@ -105,7 +105,10 @@ export function findMisfit(
   return lacking.length === 0 ? undefined : `the CPU of this member lacks ${lacking.slice(0, 10).join(', ')}`;
 }
 
-/** It may come from a volume, which QEMU writes to. Undefined for what is none. */
+/**
+ * Returns undefined if the text is not a valid layout. It is untrusted, because it may come from a volume that
+ * QEMU writes to.
+ */
 export function parseLayout(text: string): Layout | undefined {
   const { uid, hardware, features, slots, addedMib, diskBytes, cpuModel, hotplugMib, drives, ...rest } =
     parseFields(text);

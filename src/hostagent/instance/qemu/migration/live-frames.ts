@@ -1,6 +1,8 @@
 import { HostError } from '../../../exec/host-error.ts';
 
-/** What the source of a live move sends, all in one stream. Back come only the answers to `disk`, as they are. */
+/**
+ * The frames that the source of a live move sends in one stream. The return stream carries the unframed responses to `disk`.
+ */
 const kinds = ['layout', 'disk', 'memory', 'progress'] as const;
 
 export interface Frame {

@@ -9,14 +9,17 @@ import { readText } from '../../../exec/read-text.ts';
 import type { MachineTools } from '../machine-tools.ts';
 
 export const lookMs = 20;
-// QEMU's own limit is 128 MiB a second.
+// Effectively unlimited. QEMU's default is 128 MiB/s.
 const bytesPerSecond = 100 * 1024 ** 3;
-// What QEMU leaves for the pause. The hand-over comes on top of it.
+// QEMU's downtime limit. The handover adds to the pause.
 const pauseMs = 100;
 // The guest is paused during this wait.
 const lastLookMs = 3;
 
-/** Has QEMU write its memory and the state of its devices to the answer. One that runs is slowed down until that catches up, and then waits, paused. */
+/**
+ * Returns a stream to which QEMU writes its memory and device state. A running guest is throttled until the copy
+ * converges, and then waits, paused.
+ */
 export async function beginSending(
   { monitor }: MachineTools,
   isLive: boolean,
@@ -48,7 +51,7 @@ export async function awaitMigration(tools: MachineTools, signal: AbortSignal): 
     await tools.clock.sleep(lastLookMs, signal);
 }
 
-/** Throws when it has failed. */
+/** Throws if the migration has failed. */
 export async function readMigration(
   { home, monitor }: MachineTools,
   signal: AbortSignal,
@@ -78,8 +81,8 @@ async function readLastError(home: string): Promise<string | undefined> {
   return lines.find((line) => line.includes('qemu-system'));
 }
 
-/** QEMU hangs up as soon as it has all, and says itself when it has not. */
+/** Errors are ignored: QEMU closes the socket once it has everything, and reports incomplete data itself. */
 export async function pourMemory(memory: AsyncIterable<Buffer>, qemu: Writable): Promise<void> {
-  // As a stream: given a generator that ends after the socket has, pipeline waits for ever.
+  // Wrapped in a stream, because pipeline waits forever for a generator that ends after the socket has closed.
   await pipeline(Readable.from(memory), qemu).catch(() => undefined);
 }

@@ -7,10 +7,10 @@ import type { MachineTools } from '../machine-tools.ts';
 import { lookMs } from './migration.ts';
 
 const tidyMs = 30_000;
-// What the mirror may have under way. A pause begins by waiting for it.
+// The limit of the mirror's in-flight data. The guest's pause begins by waiting for that data.
 const mirrorBytes = 4 * 1024 ** 2;
 
-/** Copies the root disk to the NBD server at the stream named `mirror`, and returns when it only has to follow new writes. */
+/** Copies the root disk to the NBD server on the stream `mirror`. Returns when the mirror only has to follow new writes. */
 export async function startMirror(
   tools: MachineTools,
   signal: AbortSignal,
@@ -26,7 +26,7 @@ export async function startMirror(
   await awaitMirror(tools, 'ready', signal, report);
 }
 
-/** With the guest paused, this leaves the target with the disk of that moment. */
+/** Call this with the guest paused. The target's disk then matches the source's. */
 export async function endMirror(tools: MachineTools, signal: AbortSignal): Promise<void> {
   const { monitor } = tools;
   await monitor.ask('block-job-cancel', { device: 'mirror' }, signal);
@@ -55,7 +55,7 @@ export async function awaitMirror(
   }
 }
 
-/** Clears away a move that has failed, also one of an earlier musterd. A machine that was sent in full stays paused. */
+/** Cleans up after a failed move, including one under an earlier musterd. A VM that was sent completely stays paused. */
 export async function giveUpSending({ clock, monitor }: MachineTools): Promise<void> {
   using deadline = createDeadline(clock, tidyMs, 'aborting a live move');
   const ask = (command: string, args: object): Promise<unknown> =>

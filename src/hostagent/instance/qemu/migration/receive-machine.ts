@@ -23,7 +23,9 @@ import { beginReceipts } from './window.ts';
 const lastMs = 30_000;
 const windowNode = 'root-window';
 
-/** The target of a live move. It ends with a paused QEMU that has the disk and the memory, and is on no network. */
+/**
+ * Runs the target side of a live move. The result is a paused QEMU with the disk and the memory, and no network connection.
+ */
 export async function receiveMachine(
   tools: MachineTools,
   spec: InstanceSpec,
@@ -40,7 +42,7 @@ export async function receiveMachine(
 
   await requireSameDisk(spec, layout, isDiskShared);
   if (isDiskShared) await createStandIn(tools, spec, signal);
-  // What an earlier try has left is of no use. For a raw disk, the file is only a placeholder.
+  // Deletes the leftovers of an earlier attempt. For a raw disk, the file is only a placeholder.
   const script = `find . -mindepth 1 -delete && truncate --size=${layout.diskBytes} ${machineDiskFile} && sync .`;
   await commands.run(inJail(await findJail(tools, spec, signal), ['sh', '-c', script]), signal);
   const state = { spec, slots: layout.slots };
@@ -76,7 +78,7 @@ async function checkLayout(
   signal: AbortSignal,
 ): Promise<Layout> {
   const layout = parseLayout(first?.bytes.toString() ?? '');
-  // The guest sees no id, only the slot in which a NIC is.
+  // Device IDs can be translated, because the guest sees only a NIC's slot.
   const devices = spec.devices.map((one) => ({ ...one, id: foreignIds?.get(one.id) ?? one.id }));
   const ownIds = new Map([...(foreignIds ?? [])].map(([own, foreign]) => [foreign, own]));
   const misfit = layout && (await findMisfitHere(tools, layout, { ...spec, devices }, signal));

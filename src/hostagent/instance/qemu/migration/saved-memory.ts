@@ -12,13 +12,13 @@ import type { MachineTools } from '../machine-tools.ts';
 import { digestHardware, parseLayout, readLayout, type Layout } from './layout.ts';
 import { awaitMigration, beginReceiving, beginSending, pourMemory } from './migration.ts';
 
-// Saved memory is two files beside the disk, so that it is part of snapshots and moves. It fits that disk only until the guest runs
-// again: "memory.json" is written last, and removed before every instruction that follows.
+// Saved memory is two files beside the disk, so that it is part of snapshots and moves. It matches that disk
+// only until the guest runs again, so "memory.json" is written last, and removed before the guest resumes.
 
 const copyMs = 60 * 60_000;
 const mostLayoutBytes = 65_536;
 
-/** Of a paused machine, which stays paused. */
+/** The VM must be paused, and stays paused. */
 export async function saveMemory(
   tools: MachineTools,
   run: Required<MachineState>,
@@ -30,13 +30,16 @@ export async function saveMemory(
   await forgetMemory(tools, spec, parent);
   await takeBack(tools, spec, parent);
   await withRevert(async (revert) => {
-    // A part of it would keep the pool full, for all that are in it.
+    // A partial file would keep the pool full for all of its volumes.
     revert.add(() => forgetMemory(tools, spec, parent));
     await writeMemory(tools, run, parent);
   });
 }
 
-/** A QEMU that has sent its memory has let go of its disk, and sends nothing more, until it has run. It is paused afterwards as before. */
+/**
+ * Reactivates a QEMU that has sent its memory. Until it runs again, it has released its disk and cannot send. It
+ * ends up paused.
+ */
 export async function takeBack(tools: MachineTools, spec: InstanceSpec, signal: AbortSignal): Promise<void> {
   const { monitor } = tools;
   if ((await monitor.read('query-status', signal))['status'] !== 'postmigrate') return;
@@ -81,7 +84,9 @@ export async function forgetMemory(
   await tools.commands.run(inJail(await findJail(tools, spec, signal), ['sh', '-c', script]), signal);
 }
 
-/** Launches a paused QEMU with the memory that was saved. Undefined when there is none of this very instance: a copy boots. */
+/**
+ * Launches a paused QEMU with the saved memory. Returns undefined if none has this instance's UID, so a copy boots instead.
+ */
 export async function loadMemory(
   tools: MachineTools,
   spec: InstanceSpec,

@@ -19,11 +19,11 @@ const reportEveryMs = 1_000;
 const pausing = 'it was paused, as migration.maxPauseMilliseconds requires';
 
 interface Sending extends LiveTarget {
-  /** From now on only a thaw ends the pause, which is due at this monotonic time. */
+  /** Called when only a thaw can end the pause, with the monotonic time by which the pause must end. */
   readonly onPaused: (dueMs: number) => void;
 }
 
-/** The source of a live move. When this ends without an error, the target has all and the machine is paused. */
+/** Runs the source side of a live move. If it ends without an error, the target has everything and the VM is paused. */
 export async function* sendMachine(
   tools: MachineTools,
   run: Required<MachineState>,
@@ -41,8 +41,8 @@ export async function* sendMachine(
   const sent = send(tools, run, { ...sending, frames }, deadline.signal).then(
     () => frames.end(),
     (error: unknown) => frames.destroy(error as Error),
-  ); // we throw nothing else
-  // Here, and not below: our reader may be stuck on a dead connection, and the guest with it.
+  ); // only Errors are thrown here
+  // Cleans up here and not in `finally`: the reader may be stuck on a dead connection, which would keep the guest paused.
   const tidied = sent.then(async () => {
     over.abort();
     if (!frames.writableEnded) await giveUpSending(tools).catch(() => undefined);
@@ -82,17 +82,18 @@ async function send(
   await giveUpSending(tools);
   const layout = await readLayout(tools, run, signal);
   say('layout', JSON.stringify({ ...layout, ...(isDiskShared && { isDiskShared }) }));
-  // QEMU stands still until the server of the disk has greeted it, so it is not asked before that greeting is here.
+  // QEMU blocks until the NBD server has sent its greeting, so the mirror starts only after that greeting has arrived.
   await once(answers, 'readable', { signal });
-  // Only now: the greeting shows that the target has given up what it got before.
+  // This must follow the greeting, which proves that the target has discarded any earlier attempt.
   await takeBack(tools, run.start.spec, signal);
   if (!isDiskShared) {
     const disk = answers.pipe(await monitor.openStream('mirror', signal));
-    pass('disk', disk).catch(() => undefined); // the mirror fails with it
+    pass('disk', disk).catch(() => undefined); // the mirror job reports the failure
     await startMirror(tools, signal, report);
   }
 
-  // Modules and huge pages cannot have the size that `sizeMainMemory` needs.
+  // Under TCG the guest is paused first, because memory modules and huge pages cannot have the size that
+  // `sizeMainMemory` needs.
   const isEven = layout.addedMib.length > 0 || run.start.spec.machine?.hasHugePages === true;
   if (isEven && layout.features[0] === 'tcg') {
     onPaused(clock.monotonicMs() + limits.pauseMs);
@@ -101,7 +102,7 @@ async function send(
   }
   const memory = await beginSending(tools, true, signal);
   const passed = pass('memory', memory, isDiskShared ? openWindow(answers) : undefined);
-  passed.catch(() => undefined); // heard below
+  passed.catch(() => undefined); // awaited below
   const dueMs = (await awaitPause(tools, limits.pauseMs, report, signal)) + limits.pauseMs;
   speed.lift();
   using pause = createDeadline(clock, Math.max(0, Math.round(dueMs - clock.monotonicMs())), pausing, signal);
@@ -109,7 +110,7 @@ async function send(
   onPaused(dueMs);
 }
 
-/** Answers when the guest was last known to run. */
+/** Waits until QEMU pauses the guest, and returns the last time at which the guest was known to run. */
 async function awaitPause(
   tools: MachineTools,
   mostMs: number,
@@ -118,7 +119,7 @@ async function awaitPause(
 ): Promise<number> {
   for (;;) {
     const ranMs = tools.clock.monotonicMs();
-    // Having paused the guest, QEMU answers nobody until the mirror's writes are confirmed or their connection is closed.
+    // After pausing the guest, QEMU does not respond until the mirror's writes are confirmed or its connection is closed.
     using deadline = createDeadline(tools.clock, mostMs, pausing, signal);
     await tools.clock.sleep(lookMs, signal);
     const { status, progress } = await readMigration(tools, deadline.signal);
@@ -127,7 +128,7 @@ async function awaitPause(
   }
 }
 
-/** The mirror ends while the guest is paused and before the last of its memory goes: so both are of the same moment. */
+/** Ends the mirror while the guest is paused, and before the last memory is sent, so that disk and memory are consistent. */
 async function switchOver(tools: MachineTools, hasMirror: boolean, signal: AbortSignal): Promise<void> {
   const { monitor } = tools;
   if (hasMirror) await endMirror(tools, signal);

@@ -1,9 +1,9 @@
 import type { Clock } from '../../../../base/clock.ts';
 
-// Timers fire late, and what that costs may be made up for.
+// Timers fire late, so up to this much lost time may be made up in a burst.
 const burstMs = 50;
 
-/** One limit for several streams. QEMU has one for each, which would add up, and would hold for a paused guest too. */
+/** One rate limit for several streams. QEMU's limits are per stream, so they add up, and they also apply to a paused guest. */
 export class SpeedLimit {
   readonly #clock: Clock;
   #bytesPerSecond: number;
@@ -14,7 +14,7 @@ export class SpeedLimit {
     this.#bytesPerSecond = bytesPerSecond;
   }
 
-  /** Resolves when so many bytes may go. */
+  /** Resolves when that many bytes may be sent. */
   async take(bytes: number, signal: AbortSignal): Promise<void> {
     if (this.#bytesPerSecond === Infinity) return;
     const nowMs = this.#clock.monotonicMs();

@@ -19,7 +19,8 @@ import { awaitMirror, giveUpSending } from './mirror.ts';
 const settleMs = 60_000;
 const volumeNode = 'vars-volume';
 
-// The stand-in is shown as /etc. QEMU writes the variables when the guest first runs; until then they equal their template.
+// The stand-in is mounted at /etc. QEMU writes the variables when the guest first runs; until then they equal
+// their template.
 const copyScript = `
 for from in /etc/tpm2-* /etc/*.vars; do
   to=\${from#/etc/}
@@ -61,14 +62,14 @@ export async function settleStandIn(
   parent: AbortSignal,
 ): Promise<void> {
   if (!hasStandIn(tools)) return;
-  // After a boot of the host its files may be incomplete, and the volume has the state from just before the move.
+  // After a reboot of the host, the stand-in's files may be incomplete. The volume has the state from just before the move.
   if (start === undefined) return removeStandIn(tools);
   using deadline = createDeadline(tools.clock, settleMs, 'moving its firmware state to its volume', parent);
   const { signal } = deadline;
   const jail = await findVolumeJail(tools, start.spec.rootfs, signal);
   const copy = (from: string, ...how: readonly string[]): Promise<string> =>
     tools.commands.run(inJail(jail, ['sh', '-c', copyScript, 'copy', ...how], [`--etc=${from}`]), signal);
-  // The times in the volume are from another host's clock until this first copy.
+  // The first copy is unconditional, because the volume's timestamps come from another host's clock.
   if (existsSync(standInOf(tools))) {
     await copy(standInOf(tools), 'always', 'all');
     await rename(standInOf(tools), copiedOf(tools));

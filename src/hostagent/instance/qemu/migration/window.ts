@@ -1,17 +1,17 @@
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
 
-// QEMU pauses the guest when it has written nearly all of the memory, so whatever is still in the buffers of the connection
-// lengthens the pause. With a shared disk, the answers are free to carry receipts, which keep that backlog small.
+// QEMU pauses the guest when it has written nearly all of the memory, so any data still buffered in the connection lengthens
+// the pause. With a shared disk, the return stream is free to carry acknowledgements, which keep that backlog small.
 
-/** One byte of the answers confirms this much memory. */
+/** One byte on the return stream acknowledges this much memory. */
 const receiptBytes = 128 * 1024;
 const windowBytes = 1024 ** 2;
 
 /** Waits until that many more bytes may be sent. */
 export type Window = (bytes: number, signal: AbortSignal) => Promise<void>;
 
-/** For the source. */
+/** Creates the send window on the source. */
 export function openWindow(answers: Readable): Window {
   let openBytes = windowBytes;
   answers.on('data', (receipts: Buffer) => (openBytes += receipts.length * receiptBytes));
@@ -21,7 +21,7 @@ export function openWindow(answers: Readable): Window {
   };
 }
 
-/** For the target. The first receipt tells the source that it is ready. Returns a function that confirms more bytes. */
+/** Runs on the target, and returns a function that acknowledges bytes. The first acknowledgement signals that it is ready. */
 export function beginReceipts(answers: Writable): (bytes: number) => void {
   let unconfirmedBytes = receiptBytes;
   const confirm = (bytes: number): void => {
