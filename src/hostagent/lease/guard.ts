@@ -1,4 +1,4 @@
-/** Kills instances whose run leases have expired, and keeps them from booting, even without musterd. Takes their names on this host. */
+/** Kills instances whose run leases have expired, and keeps them from booting, even without musterd. Uses host-local names. */
 export interface Guard {
   /** The lease clock, which is monotonic across restarts of musterd. */
   nowMs(): number;

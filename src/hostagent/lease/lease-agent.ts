@@ -27,12 +27,12 @@ export interface LeaseAgentDeps extends AgentTools, RunLeasesDeps {
 
 const renewEveryMs = 5_000;
 const quarantineRecheckMs = 1_000;
-// A lease has to outlast several tries that hang.
+// A lease must outlast several renewals that time out.
 const deadlineMs = 8_000;
 const backoff = { initialMs: 200, maxMs: 2_000 };
 const watchdogCondition = 'WatchdogArmed';
 
-/** This host's part of healing. Without a lease or a quarantine it asks nothing and sets no timer. */
+/** This host's part of healing. Without a lease or a quarantine, it sends no requests and sets no timer. */
 export function createLeaseLoop(deps: LeaseAgentDeps) {
   const { clock, informers, logger, memberName, random } = deps;
   const queue = createWorkQueue({
@@ -59,7 +59,7 @@ export function createLeaseLoop(deps: LeaseAgentDeps) {
 async function renew(deps: LeaseAgentDeps, signal: AbortSignal): Promise<GuardReport | undefined> {
   const { driver, guard, informers, memberName, wake } = deps;
   const watchdog = informers.members.get(memberName)?.spec.watchdog;
-  // First, and so also while the API is away: somebody may have killed the guard.
+  // The guard may have been killed. It is checked first, so that this also happens while the API is unreachable.
   if (guard.list().size > 0) await guard.confirm(watchdog, signal);
   const isDefined = async (name: string): Promise<boolean> => (await driver.list(signal)).includes(name);
   return renewLeases(deps, { watchdog, isDefined, wake }, signal);
@@ -89,7 +89,7 @@ function describeWatchdog(report: GuardReport | undefined): Parameters<typeof sa
   return { status: 'False', reason: 'Failed', message: report.problem ?? '' };
 }
 
-/** Whether something is still here that was recreated elsewhere. The cache may be of before, so the API is asked. */
+/** Whether this host still has an instance that was healed onto another member. Queries the API, as the cache may be stale. */
 async function hasHealedCopies(deps: LeaseAgentDeps, signal: AbortSignal): Promise<boolean> {
   const { clusterApi, driver, memberName } = deps;
   const { items } = await clusterApi.list(
@@ -109,7 +109,7 @@ async function hasHealedCopies(deps: LeaseAgentDeps, signal: AbortSignal): Promi
   return false;
 }
 
-/** Tells the cluster that the silence to come is no failure. The loop above must have ended. */
+/** Announces a planned shutdown, so that the cluster does not treat it as a failure. The lease loop must have ended. */
 export async function announceShutdown(deps: Pick<AgentTools, 'clock'> & RunLeasesDeps): Promise<void> {
   const { clock, clusterApi, memberName } = deps;
   using deadline = createDeadline(clock, deadlineMs, 'announcing the shutdown of this member');
@@ -121,7 +121,7 @@ export async function announceShutdown(deps: Pick<AgentTools, 'clock'> & RunLeas
     { subresource: 'status' },
     deadline.signal,
   );
-  // A write can lose against another one to the same instance.
+  // Retried, because a write can conflict with another write to the same instance.
   for (let tries = 0; tries < 3 && deps.guard.list().size > 0; tries += 1)
     await returnLeases(deps, deadline.signal);
 }

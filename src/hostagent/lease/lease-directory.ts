@@ -7,14 +7,14 @@ import { cgroupBaseOf } from '../cgroup/cgroup-places.ts';
 const root = '/run';
 
 /**
- * Has a file for each instance under a lease, with the second since the boot at which that ends. It is in memory: a disk that is
- * full or hangs must neither end a lease nor hold up the guard. `directory` is that of the member's instances.
+ * Returns the directory with one file per leased instance, which holds the lease's expiry in seconds since boot. It is in
+ * memory, so that a full or hung disk can neither end a lease nor block the guard. `directory` holds the member's instances.
  */
 export function leaseDirectoryOf(directory: string): string {
   return join(root, cgroupBaseOf(directory));
 }
 
-/** For the script that each boot runs. musterd has asked before the start, but may have stood still since for any time. */
+/** Returns the lease check for the boot script. musterd checks before the start, but may have stalled for any time since. */
 export function buildLeaseCheck(file: string): string {
   return `if { read -r ends <'${file}'; } 2>/dev/null && IFS=. read -r now _ </proc/uptime && [ "$now" -ge "$ends" ]; then
   echo 'its run lease has ended' >&2
@@ -22,7 +22,7 @@ export function buildLeaseCheck(file: string): string {
 fi`;
 }
 
-/** The same for what waits, paused, in this cgroup of an instance. From here on the guard finds it in time. */
+/** The same check for a VM that is paused in this cgroup. From then on, the guard finds the VM in time. */
 export async function refuseEndedLease(cgroup: string): Promise<void> {
   const ends = await readText(join(root, cgroup));
   if (ends !== '' && Number(ends) <= uptime())

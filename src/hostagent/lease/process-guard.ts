@@ -20,11 +20,14 @@ export interface ProcessGuardDeps {
 
 const program = join(findReleaseRoot(import.meta.url), 'build', 'muster-guard');
 const lookEveryMs = 100;
-// It reports four times a second.
+// The guard reports four times a second.
 const silentMs = 1_000;
 const patienceMs = 5_000;
 
-/** The guard as a process of its own: `native/muster-guard/muster-guard.c` describes the files. They are in memory, so nothing here blocks. */
+/**
+ * Runs the guard as a separate process; `native/muster-guard/muster-guard.c` describes its files. They are in
+ * memory, so the synchronous calls here do not block.
+ */
 export function createProcessGuard({ commands, clock, directory }: ProcessGuardDeps): Guard {
   const dir = leaseDirectoryOf(directory);
   const names = existsSync(dir) ? readdirSync(dir).filter((name) => !name.startsWith('.')) : [];
@@ -52,7 +55,7 @@ export function createProcessGuard({ commands, clock, directory }: ProcessGuardD
     },
     async confirm(watchdog, signal) {
       write('.watchdog', watchdog ?? '');
-      // Our clock is cut to hundredths of a second.
+      // The uptime clock is truncated to hundredths of a second.
       const askedMs = nowMs() + 10;
       while (nowMs() - askedMs < patienceMs) {
         const [, roundMs = 0, said = ''] = /^(\d+) (.*)/.exec(await readText(join(dir, '.report'))) ?? [];

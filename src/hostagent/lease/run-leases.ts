@@ -19,8 +19,8 @@ export interface Renewal {
 }
 
 /**
- * Renews by reading: the list is linearizable, so a revocation that it does not show was written after it was asked for. The
- * cluster hears that a lease is held only when the guard has it. Never runs beside itself or `returnLeases`.
+ * Renews leases by reading: the list is linearizable, so any revocation that it lacks was written after the request was
+ * sent. A lease is reported as held only once the guard has it. Must not run concurrently with itself or `returnLeases`.
  */
 export async function renewLeases(
   deps: RunLeasesDeps,
@@ -46,7 +46,10 @@ export async function renewLeases(
   return report;
 }
 
-/** Before a planned stop of musterd: the instances run on without it, and the cluster no longer counts on their end. */
+/**
+ * Returns the leases before a planned stop of musterd. The instances keep running, and the cluster no longer
+ * assumes they stop.
+ */
 export async function returnLeases(deps: RunLeasesDeps, signal: AbortSignal): Promise<void> {
   const returns = [...(await listPlaced(deps, signal))].map(async ([name, instance]) => {
     if (await describeHeld(deps, instance, undefined, signal)) deps.guard.remove(name);
@@ -54,7 +57,7 @@ export async function returnLeases(deps: RunLeasesDeps, signal: AbortSignal): Pr
   await Promise.allSettled(returns);
 }
 
-/** Whether it needs no lease, or has one that has not ended. */
+/** Whether the instance needs no lease, or has one that has not expired. */
 export function mayRun(guard: Pick<Guard, 'list' | 'nowMs'>, instance: Instance): boolean {
   if (isUnclaimed(instance)) return false;
   const untilMs = guard.list().get(hostNameOf(instance));
@@ -74,7 +77,7 @@ function isGranted(instance: Instance): boolean {
   return lease !== undefined && lease.revocation === undefined;
 }
 
-/** True when it was written, after which no earlier write of ours can still arrive. */
+/** Writes `heldBy`, and returns true if it did. No earlier write from this member can take effect after that. */
 async function describeHeld(
   deps: RunLeasesDeps,
   stored: Instance,

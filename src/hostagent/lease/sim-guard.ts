@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Guard } from './guard.ts';
 
-/** For instances on paper: a timer for each lease. */
+/** The guard for simulated instances: one timer per lease. */
 export function createSimGuard(
   clock: Pick<Clock, 'after' | 'monotonicMs'>,
   kill: (name: string) => void,

@@ -36,13 +36,13 @@ export function createBgpLoop(
         ?.data ?? {},
   });
   const isWanted = (): boolean => networks.list().some(({ spec }) => spec.bgp !== undefined);
-  // An empty cache is no reason to withdraw anything.
+  // Routes must not be withdrawn only because the caches are still empty.
   const cache = { isFilled: false };
   void Promise.all([forwards.synced, ports.synced]).then(() => (cache.isFilled = true));
   const queue = queueOf(deps, 'BGP', 1, async (_key, signal) =>
     cache.isFilled || !isWanted() ? agent.reconcile(signal) : { recheckMs: 1_000 },
   );
-  // Also where nothing is wanted: a speaker may have outlived its network.
+  // Runs even if no network uses BGP, because a speaker may have outlived its network.
   queue.add(memberName);
   const follow = <T extends KubernetesObject>(informer: Informer<T>) =>
     burstKeys(informer, isWanted, () => [memberName], { quietMs, clock });

@@ -10,7 +10,7 @@ import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import { queueOf } from './loop.ts';
 
-/** Two keys, so that monitors that do not answer keep nobody from starting them. */
+/** Two queue keys, so that a keeper that waits for unresponsive monitors does not block starting them. */
 const both = ['daemons', 'keeper'];
 
 export function createCephLoop(deps: HostAgentDeps, { cephClusters, cephDisks, members }: AgentInformers) {
@@ -36,7 +36,7 @@ export function createCephLoop(deps: HostAgentDeps, { cephClusters, cephDisks, m
   return { queue, keys };
 }
 
-/** Keys of the pools that may have waited for it. */
+/** Emits the keys of the pools that may be waiting for Ceph, when it becomes ready. */
 export function followCeph({ cephClusters, pools }: AgentInformers): KeyStream {
   return relatedKeys(cephClusters, ({ before, after }) =>
     isCephReady(after) && !isCephReady(before) ? pools.list().filter(usesManagedCeph).map(keyOf) : [],

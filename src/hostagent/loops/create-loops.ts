@@ -36,7 +36,7 @@ import { keyOfVolumeId } from '../volume/volume-id.ts';
 import { createZoneLoop } from './zone-loop.ts';
 import { rawDisksLevel } from '../storage/raw/raw-device.ts';
 
-/** For each kind of thing on this host: a queue, and the keys that feed it. */
+/** Creates a queue for each kind of resource on this host, with the key stream that feeds it. */
 export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, importJobs: Jobs) {
   const { clock, host, memberName } = deps;
   const { places } = host;

@@ -14,10 +14,10 @@ import { queueOf } from './loop.ts';
 const quietMs = 50;
 const resyncMs = 60_000;
 
-/** Apart from the network's own pass: an instance that comes or goes elsewhere costs this member one file, and no program. */
+/** Separate from the network's reconcile, so that a change on another member costs only one file write and no command. */
 export function createDirectoryLoop(deps: HostAgentDeps, { networks, ports }: AgentInformers) {
   const { clock, host, memberName } = deps;
-  // An empty cache is no reason to take the names away.
+  // Names must not be removed only because the cache is still empty.
   const cache = { isFilled: false };
   void ports.synced.then(() => (cache.isFilled = true));
   const queue = queueOf(deps, 'network directories', 1, async (name, signal) => {

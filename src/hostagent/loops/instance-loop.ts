@@ -81,7 +81,7 @@ export function createInstanceLoop(
     strays.noteChecked(instanceHostName(namespace, name));
     return result;
   };
-  // A guest decides how long some passes take, such as by holding on to a device.
+  // The spare workers are needed because a guest can prolong some passes, for example by not releasing a device.
   const queue = queueOf(deps, 'instances', 4, reconcileAndNote, 4);
   return { queue, records, strays, templates, keys: ownKeys(informers.instances, ownReports.isNews) };
 }
@@ -91,7 +91,7 @@ export function addInstance(queue: WorkQueue, hostName: string): void {
   if (name !== undefined) queue.add(formatKey(name));
 }
 
-/** Those that the cache knows are looked at anyway. Returns the others. */
+/** Queues and returns the names that the cache does not know. The others are reconciled anyway. */
 export function addUnknown(
   queue: WorkQueue,
   known: Informer<Instance>,

@@ -7,11 +7,11 @@ import type { HostAgentDeps } from '../host-agent-deps.ts';
 export type LoopDeps = HostAgentDeps & {
   readonly arrivals: Arrivals;
   readonly inputSources: InputSources;
-  /** Of standby copies: no move waits behind them. */
+  /** The copy jobs of standby copies. They are separate, so that no move waits behind them. */
   readonly fetches: Arrivals;
 };
 
-const longestPassMs = 20 * 60_000; // fetching a large image
+const longestPassMs = 20 * 60_000; // long enough to fetch a large image
 
 export function queueOf(
   { clock, logger, random }: HostAgentDeps,

@@ -22,7 +22,7 @@ export function createStandbyLoop(
     2,
     createStandbyAgent({ ...deps, disks, instanceRecords, records, standbys, wake }),
   );
-  // Not at its own word of a failure, which would be tried again at once.
+  // Ignores this member's own failure report, which would otherwise trigger a retry at once.
   const keys = ownKeys(
     standbys,
     ({ before, after }) =>

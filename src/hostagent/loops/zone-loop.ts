@@ -34,7 +34,8 @@ export function createZoneLoop(deps: HostAgentDeps, { clusters, ports, zones }: 
       name,
       port: clusterSettings(clusters.get(clusterName)).zonePort,
       peersConfig: buildPeersConfig(zone, host.zones.directory, keys?.data ?? {}),
-      // Our caches may be ahead of the controller's, or behind: a serial must stand for one content.
+      // The file is written only if this member computes the controller's digest, because a serial must identify
+      // one content.
       zoneFile: digest === zone.status?.digest ? buildZoneFile(zone, lines) : undefined,
     };
     const isServed = await host.zones.serve(served, signal);

@@ -9,7 +9,7 @@ export interface DatabaseDisk {
 
 export const diskCondition = 'DiskPressure';
 
-// No figures: they would make a write of every look.
+// The messages have no figures, which would cause a write on every reconcile.
 export const diskSayings: Record<ReturnType<DatabaseDisk['level']>, ConditionText> = {
   ok: { status: 'False', reason: 'DiskHasRoom', message: "The database's disk has enough free space" },
   low: {

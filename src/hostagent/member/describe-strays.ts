@@ -5,10 +5,10 @@ import { formatKey, type ObjectName } from '../../api/resource.ts';
 
 export const mostStrays = 100;
 const namedMax = 5;
-// A Member is sent to every member whenever it changes.
+// Manifests are limited, because a Member is sent to every member whenever it changes.
 const manifestsBytesMax = 64 * 1024;
 
-/** What a Member's status says of strays: not more than it can carry. The rest follows as the first are settled. */
+/** Truncates the strays to what fits in a Member's status. The rest appear as the first ones are resolved. */
 export function listStrays(strays: readonly MemberStatusStray[]): MemberStatusStray[] {
   const capacity = { bytes: manifestsBytesMax };
   return strays.slice(0, mostStrays).map(({ manifest, ...stray }) => {
@@ -18,14 +18,14 @@ export function listStrays(strays: readonly MemberStatusStray[]): MemberStatusSt
   });
 }
 
-/** Undefined where there is nothing to say and never was. */
+/** Returns undefined if there are no strays and the condition was never set. */
 export function describeStrays(
   strays: readonly ObjectName[],
   { status }: Pick<Member, 'status'>,
   isComplete: boolean,
 ): ConditionText | undefined {
   const before = findCondition(status, straysCondition);
-  // Placement waits for this answer, so it is given only when the status lists them all.
+  // Placement waits for this condition, so it is set only when the status lists all strays.
   if (before?.status === 'Unknown' && !isComplete) return straysNotReported;
   if (strays.length === 0) {
     const message = 'The cluster knows every instance and volume of this host';

@@ -4,7 +4,7 @@ import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { withoutPort } from '../../base/net/without-port.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 
-/** Where the other members reach it, for programs that take no names. */
+/** Returns the IP address at which the other members reach this one, for programs that do not accept host names. */
 export async function findOwnIp({ spec, status }: Member, signal: AbortSignal): Promise<string> {
   const found = await orAborted(lookup(withoutPort(status?.address ?? spec.address)), signal);
   return canonicalIp(found.address);

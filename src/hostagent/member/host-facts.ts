@@ -10,7 +10,7 @@ export type HostFacts = Pick<
 >;
 
 export async function readHostFacts(commands: CommandRunner, signal: AbortSignal): Promise<HostFacts> {
-  // Only with its details does `ip` tell the alias, by which bridges of our own networks are known.
+  // `ip` prints the alias, which identifies the bridges of managed networks, only with `-details`.
   const links = await commands.run({ program: 'ip', args: ['-json', '-details', 'addr', 'show'] }, signal);
   return {
     architecture: machine(),
@@ -21,7 +21,7 @@ export async function readHostFacts(commands: CommandRunner, signal: AbortSignal
   };
 }
 
-/** For placement. A card is found once for each of its nodes. */
+/** Lists the hardware for placement. A GPU is found once per device node, so duplicates are removed. */
 async function listHardware(): Promise<HostFacts['hardware']> {
   const cards = new Map((await listGpus('/')).map((card) => [card.pci, card]));
   const found = [
@@ -31,9 +31,9 @@ async function listHardware(): Promise<HostFacts['hardware']> {
   return found.length === 0 ? undefined : found.map(({ nodes: _nodes, ...marks }) => marks);
 }
 
-/** Reads `ip -j addr`: what others can reach. Bridges of our own networks have the same address on every member. */
+/** Returns the reachable addresses in `ip -j addr`. Managed bridges are omitted: their address is the same on every member. */
 export function parseHostAddresses(text: string): readonly string[] {
-  const links = JSON.parse(text) as readonly Partial<Link>[]; // iproute2's own form
+  const links = JSON.parse(text) as readonly Partial<Link>[]; // the format is defined by iproute2
   const outside = links.filter(
     ({ ifname, ifalias }) => ifname !== 'lo' && ifalias?.startsWith('muster:') !== true,
   );

@@ -31,7 +31,7 @@ export interface MemberAgentDeps extends AgentTools {
 const resyncMs = 60_000;
 const boundCondition = 'InstancesBounded';
 
-/** Tells what this host is: its part of the Member's status, and of no other member's. */
+/** Reports this host's facts in the status of its own Member. */
 export function createMemberAgent(deps: MemberAgentDeps): Reconcile {
   const { members, memberName, readFacts, version, featureLevels, databaseDisk } = deps;
   return async (name, signal) => {
@@ -62,7 +62,7 @@ export function createMemberAgent(deps: MemberAgentDeps): Reconcile {
   };
 }
 
-/** The controllers count its instances after each launch, which is no reason to look at the host. */
+/** Ignores changes of `instanceCount`, which the controllers write after each launch. */
 export function concernsHost({ before, after }: InformerChange<Member>): boolean {
   const uncounted = (member: Member | undefined) =>
     member && [
@@ -72,7 +72,7 @@ export function concernsHost({ before, after }: InformerChange<Member>): boolean
   return !isDeepStrictEqual(uncounted(before), uncounted(after));
 }
 
-/** Whether instances can take what the host itself needs; `problems` are those of the driver. */
+/** Reports whether the instances' combined limits protect the host. `problems` come from the driver. */
 function describeBound(problems: readonly string[]): ConditionText {
   if (problems.length === 0) return { status: 'True', reason: 'Limited', message: '' };
   const message = `instances could use up resources that the host needs: ${problems.join('; ')}`;
@@ -108,7 +108,7 @@ function reportStrays(
   return saying === undefined ? () => undefined : describeNews(deps, stored, draft, straysCondition, saying);
 }
 
-/** Writes a condition into the draft; the answer tells of it, if that is news, once it is written. */
+/** Sets a condition in the draft. Returns a function to call after the write, which records an Event if the reason changed. */
 function describeNews(
   { clock, events }: Pick<MemberAgentDeps, 'clock' | 'events'>,
   stored: Member,

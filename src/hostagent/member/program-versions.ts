@@ -2,7 +2,7 @@ import type { HostProgram } from '../../api/cluster/host-resources.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { findProgram } from '../exec/find-program.ts';
 
-/** The first is asked for its version; without any of the others it is of no use. */
+/** The first program of each entry is asked for its version. The others are required too. */
 const programs: Readonly<Record<HostProgram, readonly [string, ...string[]]>> = {
   btrfs: ['btrfs'],
   ceph: ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'ceph'],
@@ -14,9 +14,12 @@ const programs: Readonly<Record<HostProgram, readonly [string, ...string[]]>> = 
   zfs: ['zfs'],
 };
 
-export const hostPrograms = Object.keys(programs) as readonly HostProgram[]; // by its type
+export const hostPrograms = Object.keys(programs) as readonly HostProgram[]; // the type of `programs` has exactly these keys
 
-/** Answers undefined for what is not installed, or does not work. A program is run again when its file has changed. */
+/**
+ * The reader returns undefined for a program that is missing or broken. Versions are cached until the program's
+ * file changes.
+ */
 export function createVersionReader(commands: CommandRunner) {
   const known = new Map<HostProgram, { readonly changedMs: number; readonly version: string | undefined }>();
   return async (name: HostProgram, signal: AbortSignal): Promise<string | undefined> => {

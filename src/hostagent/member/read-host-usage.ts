@@ -3,13 +3,15 @@ import { cpus, freemem, networkInterfaces, totalmem } from 'node:os';
 import type { InstanceUsage } from '../instance/driver.ts';
 import { numberAfter, parseInterfaces } from '../cgroup/read-usage.ts';
 
-/** The figures of an instance, for the whole host. The kernel answers them from memory: no read here waits for a disk. */
+/**
+ * Returns the host's usage in an instance's format. The kernel serves these files from memory, so no read waits for a disk.
+ */
 export function readHostUsage(): InstanceUsage {
   const read = (name: string): string => readFileSync(`/proc/${name}`, 'utf8');
   const busyMs = cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
   const paging = read('vmstat');
   const bytesOf = (name: string): number => (numberAfter(paging, name) ?? 0) * 1_024;
-  // The ports of instances have no address, and are counted with their instances.
+  // Host-side interfaces of instances have no address, and are counted with their instances.
   const addressed = networkInterfaces();
   return {
     cpuSeconds: busyMs / 1_000,

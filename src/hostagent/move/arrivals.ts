@@ -13,7 +13,7 @@ export interface CopyPass {
   readonly work: Work;
   /** Called when the pass has ended. */
   readonly wake: () => void;
-  /** Tells the source that no further pass follows. */
+  /** Notifies the source that no further pass follows. */
   readonly end: () => Promise<void>;
 }
 
@@ -25,18 +25,18 @@ export interface CopyState {
 const retryMs = 2_000;
 // Longer than the cluster usually takes to notice that the source is offline, which makes a move wait instead.
 const patienceMs = 60_000;
-// A try that lasted this long has made headway, and its failure is a new one.
+// An attempt that lasted this long has made progress, so its failure restarts the `patienceMs` period.
 const headwayMs = 5 * 60_000;
 
-/** The copying that this host does for instances that move here, by their keys. */
+/** The copy jobs for instances that are moving to this host, by key. */
 export class Arrivals {
   readonly #clock: Clock;
   readonly #passes = new Map<string, { readonly pass: CopyPass; state: CopyState }>();
   readonly #jobs: Jobs;
   readonly #first = createTurns(8);
-  /** Apart, so that an instance that stands still never waits behind those that run. */
+  /** A separate limit, so that a stopped instance never waits behind running ones. */
   readonly #last = createTurns(16);
-  /** Apart, since a guest can make its own last for hours. */
+  /** A separate limit, because a guest can make its live move last for hours. */
   readonly #live = createTurns(16);
 
   constructor(clock: Clock, signal: AbortSignal) {
@@ -44,7 +44,7 @@ export class Arrivals {
     this.#jobs = createJobs({ mostAtOnce: Infinity, signal });
   }
 
-  /** How far the pass is; begins it if need be, and gives up another one. */
+  /** Returns the state of the pass. Starts it if necessary, and cancels any other pass for this key. */
   async ensure(key: string, pass: CopyPass): Promise<CopyState> {
     const known = this.#passes.get(key);
     if (known?.pass.id === pass.id) return known.state;
@@ -65,13 +65,13 @@ export class Arrivals {
     await this.#jobs.cancel(key);
   }
 
-  /** The move is over, in whatever way. */
+  /** Call this when the move has ended, successfully or not. */
   async drop(key: string): Promise<void> {
     const known = this.#passes.get(key);
     if (known === undefined) return;
     await this.pause(key);
     this.#passes.delete(key);
-    // Nobody waits for it: the source tidies up by itself in the end.
+    // Not awaited, because the source eventually cleans up by itself.
     known.pass.end().catch(() => undefined);
   }
 
@@ -79,7 +79,7 @@ export class Arrivals {
     await this.#jobs.ended();
   }
 
-  /** Each try takes a turn of its own: who waits for the next one holds up nobody. */
+  /** Each attempt takes its own slot, so that a pass that waits for a retry does not block others. */
   async #persist(
     { work, isLast, isLive }: CopyPass,
     report: ReportProgress,

@@ -53,7 +53,9 @@ interface Arriving {
   readonly isLast: boolean;
 }
 
-/** The target's part of a move: fetches the disk of an instance that is still another member's, and says how far that is. */
+/**
+ * The target's part of a move: copies the disk of an instance that is still placed on another member, and reports progress.
+ */
 export async function arrive(
   deps: ArriveDeps,
   stored: Instance,
@@ -95,7 +97,7 @@ function describePass(
       (isShared ? makeWay : copy)(deps, { stored, hostName, from, isLast }, report, signal),
     wake: () => deps.wake(hostName),
     async end() {
-      // After the hand-over the source deletes everything at once.
+      // After the handover, the source deletes everything at once.
       if (isShared || deps.informers.instances.get(keyOf(stored)) !== undefined) return;
       using remote = deps.openRemoteSource(from, resource, stored);
       await endTransfer(remote.source, tagReceiver(deps.memberName));
@@ -103,7 +105,7 @@ function describePass(
   };
 }
 
-/** Its root disk stays in its shared pool, and is not written here before the handover. */
+/** Prepares for an instance whose root disk stays in its shared pool, and is not written here before the handover. */
 async function makeWay(
   deps: ArriveDeps,
   arriving: Arriving,
@@ -123,7 +125,7 @@ async function makeWay(
   await remember(deps, arriving, { pool, isMade: true, imageDigest, restored, rebuilt, joined });
 }
 
-/** Returns what it has joined, if anything. */
+/** Receives the running VM. Returns the shared disks that it has joined, if any. */
 async function receiveRunning(
   deps: ArriveDeps,
   { stored, hostName, from, rootfs: joinedRootfs }: Arriving & { readonly rootfs?: string },
@@ -165,7 +167,7 @@ async function copy(
   requirePlanned(stored, pool, isShared);
   using remote = deps.openRemoteSource(from, resource, stored);
   const { source } = remote;
-  // First: what an earlier move has left here is given up only when the source has shown that it has the disk.
+  // This comes first: the leftovers of an earlier move are discarded only after the source has shown that it has the disk.
   const offer = await readOffer(source, signal);
   if (!isBegunIn(pool, await records.get(volume))) await ensureSpace(deps, arriving, signal);
   await remember(deps, arriving, { pool, isMade: false });
@@ -197,7 +199,7 @@ async function copy(
   await remember(deps, arriving, disk);
 }
 
-/** What would keep it from starting here is better found before it is stopped there. */
+/** Throws if the instance could not start here, so that this is detected before it is stopped on the source. */
 async function requireParts(
   deps: ArriveDeps,
   stored: Instance,
@@ -210,7 +212,7 @@ async function requireParts(
   if (resolution.parts.isProtectedFromStart && shouldRun(stored)) {
     throw new HostError('NotSupported', 'security.protectedFromStart would prevent it from starting again');
   }
-  // One that is waiting for a Secret loses nothing by the move.
+  // Checked only for a running instance. One that is already waiting for a Secret loses nothing by the move.
   if (stored.status?.pid !== undefined) await requireInputs(deps, stored);
   return resolution.parts;
 }
@@ -233,7 +235,7 @@ function isBegunIn(pool: string, record: FoundRecord | undefined): boolean {
   );
 }
 
-/** Nothing is overwritten that is not known to be a spare copy. */
+/** Removes earlier copies with this name. Throws if one is not known to be a spare copy. */
 async function ensureSpace(
   deps: ArriveDeps,
   { stored, hostName }: Arriving,

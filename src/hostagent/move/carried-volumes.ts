@@ -9,7 +9,7 @@ import { worldOf, type WorldDeps } from '../instance/spec/world-of.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
 
-/** On the source, with the instance stopped: whether nothing changes its volumes any more, nor can begin to. */
+/** On the source, with the instance stopped: whether nothing is changing its volumes, or can start to. */
 export async function areVolumesStill(
   { disks, driver, informers }: Uses<'disks' | 'driver'> & Watches<'volumes'>,
   stored: Instance,
@@ -25,7 +25,7 @@ export async function areVolumesStill(
   return true;
 }
 
-/** On the source of a live move: whether a job, such as a snapshot, that has begun on one of its shared volumes may still resume the VM. */
+/** On the source of a live move: whether a job on one of its shared volumes, such as a snapshot, could still resume the VM. */
 export function isSharedVolumeBusy(
   { disks, informers }: Uses<'disks'> & Watches<'volumes'>,
   stored: Instance,
@@ -36,7 +36,7 @@ export function isSharedVolumeBusy(
   });
 }
 
-/** On the target: volumes are handed over a moment after their instance, which is no trouble to report. */
+/** On the target: whether to wait quietly for volumes, which are handed over shortly after their instance. */
 export function awaitsVolumes(deps: WorldDeps, stored: Instance): boolean {
   const move = stored.status?.move;
   const isOnItsWay = (name: string): boolean => {
@@ -44,7 +44,7 @@ export function awaitsVolumes(deps: WorldDeps, stored: Instance): boolean {
     return volume === undefined || findCondition(volume.status, 'Ready')?.reason === 'Moving';
   };
   if (!isHandedOver(move) || move?.live === true || !listComingVolumes(move).some(isOnItsWay)) return false;
-  // It may have been detached, and deleted.
+  // The volume may have been detached and deleted instead.
   const resolution = resolveInstance(stored, worldOf(deps, stored.metadata));
   return resolution.kind === 'blocked' && resolution.reason === 'VolumeNotReady';
 }

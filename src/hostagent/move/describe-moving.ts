@@ -2,7 +2,7 @@ import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { cannotMoveReason, isHandedOver } from '../../api/placement/move.ts';
 
-/** `Ready` means that the spec is carried out: who has named another member waits until the instance is there. */
+/** `Ready` means that the spec is applied, so an instance that was asked to move is not ready until it has arrived. */
 export function describeMoving({ status }: Instance, ready: ConditionText): ConditionText {
   if (ready.status !== 'True') return ready;
   const move = status?.move;

@@ -3,8 +3,8 @@ import { isHealedSince, isSetBackSince } from '../../api/healing/run-lease.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
 
 /**
- * What becomes of a copy that a move or a healing has left here, of an instance that is not placed here. Undefined when it
- * is no such copy, or may be the last one: then it is a stray, and a person decides.
+ * Decides the fate of a copy that a move or a healing has left here, of an instance that is not placed here.
+ * Returns undefined if it is not such a copy, or may be the last one. It is then a stray, and a user decides.
  */
 export function evaluateCopy(
   { uid, move, isDeleted, object, disk }: InstanceRecord,
@@ -13,12 +13,12 @@ export function evaluateCopy(
 ): 'keep' | 'remove' | undefined {
   const same = current?.metadata.uid === uid ? current : undefined;
   if (same !== undefined && isHealedSince(same, object.status?.epoch)) return 'remove';
-  // That disk is no copy, and stays: this member only lets go of it.
+  // A shared disk is not a copy, and is not deleted: this member only detaches it.
   if (disk !== undefined && disk.pool === same?.status?.sharedPool) return 'remove';
   if (move === undefined) return undefined;
   if (isDeleted === true || same?.metadata.deletionTimestamp !== undefined) return 'remove';
   if (takesPart(memberName, same)) return 'keep';
-  // What never ran here, its source has kept.
+  // If the instance never ran here, its source still has the disk.
   return move === 'arriving' || hasArrivedSince(object, same) ? 'remove' : undefined;
 }
 

@@ -60,7 +60,7 @@ export async function finishJoin(
     await deps.records.put({ ...record, disk: { ...disk, joined: undefined } }, hostName);
 }
 
-/** One that was detached since the handover does not come. */
+/** A volume that was detached since the handover will not arrive. */
 function haveVolumesArrived(deps: WorldDeps, stored: Instance, { volumes }: JoinedDisks): boolean {
   const { devices } = expandPresent(stored, worldOf(deps, stored.metadata).getProfile);
   return volumes.every(

@@ -11,8 +11,8 @@ export type GiveBackDeps = Uses<'disks' | 'driver' | 'events' | 'records' | 'wak
 const underWay: WorkResult = { recheckMs: 500 };
 
 /**
- * Deleting the new instance calls off a rename that has not ended: the former one gets its disk and its snapshots back.
- * Undefined when nothing that the heir has is another's.
+ * Rolls back an unfinished rename when the new instance is deleted: the old instance gets its disk and snapshots
+ * back. Returns undefined if the new instance holds no disk or snapshot of the old one.
  */
 export async function giveBack(
   deps: GiveBackDeps,
@@ -26,12 +26,12 @@ export async function giveBack(
   const volume = volumeName(hostName, uidOf(heir));
   const to = volumeName(hostNameOf(former), uidOf(former));
   if (disks.isBusy(to)) return underWay;
-  // The heir gets its record before anything is renamed, and loses it when everything is back.
+  // The new instance gets its record before anything is renamed, and loses it when everything is renamed back.
   const record = await records.get(volume);
   const disk = typeof record === 'object' ? record.disk : undefined;
   if (disk === undefined) return undefined;
   const doing = `returning its disk to ${former.metadata.name}`;
-  // An earlier step of the deletion has drained it.
+  // An earlier step of the deletion has already drained the instance.
   const drained = { ...deps, isDraining: () => Promise.resolve(false) };
   if (await killFor(drained, { stored: heir, hostName }, 'Renaming', doing, signal)) {
     const request = { doing, wake: () => deps.wake(hostName), after: () => records.remove(volume) };

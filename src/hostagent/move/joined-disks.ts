@@ -26,13 +26,13 @@ export function isReleaseOverdue(sinceMs: number, nowMs: number): boolean {
   return Math.abs(nowMs - sinceMs) > releaseMs;
 }
 
-/** Takes the volume as this member's cache has it. */
+/** `volume` is the object from this member's cache. */
 export function hasArrived(volume: StorageVolume | undefined): boolean {
   const reason = findCondition(volume?.status, 'Ready')?.reason;
   return volume !== undefined && reason !== 'Moving' && reason !== 'Arrived';
 }
 
-/** Keeps what `resolveVolume` reads. `path` is that of this member. */
+/** Keeps only the fields that `resolveVolume` reads. `path` is the volume's path on this member. */
 export function describeJoined(
   { apiVersion, kind, metadata, spec, status }: StorageVolume,
   path: string,

@@ -11,8 +11,8 @@ const resumeMs = 2_000;
 const resumeRecheckMs = 200;
 
 /**
- * The source's part after the hand-over. Its copy is kept until the end of the move, which brings the key back. A deletion
- * waits until the source ends the move: of an object that was gone it could not tell whether it was deleted or lost.
+ * The source's part after the handover. It keeps its copy until the move ends, which requeues the instance. A deletion waits
+ * until the source ends the move, because the source could not distinguish a deleted object from a lost one.
  */
 export async function leave(
   deps: StrayDeps,
@@ -22,7 +22,7 @@ export async function leave(
   const { name, namespace = 'default', deletionTimestamp } = stored.metadata;
   if (deletionTimestamp === undefined)
     return joinsDisks(stored) ? releaseDisks(deps, stored, signal) : undefined;
-  // This writes down that the copy may go, however long that takes.
+  // This records that the copy may be removed, however long the removal takes.
   const result = await lookAfterUnknown(deps, { namespace, name }, signal);
   if (isHandedOver(stored.status?.move))
     await commitStatus(deps, instances, stored, { move: undefined }, signal);
@@ -39,7 +39,7 @@ async function releaseDisks(
   const record = await deps.records.get(volumeName(name, uidOf(stored)));
   if (!isHandedOver(stored.status?.move) || typeof record !== 'object' || record.move !== 'leaving')
     return undefined;
-  // The release causes load on the pool and the store, while the guest is still paused.
+  // Waits briefly for the guest to resume, because the release puts load on the pool and the store.
   const sinceMs = deps.clock.now() - Date.parse(stored.status?.move?.handedOverAt ?? '');
   if (!isTrue(stored.status, 'Running') && Math.abs(sinceMs) < resumeMs)
     return { recheckMs: resumeRecheckMs };

@@ -55,8 +55,9 @@ export async function moveLiveOverLink(
 }
 
 /**
- * The source of a live move to another cluster. Its copy runs only after `Ended`, and that is said only of a machine that was ended
- * before it ran again. So this host may let it go on at any time, and asks nobody. Undefined when it is like any held instance.
+ * The source of a live move to another cluster. The target runs its copy only after `Ended`, which is reported
+ * only for a VM that was killed without running again. So this host may resume the VM at any time, without
+ * asking the target. Returns undefined if the VM should be treated like any held instance.
  */
 async function sendToLink(
   deps: LinkedLiveDeps,
@@ -114,7 +115,7 @@ async function thaw({ driver }: LinkedLiveDeps, stored: Instance, signal: AbortS
   if (stored.spec.frozen !== true) await driver.apply({ action: 'thaw', name: hostNameOf(stored) }, signal);
 }
 
-/** The target: fetches the machine once, and keeps it frozen until its hold is taken away. */
+/** The target of a live move between clusters: receives the VM once, and keeps it frozen until its hold is removed. */
 async function receiveFromLink(
   deps: LinkedLiveDeps,
   stored: Instance,
@@ -172,7 +173,10 @@ async function fetchMachine(
   await receiveLive(deps, { stored, hostName, volume, parts }, source, signal);
 }
 
-/** The cache may be older than an earlier musterd's word, on which the original has been ended. */
+/**
+ * Queries the API, because the cache may predate an earlier musterd's `Received` report, after which the
+ * original was killed.
+ */
 async function requireExpected(
   { clusterApi }: LinkedLiveDeps,
   { metadata, spec }: Instance,

@@ -21,13 +21,13 @@ interface Arriving {
   readonly hostName: string;
   readonly volume: string;
   readonly parts: InstanceParts;
-  /** That of a root volume which is joined. Without it, an empty volume is created for the disk. */
+  /** The path of a joined root volume. Without it, an empty volume is created for the disk. */
   readonly rootfs?: string | undefined;
 }
 
 /**
- * Ends with the VM frozen here and at its source, and returns its `rootfs`. The member that the API names afterwards thaws its own,
- * as any pass would.
+ * Receives a running VM and returns its `rootfs`. The VM is then frozen both here and on the source. The member
+ * that the API names afterwards thaws its own copy in an ordinary reconcile.
  */
 export async function receiveLive(
   deps: ReceiveLiveDeps,
@@ -38,7 +38,7 @@ export async function receiveLive(
   const { driver } = deps;
   if (driver.memory === undefined)
     throw new HostError('NotSupported', 'it does not support virtual machines');
-  // It will run here without a start.
+  // The heir is checked now, because the VM will run here without a start.
   const home = await askNamespace(deps.clusterApi, arriving.stored.metadata.namespace ?? '', signal);
   const obstacle = await deps.findHeirObstacle(home);
   if (obstacle !== undefined) throw new HostError('Unavailable', obstacle);
@@ -49,24 +49,24 @@ export async function receiveLive(
     await driver.supply(spec.name, await requireInputs(deps, arriving.stored), signal);
   const isDiskShared = arriving.rootfs !== undefined;
   await driver.memory.receive(spec.name, { ...source, isDiskShared }, signal).catch((cause: unknown) => {
-    // Not worth a second try: the source may be paused, and goes on when it hears that the move has failed.
+    // Not retried: the source may be paused, and resumes only when it learns that the move has failed.
     throw new HostError('NotSupported', 'receiving the running VM', { cause });
   });
   return rootfs;
 }
 
-/** Throws if a missing Secret or ConfigMap would hold the instance's start on this member. */
+/** Throws if a missing Secret or ConfigMap would block the instance's start on this member. */
 export async function requireInputs(deps: ReceiveLiveDeps, stored: Instance): Promise<InputValues> {
   const { values, problem } = await deps.inputSources.resolve(
     stored,
     worldOf(deps, stored.metadata).getProfile,
   );
   if (problem === undefined) return values;
-  // Only a source that has not been read yet is worth another try.
+  // Only a source that has not been read yet is worth a retry.
   throw new HostError(problem.reason.endsWith('NotReady') ? 'Unavailable' : 'NotSupported', problem.message);
 }
 
-/** What an earlier try has received is older than what the source is by now, and must never be thawed. */
+/** Deletes the VM of an earlier attempt. It is older than the source's state, and must never be thawed. */
 export async function dropEarlierMachine(
   { driver }: ReceiveLiveDeps,
   name: string,

@@ -11,8 +11,8 @@ import { removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
 const cacheRecheckMs = 500;
 
 /**
- * Makes a copy that a move has brought or left here the instance's disk, after the hand-over or a cancellation. The cache
- * may be older than the move, so the API itself has to agree. Undefined when the instance can go on.
+ * Turns a copy that a move has brought or left here into the instance's disk, after the handover or a cancellation. The
+ * cache may predate the move, so the API must confirm the placement. Returns undefined when the reconcile can continue.
  */
 export async function settleCopy(
   deps: RemoveCopyDeps,
@@ -26,20 +26,20 @@ export async function settleCopy(
   if (typeof record !== 'object' || record.move === undefined) return undefined;
   const current = await clusterApi.get(instances, { namespace, name }, signal);
   if (current === undefined || !isPlacedAlike(stored, current)) return { recheckMs: cacheRecheckMs };
-  // A live move fills a volume that has its name already, and its source may have died half-way.
+  // A live move writes to a volume that already has its final name, and its source may have failed midway.
   const isCutOff = record.disk?.isMade === false && isHealedSince(stored, record.object.status?.epoch);
   const disk =
     record.isDeleted === true || isCutOff
       ? undefined
       : await findWhole(deps, stored, volumeName(hostName, record.uid), record.disk, signal);
-  // It was given to this member in another way than by the move.
+  // The instance was placed on this member by something other than the move, so the copy is unusable.
   if (disk === undefined)
     return { recheckMs: (await removeCopy(deps, hostName, record, signal)) ?? cacheRecheckMs };
   await records.put({ ...record, object: rememberObject(stored), disk, move: undefined }, hostName);
   return undefined;
 }
 
-/** A volume that has its name at the hand-over is whole, also where a power failure has cost the record its last change. */
+/** A volume that has its final name at the handover is complete, even if a power failure lost the record's last update. */
 async function findWhole(
   { disks }: RemoveCopyDeps,
   { status }: Instance,

@@ -12,7 +12,10 @@ export type RemoveCopyDeps = RemoveDeps & Uses<'clusterApi' | 'memberName'>;
 
 const removalRecheckMs = 500;
 
-/** Before the first byte goes into a shared pool, and after the record by which this member will give the claim up. */
+/**
+ * Claims the spare disk. Call this before writing to a shared pool, and after writing the record that later
+ * releases the claim.
+ */
 export async function claimSpare(
   deps: Uses<'clusterApi' | 'memberName'>,
   stored: Instance,
@@ -22,11 +25,11 @@ export async function claimSpare(
   const current = await deps.clusterApi.get(instances, stored.metadata, signal);
   if (current === undefined || current.status?.move?.attempt !== stored.status?.move?.attempt)
     throw new HostError('Unavailable', `copying it into pool ${pool}: the move has ended`);
-  // Admission refuses this while another member has the claim.
+  // Admission rejects this while another member holds the claim.
   await reportSpare(deps, current, { member: deps.memberName, pool }, signal);
 }
 
-/** As `removeForGood`. A disk in a shared pool is deleted, too, if the API itself calls it this member's spare. */
+/** Like `removeForGood`, but also deletes a disk in a shared pool if the API lists it as this member's spare. */
 export async function removeCopy(
   deps: RemoveCopyDeps,
   hostName: string,
@@ -37,7 +40,7 @@ export async function removeCopy(
   if (current !== undefined) {
     const volume = volumeName(hostName, record.uid);
     const { pool = '' } = record.disk ?? {};
-    // Half of it must not pass for what a later move can go on with.
+    // Marked as deleted first, so that a later move does not resume from a partly removed disk.
     await deps.records.put({ ...record, isDeleted: true }, hostName);
     const removal = await deps.disks.remove(volume, pool, signal, { isForAll: true });
     if (removal === 'Unreachable')

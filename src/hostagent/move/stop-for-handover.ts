@@ -46,7 +46,7 @@ interface Progress extends WorkResult {
   readonly changes: InstanceStatus;
 }
 
-/** Stops an instance whose disk goes to another member or to another instance, and then lets the disk go. */
+/** Stops an instance whose disk goes to another member or to another instance, and then releases the disk. */
 export async function stopForHandover(
   deps: HandoverDeps,
   stored: Instance,
@@ -54,7 +54,7 @@ export async function stopForHandover(
 ): Promise<WorkResult> {
   const hostName = hostNameOf(stored);
   const held = { stored, hostName, volume: volumeName(hostName, uidOf(stored)) };
-  // Others must not wait for its start.
+  // Other instances must not wait for this one to start.
   deps.bootOrder.note(uidOf(stored), false);
   const { changes, ...result } = await advance(deps, held, signal).catch((error: unknown): Progress => {
     signal.throwIfAborted();
@@ -75,7 +75,7 @@ async function advance(deps: HandoverDeps, held: Held, signal: AbortSignal): Pro
   if (move?.live === true) return letRun(deps, held, move, signal);
   const waitMs = await stop(deps, held, signal);
   if (waitMs !== undefined) return { changes: { state: 'Stopping' }, recheckMs: waitMs };
-  // Such as a snapshot that is being taken.
+  // Waits for a running job, such as a snapshot.
   if (deps.disks.isBusy(held.volume)) return { changes: stopped, recheckMs };
   if (move === undefined) return { changes: stopped, ...(await renameRootVolume(deps, held, signal)) };
   if (move.phase !== 'Stopping') return { changes: stopped };
@@ -83,9 +83,9 @@ async function advance(deps: HandoverDeps, held: Held, signal: AbortSignal): Pro
   return { changes: await release(deps, held, move, signal) };
 }
 
-/** The target fetches a running machine, which pauses by itself at the end. Held still, it is not thawed here. */
+/** In a live move, the VM keeps running until it pauses by itself at the end. It is held still, so it is not thawed here. */
 async function letRun(deps: HandoverDeps, held: Held, move: Move, signal: AbortSignal): Promise<Progress> {
-  // The store takes either this failure or the hand-over, never both.
+  // The store accepts either this failure or the handover, never both.
   if (held.stored.status?.state === 'Running' && deps.driver.memory?.isOverdue(held.hostName) === true)
     throw new HostError('Unavailable', 'it was not handed over within migration.maxPauseMilliseconds');
   if (move.phase !== 'Stopping') return { changes: {}, recheckMs };
@@ -94,7 +94,7 @@ async function letRun(deps: HandoverDeps, held: Held, move: Move, signal: AbortS
     : { changes: await release(deps, held, move, signal) };
 }
 
-/** Undefined once it does not run; else when to look again. */
+/** Returns undefined once the instance has stopped, and otherwise the delay until the next check. */
 async function stop(
   deps: HandoverDeps,
   { stored, hostName, volume }: Held,
@@ -107,7 +107,7 @@ async function stop(
     ? 0
     : stopGraceOf(resolveInstance(stored, worldOf(deps, stored.metadata)));
   const { steps, wait } = planInterruption(own, graceMs, clock.now());
-  // It may take an hour.
+  // Removed NICs are detached during the wait, because the stop may take an hour.
   if (steps.length === 0) await detachRemovedNics(deps, stored, own, signal);
   for (const step of steps) {
     await driver.apply(step, signal);
@@ -117,7 +117,9 @@ async function stop(
   return wait?.ms;
 }
 
-/** Written down before it is said: from then on the target may start the instance, whatever becomes of this process. */
+/**
+ * Records the release before reporting it: from the report on, the target may start the instance, even if this process dies.
+ */
 async function release(
   deps: HandoverDeps,
   held: Held,
@@ -138,7 +140,7 @@ async function release(
   };
 }
 
-/** Gives the disk the name of the instance that takes it over, which finds it as if it had just been made. */
+/** Renames the disk to the new instance, which then finds it as if it had just been created. */
 async function renameRootVolume(deps: HandoverDeps, held: Held, signal: AbortSignal): Promise<WorkResult> {
   const { disks, informers, records } = deps;
   const { stored, volume } = held;
@@ -152,7 +154,7 @@ async function renameRootVolume(deps: HandoverDeps, held: Held, signal: AbortSig
   const to = volumeName(hostName, uid);
   if ((await disks.find(disk.pool, to, signal)) !== undefined) return {};
   await records.put({ uid, object: rememberObject(heir), disk: { ...disk, isMade: false } }, hostName);
-  // With no wait before the job: an heir that is being deleted waits only for jobs that have begun.
+  // No `await` may come between this check and the job: the new instance's deletion waits only for jobs that have begun.
   if (findHeir() !== heir) return { recheckMs };
   disks.changeSnapshot(
     disk.pool,

@@ -28,8 +28,8 @@ interface Given {
 }
 
 /**
- * Makes a disk that no move has copied here this member's: one in a shared pool, or a standby copy. Undefined when the instance
- * can go on.
+ * Takes over a disk that no move has copied here: one in a shared pool, or a standby copy. Returns undefined
+ * when the reconcile can continue.
  */
 export async function takeUpDisk(
   deps: TakeUpDeps,
@@ -78,7 +78,7 @@ async function obtain(
 ): Promise<boolean> {
   const copy = findPromoted(stored);
   if (copy !== undefined) return promoteCopy(deps.disks, { hostName, pool, volume }, copy.serial, signal);
-  // Only a healing breaks a lock: the source of a move has let go, and any other holder may still run the instance.
+  // Only a healing breaks a lock: the source of a move has released it, and any other holder may still run the instance.
   if (findHealing(stored) === undefined) return true;
   return claimVolume(deps.disks, { pool, volume, mayBreak: () => isStillOwn(deps, stored, signal) }, signal);
 }
@@ -93,7 +93,7 @@ function isErasureDue({ disk }: InstanceRecord, stored: Instance): boolean {
   return disk !== undefined && (isRebuildDue(stored, disk) || findRestore(stored, disk) !== undefined);
 }
 
-/** A member that is cut off from the cluster may still reach the pool, and its cache does not hear of a healing. */
+/** Queries the API. A member that is cut off from the cluster may still reach the pool, while its cache misses a healing. */
 export async function isStillOwn(
   { clusterApi, memberName }: Uses<'clusterApi' | 'memberName'>,
   stored: Instance,
@@ -105,7 +105,7 @@ export async function isStillOwn(
   );
 }
 
-/** Such as a mount that was taken over since, or what a move had copied when its source failed. */
+/** Removes the leftovers of an earlier placement here, such as a mount that was taken over since, or a failed move's copy. */
 async function dropEarlierStay(
   deps: TakeUpDeps,
   { stored, hostName }: Given,

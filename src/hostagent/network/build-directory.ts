@@ -5,7 +5,10 @@ import { defaultNamespace } from '../../api/names.ts';
 import { addressesOfPort } from '../../api/network/network.ts';
 import type { Directory } from './driver.ts';
 
-/** What a member has to know of the instances on the others. `peers` are networks whose names it tells too. */
+/**
+ * Returns the DNS names and remote routes of a network that spans members. The names of the networks in `peers`
+ * are included.
+ */
 export function buildDirectory(
   network: Network,
   peers: readonly Network[],

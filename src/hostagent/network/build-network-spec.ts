@@ -8,7 +8,10 @@ import { networkHwaddr, networkInterfaceName, networkLabel } from './names.ts';
 import { describeDeniedDnsmasq } from '../../api/instance/host-access.ts';
 import { listRawLines } from '../../api/instance/raw-lines.ts';
 
-/** A network as this member's driver needs it: settings, the addresses that were chosen, the member's own part. Without the Cluster, nothing is granted. */
+/**
+ * Builds the driver's view of a network: its settings, its allocated addresses and this member's part. Without
+ * the Cluster, nothing is granted.
+ */
 export function buildNetworkSpec(network: Network, memberName: string, cluster?: Cluster): NetworkSpec {
   const { name, uid = '' } = network.metadata;
   const { bridge, dns } = networkSettings(network);
@@ -69,7 +72,7 @@ function buildIpv6(network: Network, node: NetworkStatusNode | undefined): Ipv6S
   return {
     ...{ address, natAddress },
     nodeAddress: node?.ipv6Address,
-    // Addresses of fc00::/7 lead nowhere outside.
+    // Addresses in fc00::/7 are not routable outside, so they default to NAT.
     hasNat: nat ?? /^f[cd]/i.test(address),
     hasDhcp: dhcp,
     isUnrouted: !routing,

@@ -96,11 +96,11 @@ export interface Piece extends RenderedText {
   readonly id: string;
 }
 
-/** Begins the id of a piece that belongs to the whole host. It stays: others may have come to rely on it. */
+/** The ID prefix of pieces that belong to the whole host. They are never removed, because other software may rely on them. */
 export const hostPiece = 'host/';
 
 export interface SubnetSpec {
-  /** The gateway's address with the subnet's size, `10.5.0.1/24`. */
+  /** The gateway's address with the prefix length, such as `10.5.0.1/24`. */
   readonly address: string;
   /** This member's own address, if all members share the gateway's. */
   readonly nodeAddress?: string | undefined;
@@ -151,7 +151,9 @@ export interface NetworkHost {
   readonly isUnfiltered: boolean;
   /** Its namespace may no longer use the network, so all its traffic is dropped. */
   readonly isBarred?: true;
-  /** Its instance was refused an address, and does not hold this MAC address: it keeps that only until the owner comes to this member. */
+  /**
+   * Its instance was refused an address, and does not hold this MAC address. It keeps it only until the holder arrives here.
+   */
   readonly isRefused?: true;
   readonly owner?: NicOwner;
   /** Set on a network with a parent. */
@@ -174,7 +176,7 @@ export interface ParentNic {
 }
 
 export interface NetworkObservation {
-  /** The uid of the network that owns the interface. Absent if we have no such interface. */
+  /** The UID of the network that owns the interface. Absent if Muster has no such interface. */
   readonly ownerUid?: string;
   /** The digest of each existing piece. A modified piece has a digest that matches no rendered one. */
   readonly pieces: ReadonlyMap<string, string>;
@@ -183,14 +185,14 @@ export interface NetworkObservation {
 }
 
 export type NetworkStep =
-  /** Makes it, or makes it as wanted again. */
+  /** Creates the piece, or repairs it. */
   | { readonly action: 'putPiece'; readonly piece: Piece; readonly network: NetworkSpec }
   | { readonly action: 'removePiece'; readonly id: string }
-  /** Refused as `InUse` when it wants an address or a route that another has. */
+  /** Fails with `InUse` if another NIC has a requested address or route. */
   | { readonly action: 'putHost'; readonly host: NetworkHost; readonly network: NetworkSpec }
-  /** Sees to it that these interfaces, as far as they are there, can send only what is theirs. */
+  /** Ensures that those of these interfaces that exist can send only from their own addresses. */
   | { readonly action: 'guardPorts'; readonly ids: readonly string[] }
-  /** Waits, without a word, while its interface is there. */
+  /** Does nothing while the NIC's interface still exists. */
   | { readonly action: 'removeHost'; readonly id: string }
-  /** All pieces but those of the host, and its files. */
+  /** Removes the network's files, and all its pieces except the host-wide ones. */
   | { readonly action: 'deleteNetwork' };

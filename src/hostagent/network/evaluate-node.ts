@@ -4,7 +4,7 @@ import { containsSubnet } from '../../base/net/subnets.ts';
 import { HostError } from '../exec/host-error.ts';
 import { findNode } from './build-network-spec.ts';
 
-/** Whether the controller has still to give this member its place in a joined bridge. Throws where it could not. */
+/** Whether the controller has yet to allocate this member's node in a joined bridge. Throws if the allocation is unusable. */
 export function awaitsNode(network: Network, memberName: string): boolean {
   if (!isJoinedBridge(network)) return false;
   const node = findNode(network, memberName);

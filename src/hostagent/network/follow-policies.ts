@@ -19,7 +19,7 @@ import type { NicOwner } from './policies.ts';
 
 const quietMs = 50;
 
-/** The keys of the bridges whose rules on this member may have to change. A pass runs several programs, so no other is named. */
+/** Emits the keys of only those bridges whose rules on this member may change, because a reconcile runs several programs. */
 export function followPolicies(
   informers: AgentInformers,
   driver: Pick<NetworkDriver, 'listNics'>,
@@ -108,7 +108,7 @@ class Bridges {
     return [...local, ...ports.map((port) => nicOfPort(port, network))];
   }
 
-  /** With the current labels, as the rules are planned. */
+  /** Uses the instances' current labels, as the planning of the rules does. */
   #listLocal(network: string): readonly NicOwner[] | undefined {
     return (this.#driver.listNics ?? (() => []))(network)?.map((nic) => {
       const instance = this.#informers.instances.get(formatKey({ ...nic, name: nic.instance }));
@@ -126,7 +126,7 @@ function selectsNamespaces(acl: NetworkACL): boolean {
 }
 
 function isRelabelled({ before, after }: InformerChange<KubernetesObject>): boolean {
-  // A new instance enters its NICs by itself. A new namespace may be heard of after its first port.
+  // A new instance registers its NICs itself. A new namespace may be seen only after its first port.
   if (before === undefined && after?.kind !== 'Namespace') return false;
   return !isDeepStrictEqual(before?.metadata.labels, after?.metadata.labels);
 }

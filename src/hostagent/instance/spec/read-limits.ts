@@ -4,7 +4,7 @@ import type { InstanceDeviceDisk, InstanceResources } from '../../../api/generat
 import type { DiskRate, InstanceLimits } from '../driver.ts';
 import { percentOfMemory, readMemoryPercent } from '../../../api/placement/allocatable.ts';
 
-/** What a spec allows, as numbers. What it leaves out is left out. */
+/** Converts a spec's limits to numbers. Limits that the spec omits are absent from the result. */
 export function readLimits(
   resources: InstanceResources,
   { readLimit, writeLimit }: Pick<InstanceDeviceDisk, 'readLimit' | 'writeLimit'> = {},
@@ -52,5 +52,5 @@ function readTime(allowance = ''): InstanceLimits['cpuTime'] {
 function withoutUndefined(limits: { [Key in keyof InstanceLimits]: InstanceLimits[Key] | undefined }) {
   return Object.fromEntries(
     Object.entries(limits).filter(([, value]) => value !== undefined),
-  ) as InstanceLimits; // -- what the line above does
+  ) as InstanceLimits; // the filter has removed the undefined values
 }

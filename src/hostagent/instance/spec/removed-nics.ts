@@ -20,8 +20,9 @@ export type DetachNicsDeps = WorldDeps & Uses<'driver' | 'events'>;
 type NicWorld = Pick<InstanceWorld, 'getNetwork' | 'getPort' | 'getProfile'>;
 
 /**
- * An instance whose spec cannot be carried out keeps its devices, and its owner can see to that. Networks follow the spec all
- * the same: they give the NIC's addresses to others, and no longer hold it to what they allow. So such a NIC has to go.
+ * Detaches NICs that were removed from the spec or are no longer allowed, and returns whether there were any. An instance
+ * whose spec cannot be applied keeps its devices, and its owner can cause that state. Networks still follow the spec: they
+ * give the NIC's addresses to others and stop enforcing their rules on it, so the NIC must not stay attached.
  */
 export async function detachRemovedNics(
   deps: DetachNicsDeps,
@@ -37,7 +38,7 @@ export async function detachRemovedNics(
     device.isCutOff !== true &&
     isWithdrawn(device, stored, world, () => deps.informers.networks.list());
   const steps: InstanceStep[] = [
-    // Or a reboot from within would plug it in again.
+    // The definition is updated too, because a reboot from inside would otherwise attach the NIC again.
     ...(spec?.devices.some(isGone) === true
       ? [
           {
@@ -57,7 +58,7 @@ export async function detachRemovedNics(
         deps.events.record(stored, 'Normal', 'DeviceDetached', `no longer has device ${step.device.id}`);
     } catch (error) {
       signal.throwIfAborted();
-      // A machine that does not let go of its NIC has lost the network all the same, and holds up nothing else.
+      // Only a warning: a VM that does not release its NIC has still lost the network, and other steps can proceed.
       deps.events.record(stored, 'Warning', 'Failed', describeError(error));
     }
   }
@@ -87,12 +88,12 @@ export function isWithdrawn(
   if (network === undefined) return false;
   const port = world.getPort(nicInfo.id);
   const host = withPort(buildNetworkHost(instance, device, nic, network), network, port);
-  // Not while its port is only on its way.
+  // The NIC stays while its port's allocation is merely pending.
   if (host === undefined) return findCondition(port?.status, 'Allocated')?.status === 'False';
   return host.nic?.refusal !== undefined;
 }
 
-/** A slip in the name of a profile takes nobody off the network, as long as the NIC needs no grant and holds its addresses. */
+/** Whether a NIC stays while a profile is missing, as after a typo. It must need no grant, and still hold its addresses. */
 function outlastsProfile(nic: NicSpec, instance: Instance, network: Network, world: NicWorld): boolean {
   if (expandInstance(instance, world.getProfile).kind !== 'missing') return false;
   if (!admitsNamespace(network, instance.metadata.namespace ?? defaultNamespace)) return false;

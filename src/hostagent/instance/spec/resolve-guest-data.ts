@@ -4,7 +4,7 @@ import type { GuestData } from '../driver.ts';
 
 type Keys = Readonly<Record<string, string | undefined>>;
 
-/** What the socket inside a container shows of it; undefined if it has no socket. */
+/** Returns the data that a container's guest socket exposes, or undefined if it has no socket. */
 export function resolveGuestData({
   config,
   devices,
@@ -23,7 +23,7 @@ export function resolveGuestData({
   };
 }
 
-/** In LXD's keys. Paths and addresses of the host are left out. */
+/** Uses LXD's keys, and omits the host's paths and addresses. */
 function describeDevice({ type, disk, nic }: InstanceDevice): Keys {
   return {
     type,

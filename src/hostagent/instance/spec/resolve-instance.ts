@@ -106,7 +106,7 @@ export interface InstanceParts {
   readonly readiness: InstanceReadiness;
 }
 
-// Saving memory takes as long as the disk does; the guest has no say in it.
+// Saving the memory takes as long as the disk needs, and the guest cannot delay it.
 const savingGraceMs = 3_600_000;
 const environmentPrefix = 'environment.';
 
@@ -165,7 +165,7 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   return { ...first.blocked, meanwhile: { parts, missingDevices: missing.map(({ id }) => id) } };
 }
 
-/** Those that are in order by themselves, whatever else keeps the instance from being resolved. */
+/** Returns the devices that resolve on their own, even if something else blocks the instance. */
 export function listSoundDevices(instance: Instance, world: InstanceWorld): readonly DeviceSpec[] {
   const expansion = expandInstance(instance, world.getProfile);
   if (expansion.kind === 'missing') return [];
@@ -230,7 +230,7 @@ interface MissingDevice {
   readonly blocked: Blocked;
 }
 
-/** Without the root disk, which is prepared by itself. Disks come in the order in which they can be mounted. */
+/** Omits the root disk, which is prepared separately. Disks are sorted in mount order. */
 function resolveDevices(
   instance: Instance,
   { devices }: ExpandedInstance,
@@ -240,7 +240,7 @@ function resolveDevices(
   const missing: MissingDevice[] = [];
   const nics = [...devices].flatMap(([name, { nic }]) => {
     const network = nic && world.getNetwork(nic.network);
-    // On a parent, any address is a NIC's to name.
+    // NICs on a parent interface are omitted, because they may claim any address.
     if (nic === undefined || network === undefined || isParentType(network.spec.type)) return [];
     const desired = buildNetworkHost(instance, name, nic, network);
     const host = withPort(desired, network, world.getPort(desired.id));
@@ -296,11 +296,11 @@ function resolveVolumeDisk(
   if (misuse !== undefined) return misuse;
   if (volume !== undefined && pool?.spec.driver === 'cephfs')
     return resolveCephfsVolume(id, disk, { volume, pool, isMachine, cephConfigFile: world.cephConfigFile });
-  // Its path is that of another host.
+  // A volume with cluster scope is not resolved here, because its path belongs to another host.
   return resolveVolume(id, disk, volume?.status?.scope === 'Cluster' ? undefined : volume, name);
 }
 
-/** With what the member itself says about its part. */
+/** Includes the message from this member's entry in the object's status. */
 function describeNotReady(what: string, object: HasParts | undefined, memberName: string): string {
   const part = object?.status?.members?.find(({ name }) => name === memberName);
   return `${what} is not ready on this member${part?.message === undefined ? '' : `: ${part.message}`}`;

@@ -4,7 +4,7 @@ import { findReachable } from '../backend/machine-changes.ts';
 import { hasOnlyOtherMtu } from '../backend/other-mtu.ts';
 import type { InstanceSpec } from '../driver.ts';
 
-/** When a change reaches what runs. `never`: it says nothing about how the instance runs. */
+/** When a change affects a running instance. `never`: the field does not affect how the instance runs. */
 type Effect = 'atNextStart' | 'atOnce' | 'never';
 
 const effects: Readonly<Record<keyof InstanceSpec, Effect>> = {
@@ -38,7 +38,7 @@ const effects: Readonly<Record<keyof InstanceSpec, Effect>> = {
   guestData: 'never',
 };
 
-/** What people call a field, where that is not its name here. */
+/** The user-facing names of fields, where they differ from the names here. */
 const apiNames: Partial<Record<keyof InstanceSpec, string>> = {
   machine: 'virtual hardware, Secure Boot, huge pages or boot order',
   fileDirectories: 'the paths of files',
@@ -63,13 +63,13 @@ export interface SpecChanges {
   readonly atNextStart: readonly string[];
 }
 
-/** What is wanted otherwise than the instance runs with. A device of which anything has changed is unplugged and plugged in again. */
+/** Compares the effective spec with the defined one. A device with any change is unplugged and plugged in again. */
 export function findChanges(runsWith: InstanceSpec, defined: InstanceSpec): SpecChanges {
   const { spec: wanted, waiting } = findReachable(runsWith, defined);
   const isChanged = (field: keyof InstanceSpec): boolean =>
     !isDeepStrictEqual(runsWith[field], wanted[field]);
-  const fields = Object.keys(effects) as (keyof InstanceSpec)[]; // what the type above allows
-  // In a VM only exec gets these, with their present values.
+  const fields = Object.keys(effects) as (keyof InstanceSpec)[]; // the type of `effects` has exactly these keys
+  // In a VM, these apply only to exec, which always uses their current values.
   const isLive = (field: string): boolean =>
     wanted.machine !== undefined && ['env', 'envFrom'].includes(field);
   return {
@@ -85,7 +85,7 @@ export function findChanges(runsWith: InstanceSpec, defined: InstanceSpec): Spec
   };
 }
 
-/** A disk that has grown, or a NIC with another MTU, is only plugged in again: the guest has it in use. */
+/** A disk that has grown, or a NIC with a new MTU, is updated without an unplug, because the guest is using it. */
 function staysPlugged(had: DeviceSpec, wanted: readonly DeviceSpec[]): boolean {
   const now = wanted.find(({ id }) => id === had.id);
   if (now?.type === 'nic') return hasOnlyOtherMtu(had, now);

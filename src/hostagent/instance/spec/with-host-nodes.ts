@@ -2,7 +2,7 @@ import type { HostAccess } from '../../../api/instance/host-access.ts';
 import { findNodes } from '../../device/find-nodes.ts';
 import type { InstanceParts, Resolution } from './resolve-instance.ts';
 
-/** Adds to what the objects say the nodes of the GPUs and USB devices that this host has now. */
+/** Adds the device nodes of the GPUs and USB devices that this host currently has to the resolution. */
 export async function withHostNodes(resolution: Resolution, access: HostAccess): Promise<Resolution> {
   const known = resolution.kind === 'resolved' ? resolution.parts : resolution.meanwhile?.parts;
   if (known?.followed === undefined) return resolution;

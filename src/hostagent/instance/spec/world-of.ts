@@ -23,7 +23,7 @@ export type WorldDeps = Uses<'memberName'> &
   > &
   Pick<InstanceWorld, 'cephConfigFile' | 'cgroupVersion'>;
 
-/** What an instance can refer to, as the caches of this member have it. */
+/** Returns the objects that an instance can refer to, from this member's caches. */
 export function worldOf(
   { cephConfigFile, cgroupVersion, informers, memberName }: WorldDeps,
   { namespace = 'default', name }: Instance['metadata'],
@@ -41,7 +41,7 @@ export function worldOf(
     getVolume: (volume) => {
       const found =
         informers.volumes.get(inNamespace(volume)) ?? informers.clusterVolumes.get(inNamespace(volume));
-      // One that leaves with another instance is as good as gone: what this one wrote would stay behind.
+      // A volume that is moving without this instance counts as absent, because this instance's writes would be lost.
       if (found !== undefined && movesAlone(found)) return undefined;
       return (found?.status?.move?.instance ?? name) === name ? found : undefined;
     },

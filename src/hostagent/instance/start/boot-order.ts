@@ -26,16 +26,16 @@ export interface BootOrder {
 export interface BootEntry {
   readonly uid: string;
   readonly namespace: string;
-  /** Higher ones first. */
+  /** Higher priorities start first. */
   readonly priority: number;
   readonly delayMs: number;
 }
 
 const recheckMs = 500;
-// One that takes longer to be tried at all must not keep the others down.
+// An instance whose start is not even attempted within this time stops blocking the others.
 const patienceMs = 60_000;
 
-/** Each namespace has an order of its own: priorities and delays are a tenant's to choose, and must not keep another's down. */
+/** Each namespace has its own order, because tenants choose priorities and delays, and must not delay other tenants. */
 export function createBootOrder(clock: Pick<Clock, 'monotonicMs'>, entries: readonly BootEntry[]): BootOrder {
   const byNamespace = Map.groupBy(entries, ({ namespace }) => namespace);
   const orders = new Map([...byNamespace].map(([namespace, own]) => [namespace, orderNamespace(clock, own)]));
@@ -58,7 +58,7 @@ export function createBootOrder(clock: Pick<Clock, 'monotonicMs'>, entries: read
 
 function orderNamespace(clock: Pick<Clock, 'monotonicMs'>, entries: readonly BootEntry[]): BootOrder {
   const waiting = new Map(entries.map((entry) => [entry.uid, entry]));
-  /** Until when those below a priority have to wait. */
+  /** The times until which instances with a lower priority must wait. */
   const pauses: { readonly priority: number; readonly untilMs: number }[] = [];
   const last = { progressMs: clock.monotonicMs(), isPaused: false };
   return {
@@ -70,7 +70,7 @@ function orderNamespace(clock: Pick<Clock, 'monotonicMs'>, entries: readonly Boo
       const own = waiting.get(uid);
       const nowMs = clock.monotonicMs();
       if (own === undefined) return 0;
-      // The patience counts from the first release.
+      // `patienceMs` counts from the first release.
       if (last.isPaused)
         Object.assign(last, { progressMs: Math.max(last.progressMs, nowMs), isPaused: false });
       const isBefore = ({ priority }: { readonly priority: number }): boolean => priority > own.priority;
@@ -94,7 +94,7 @@ export function listBootEntries({ instances, profiles }: BootInformers): readonl
   return instances.list().flatMap((instance) => findBootEntry(instance, profiles) ?? []);
 }
 
-/** Returns undefined for an instance that is not to run, or lacks a profile. */
+/** Returns undefined for an instance that should not run, or lacks a profile. */
 export function findBootEntry(
   instance: Instance,
   profiles: Pick<Informer<Profile>, 'get'>,

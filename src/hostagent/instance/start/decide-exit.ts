@@ -20,7 +20,7 @@ export function decideExit(instance: Instance, facts: ExitFacts): InstanceStatus
   return facts.isAutostarted || isOverruled(instance, exit) ? { ...exit, released: true } : exit;
 }
 
-/** By a start, or by a stop that a start may follow. A hold is neither. */
+/** Whether a start, or a stop that a start may follow, overrides the exit. A hold does not. */
 function isOverruled({ metadata, spec, status }: Instance, exit: InstanceStatusExit): boolean {
   const unheld = { metadata, spec: { ...spec, hold: undefined } };
   return (

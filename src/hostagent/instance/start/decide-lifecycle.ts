@@ -5,7 +5,7 @@ import { isAutostartIgnored, shouldRun } from '../../../api/instance/should-run.
 import { isHeld } from '../../../api/placement/evacuation.ts';
 import { decideExit, type ExitFacts } from './decide-exit.ts';
 
-/** The part of the status that `boot.autostart`, `boot.restartPolicy` and `ephemeral` need. An undefined field is removed. */
+/** The status fields for `boot.autostart`, `boot.restartPolicy` and `ephemeral`. An undefined field is removed. */
 export type Lifecycle = Pick<InstanceStatus, 'autostart' | 'ephemeral' | 'exit' | 'hostBoot'>;
 
 export interface LifecycleFacts {
@@ -20,7 +20,7 @@ export interface LifecycleFacts {
   readonly isOnHold: boolean;
 }
 
-/** Applying the result and deciding again gives the same result, so a status write may be lost. */
+/** Idempotent: deciding again after the result is applied gives the same result, so a lost status write is harmless. */
 export function decideLifecycle(instance: Instance, facts: LifecycleFacts): Lifecycle {
   const { spec, status: { epoch = 0, hostBoot } = {} } = instance;
   const { bootId, settings } = facts;
@@ -68,7 +68,7 @@ function decideEphemeral(
   return hasEnded || (before === 'Started' && (hasRebooted || !isWanted)) ? 'Ended' : before;
 }
 
-/** Stopped in order to continue later. */
+/** Whether the instance was stopped in order to be resumed later. */
 function isSuspended({ metadata, spec }: Instance): boolean {
   return (
     (spec.running === false && spec.statefulStop === true) ||

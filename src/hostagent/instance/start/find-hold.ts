@@ -3,7 +3,7 @@ import { adoptionHold } from '../../../api/instance/adoption.ts';
 import { expandPresent } from '../../../api/instance/expand-instance.ts';
 import type { InstanceWorld } from '../spec/resolve-instance.ts';
 
-/** Why it is kept stopped for the sake of another cluster, whatever `spec.running` says. */
+/** Returns why the instance is kept stopped for another cluster, regardless of `spec.running`, or undefined. */
 export function findHold(
   instance: Instance,
   { getProfile, getVolume, isStandby }: Pick<InstanceWorld, 'getProfile' | 'getVolume' | 'isStandby'>,

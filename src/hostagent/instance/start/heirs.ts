@@ -4,18 +4,18 @@ import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { briefLine } from '../../../base/plain-line.ts';
 
-/** A GET in a linked cluster, with a short deadline. The answer is a stranger's. */
+/** Sends a GET to a linked cluster, with a short deadline. The response is untrusted. */
 export type AskLinked = (link: string, path: string) => Promise<unknown>;
 
-/** Why this member may run nothing of the namespace for now: its heir may have taken over while the host was off. */
+/** Returns why this member may not start the namespace's instances: its heir may have taken over while the host was off. */
 export type FindHeirObstacle = (namespace: KubernetesObject | undefined) => Promise<string | undefined>;
 
-// Hundreds of instances may wait for one that does not answer.
+// Responses are cached, because hundreds of instances may be waiting for an unreachable heir.
 const askEveryMs = 10_000;
 const mostSaidChars = 300;
 
 export function createHeirCheck(ask: AskLinked, memberName: string, clock: Clock): FindHeirObstacle {
-  // A yes holds as long as this process: the heir takes over only after it has switched this host off.
+  // Permission lasts as long as this process, because the heir takes over only after it has powered this host off.
   const allowed = new Set<string>();
   const asked = new Map<string, { readonly atMs: number; readonly answer: Promise<Estate | string> }>();
   function hear(heir: string): Promise<Estate | string> {

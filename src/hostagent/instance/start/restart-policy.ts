@@ -15,7 +15,7 @@ interface Known extends Restart {
   readonly startedAtMs: number;
 }
 
-// Who has been up this long starts again at once: whatever made it end is not its way of starting.
+// An instance that ran this long is restarted at once, because its exit is not a startup failure.
 const healthyMs = 60_000;
 const firstDelayMs = 1_000;
 const longestDelayMs = 300_000;
@@ -26,7 +26,7 @@ export function createRestartPolicy(): RestartPolicy {
     noteExit(uid, startedAtMs, nowMs) {
       const last = known.get(uid);
       if (last?.startedAtMs === startedAtMs) {
-        // Later than any delay leads to: the clock was set back meanwhile, and that may be by years.
+        // A time beyond the longest delay means that the clock has been set back, possibly by years.
         return last.notBeforeMs - nowMs > longestDelayMs ? { ...last, notBeforeMs: nowMs } : last;
       }
       const wasHealthy = nowMs - startedAtMs >= healthyMs;

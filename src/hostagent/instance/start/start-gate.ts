@@ -20,15 +20,18 @@ interface Start {
 }
 
 /**
- * Keeps starts apart from work that needs a disk at rest. A look at who runs does not: one that is just starting is not seen,
- * and neither is the one after. A root disk is called by the name of its instance on this host, a volume by its path.
+ * Excludes starts during work that needs an idle disk. Checking for running instances is not enough: it misses
+ * one that is starting, or that starts afterwards. A root disk is identified by its instance's name on this
+ * host, and a volume by its path.
  */
 export class StartGate {
-  /** One for each disk, which has one job at a time. */
+  /** One barrier per disk, because a disk has one job at a time. */
   readonly #barriers = new Map<string, Barrier>();
   readonly #starts = new Set<Start>();
 
-  /** For as long as an instance is being started with these disks, or given them; or what that has to wait for. */
+  /**
+   * Registers a start or hot-plug with these disks until the result is disposed, or returns the work that it must wait for.
+   */
   enter(disks: readonly string[]): Disposable | { readonly waitsFor: string } {
     const barriers = disks.flatMap((disk) => this.#barriers.get(disk) ?? []);
     const closed = barriers.find(({ isOpen }) => !isOpen);

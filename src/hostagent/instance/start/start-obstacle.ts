@@ -21,8 +21,9 @@ const startAnswerMs = 15_000;
 const restartAnswerMs = 1_000;
 
 /**
- * What the cache says may be old: it may have been given to another member since. So the API itself is asked before a
- * start. After a crash it is started also while the API is away, unless its lease has ended: it ran here until a moment ago.
+ * Confirms the placement with the API before a start, because the cache may be stale and the instance placed
+ * elsewhere. A restart after a crash proceeds even if the API is unreachable, unless the lease has ended: the
+ * instance was just running here.
  */
 export async function findStartObstacle(
   { clock, clusterApi, findHeirObstacle, guard, memberName }: StartObstacleDeps,
@@ -46,20 +47,20 @@ export async function findStartObstacle(
   if (current.spec.hold !== undefined) return { reason: heldReason, message: 'a transfer keeps it stopped' };
   if (readReplicaState(home).mode === 'standby')
     return { reason: heldReason, message: 'its namespace is a standby' };
-  // What has crashed ran in this boot of the host, so no heir has switched that off.
+  // A crashed instance ran since the host booted, so no heir has powered this host off and taken over.
   const message = isRestart ? undefined : await findHeirObstacle(home);
   if (message !== undefined) return { reason: 'HeirMayRun', message };
   if (mayRun(guard, current)) return undefined;
   return { reason: 'NoRunLease', message: 'it starts when this member has renewed its run lease' };
 }
 
-/** A member that has just started does not wait for its list of namespaces, and a replica must not run even for a moment. */
+/** Queries the API, because the namespace cache may still be empty after a restart, and a replica must never run. */
 export async function askNamespace(
   clusterApi: StartObstacleDeps['clusterApi'],
   name: string,
   signal: AbortSignal,
 ): Promise<Namespace | undefined> {
-  // Forbidden by the roles of an earlier release, which has no standbys.
+  // The roles of an earlier release forbid this request. Such a release has no standby namespaces.
   return clusterApi.get(namespaces, { name }, signal).catch(ignoreReasons('Forbidden'));
 }
 

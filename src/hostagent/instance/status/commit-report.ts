@@ -13,8 +13,8 @@ export interface CommitReportDeps extends Pick<AgentTools, 'clusterApi' | 'membe
 }
 
 /**
- * Writes what this host says of an instance, unless the cluster holds its member for offline: then the controllers speak, and
- * this host looks at all its instances again when it is online.
+ * Writes this host's report on an instance, unless the cluster considers the member offline. The controllers own
+ * the status then, and this host reconciles all its instances when it is back online.
  */
 export async function commitReport(
   deps: CommitReportDeps,
@@ -23,7 +23,7 @@ export async function commitReport(
   signal: AbortSignal,
 ): Promise<Instance> {
   if (isUnheard(deps.informers.members.get(deps.memberName))) return stored;
-  // A disk replacement waits until its "Started" has come back, so that report must trigger another pass.
+  // A disk replacement waits until its "Started" phase is in the cache, so that report must trigger another pass.
   if (draft.status?.operation?.phase === stored.status?.operation?.phase) deps.ownReports.expect(draft);
   const written = await commitDraft(deps, resource, stored, draft, signal);
   if (written === stored) deps.ownReports.forget(keyOf(stored));

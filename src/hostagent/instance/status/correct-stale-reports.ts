@@ -19,7 +19,7 @@ export interface StaleReportDeps extends Pick<AgentTools, 'clock' | 'clusterApi'
 
 const workerCount = 8;
 const limitMs = 60_000;
-// One instance that hangs must not hold back the others.
+// One hung instance must not delay the others.
 const observeMs = 5_000;
 const retryMs = 200;
 
@@ -58,7 +58,8 @@ async function isDown(
     const observed = await orAborted(driver.observe(instanceHostName(namespace, name), signal), signal);
     return observed === undefined || observed.state === 'Stopped';
   } catch (error) {
-    // A booting host can be too busy to answer. This is only the fallback, because the wall clock may have been set since.
+    // A booting host can be too busy to respond. The start time is only a fallback, because the clock may have
+    // been set since.
     if (Date.parse(status?.startedAt ?? '') < clock.now() - uptime() * 1_000) return true;
     throw error;
   }

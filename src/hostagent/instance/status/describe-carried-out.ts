@@ -4,8 +4,9 @@ import { readDiskID, reportReplacement } from '../../../api/storage/disk-request
 import type { DiskRecord } from '../instance-records.ts';
 
 /**
- * What the status is to say of the last restore and the last rebuild. A request that it calls done stays done: after the
- * database has gone back to an older backup the disk knows of later ones only, and would be erased for the old wish again.
+ * Returns the status fields for the last restore and rebuild. A request that the status shows as done stays
+ * done: after the database is restored from an older backup, the disk's record has only later requests, and the
+ * old one would erase it again.
  */
 export function describeCarriedOut(
   { spec, status }: Instance,
@@ -19,7 +20,7 @@ export function describeCarriedOut(
   };
 }
 
-/** The `status.diskID` that the next report will have. An instance starts after a restore before that is reported. */
+/** Returns the `status.diskID` of the next report. An instance starts after a restore, before that is reported. */
 export function predictDiskID(stored: Instance, disk: DiskRecord | undefined): string {
   if (disk === undefined) return readDiskID(stored);
   const imageDigest = disk.imageDigest ?? stored.status?.imageDigest;

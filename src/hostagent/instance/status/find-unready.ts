@@ -10,7 +10,7 @@ export type UnreadyDeps = Uses<'driver'> & { readonly readyProbes: ReadyProbes }
 const cloudInitFailed = 4;
 // Also the code for an image without a shell.
 const cloudInitMissing = 127;
-// Its own "status" command reads the same files, and starts a Python for it each time.
+// `cloud-init status` reads the same files, but starts Python each time.
 const cloudInitScript = `
 command -v cloud-init || exit 0
 [ ! -e /etc/cloud/cloud-init.disabled ] && [ ! -e /run/cloud-init/disabled ] || exit 0
@@ -20,14 +20,14 @@ grep -q '"errors": *\\[\\]' /run/cloud-init/result.json || exit ${cloudInitFaile
 ! grep -qs 'Failed loading yaml blob' /run/cloud-init/status.json || exit ${cloudInitFailed}
 `;
 const cloudInit: Question = { subject: 'cloud-init', command: ['sh', '-c', cloudInitScript], isFinal: true };
-// References and SSH keys must not be ignored without a word.
+// This variant fails without cloud-init, so that references and SSH keys are not silently ignored.
 const requiredScript = `command -v cloud-init || exit ${cloudInitMissing}${cloudInitScript}`;
 const requiredCloudInit: Question = { ...cloudInit, command: ['sh', '-c', requiredScript] };
-// Without user data the launch does not depend on cloud-init: the image may have it switched off, or broken.
+// Without user data, readiness does not require cloud-init to succeed: the image may have it disabled, or broken.
 const defaultSeedScript = '[ ! -e /run/cloud-init/status.json ] || [ -e /run/cloud-init/result.json ]';
 const defaultSeed: Question = { ...cloudInit, command: ['sh', '-c', defaultSeedScript] };
 
-/** What is missing inside an instance that runs: cloud-init's result, then the port, then the command. */
+/** Returns the first failing readiness check of a running instance: cloud-init's result, then the port, then the command. */
 export async function findUnready(
   { driver, readyProbes }: UnreadyDeps,
   pass: Pass,
@@ -61,7 +61,7 @@ export async function findUnready(
 function chooseQuestion({ observed }: Pass, hasAddresses: boolean): Question | undefined {
   if (observed?.runsWith?.seedInputs !== undefined) return requiredCloudInit;
   if (observed?.runsWith?.cloudInit !== undefined) return cloudInit;
-  // cloud-init starts before the network. Any earlier, its absence would mean nothing.
+  // cloud-init starts before the network, so only once there are addresses does its absence mean that it will not run.
   return observed?.hasCloudSeed === true && hasAddresses ? defaultSeed : undefined;
 }
 
@@ -74,7 +74,7 @@ function describeCloudInit(exitCode: number | undefined): InstanceFacts['unready
   };
 }
 
-/** A musterd that has just started has no answer yet. Until it has, what was said of this start and this spec holds. */
+/** A restarted musterd has no probe results yet. Until it does, the status for the same start and generation still applies. */
 function wasReady({ observed, stored: { metadata, status } }: Pass): boolean {
   const ready = findCondition(status, 'Ready');
   const isSameStart = status?.startedAt === formatTimestamp(observed?.startedAtMs ?? 0);

@@ -37,13 +37,13 @@ export interface InstanceReport {
   readonly ready: ConditionText;
 }
 
-/** What to tell about an instance. The state is the short form of the conditions. */
+/** Computes an instance's state and conditions. The state summarizes the conditions. */
 export function reportInstance(facts: InstanceFacts): InstanceReport {
   const running = describeRunning(facts);
   return { state: stateOf(facts), running, ready: evaluateReady(facts, describeReady(facts, running)) };
 }
 
-/** One that an evacuation keeps stopped is not as its spec wants it. */
+/** Reports an instance that an evacuation keeps stopped as not ready, because its spec wants it running. */
 export function explainHold(stored: Instance, report: InstanceReport): InstanceReport {
   const { hold, message = '' } = readStay(stored);
   if (
@@ -99,7 +99,7 @@ function explainExit(
   };
 }
 
-/** It may run as well as before a change, and still not be what its spec says now. */
+/** An instance whose spec was rejected is not ready, even if it runs as well as before the change. */
 function evaluateReady(
   { isFailureLasting, prepared, refusal }: InstanceFacts,
   ready: ConditionText,
@@ -116,7 +116,7 @@ function evaluateReady(
   };
 }
 
-/** Fields that are there only while it runs go when it does not. */
+/** Sets the fields of a running instance, and clears them for a stopped one. */
 export function writeRunStatus(status: NonNullable<Instance['status']>, facts: InstanceFacts): void {
   const { observed } = facts;
   const isUp = observed?.state === 'Running';
@@ -134,7 +134,7 @@ function describeLimits({ runsWith }: InstanceObservation): InstanceStatus['runs
   return { ...(cpus === undefined ? {} : { cpus }), ...(memoryBytes === undefined ? {} : { memoryBytes }) };
 }
 
-/** Interfaces that have not got what their network gives. What is not plugged in yet cannot have it. */
+/** Returns the NICs that lack the address that their network assigns. NICs that are not attached yet are skipped. */
 export function missingAddresses({
   addresses,
   nics,
@@ -156,8 +156,8 @@ const longestRecheckMs = 30_000;
 const settledRecheckMs = 120_000;
 
 /**
- * Addresses come by DHCP and nothing announces them, nor what listens inside; later they rarely change. Who has got none for a
- * while may never get one, so the looks grow rarer with the time that it is up.
+ * Returns the polling interval. No event signals a DHCP lease or a new listener, and both rarely change later.
+ * An instance that has waited for a while may never get an address, so the interval grows with its uptime.
  */
 export function addressRecheckMs(
   facts: Pick<InstanceFacts, 'addresses' | 'nics' | 'observed' | 'unready'>,
@@ -213,7 +213,7 @@ function describeReady(facts: InstanceFacts, running: ConditionText): ConditionT
   const { prepared, wantsRunning } = facts;
   if (facts.failure !== undefined) return { status: 'False', reason: 'Failed', message: facts.failure };
   if (prepared.status !== 'True') return prepared;
-  // It may have been frozen before it had an address, and gets none as long as it is.
+  // An instance that was frozen before it had an address cannot get one while it is frozen.
   if (wantsRunning && facts.wantsFrozen === true && running.reason === 'Frozen') return running;
   const isUp = running.status === 'True' && running.reason === 'Running';
   if (!wantsRunning) {
@@ -256,10 +256,10 @@ function describeCutOff(
   return `${spec.name} is cut off: ${first.address} is outside ${canonicalSubnet(subnet)}, the subnet of network ${network.metadata.name}; ${remedy}`;
 }
 
-// Root inside may give itself any number of addresses; every watcher would be sent all of them.
+// The instance's root can add any number of addresses, and every watcher would receive them all.
 const addressesMax = 32;
 
-/** Those on our networks come first where not all can be told. */
+/** If there are too many addresses, those on managed networks are preferred. */
 function nameNetworks({ addresses, nics }: InstanceFacts): InstanceStatusAddress[] {
   const networkOf = new Map(nics.map(({ network, spec }) => [spec.name, network.metadata.name]));
   const named = addresses

@@ -3,21 +3,21 @@ import { keyOf } from '../../../api/resource.ts';
 import { mergeDiff } from '../../../runtime/commit.ts';
 import type { InformerChange } from '../../../runtime/informer.ts';
 
-/** What this host has written of an instance comes back through its watch, and is no reason to look at the host again. */
+/** Filters out the watch events of this host's own status writes, which need no further reconcile. */
 export class OwnReports {
   readonly #expected = new Map<string, Instance | 'gone'>();
 
-  /** Before it is sent: the watch may be quicker than the answer. */
+  /** Call this before the write, because the watch event may arrive before the response. */
   expect(draft: Instance): void {
     this.#expected.set(keyOf(draft), draft);
   }
 
-  /** Before the finalizer is taken away, where nothing is left under its name. */
+  /** Call this before removing the finalizer, if nothing is left on the host under the instance's name. */
   expectGone(instance: Instance): void {
     this.#expected.set(keyOf(instance), 'gone');
   }
 
-  /** A pass that begins before the report is back works on an old object, and needs another one after it. */
+  /** A pass that begins before the watch event arrives works on a stale object, so that event must trigger another pass. */
   forget(key: string): void {
     this.#expected.delete(key);
   }
@@ -31,7 +31,7 @@ export class OwnReports {
   };
 }
 
-/** As it travels: without what is undefined. */
+/** Normalizes by a JSON round trip, which drops undefined fields. */
 function contentOf(instance: Instance): unknown {
   return JSON.parse(JSON.stringify({ ...instance, metadata: { ...instance.metadata, resourceVersion: '' } }));
 }

@@ -26,13 +26,13 @@ interface Probe {
   dueMs: number;
 }
 
-/** In place of an exit code: it hung, or could not be run. */
+/** Stands in for the exit code of a command that hung or could not be run. */
 const noAnswer = -1;
 const pauseMs = 1_000;
-// Whoever has many that hang delays others, and takes no more of the host.
+// A tenant with many hung probes delays other probes, but cannot use more of the host.
 const mostAtOnce = 8;
 
-/** `wake` is told the name of an instance whose answer has changed. */
+/** `wake` is called with an instance's name when the result of one of its probes changes. */
 export function createReadyProbes(
   clock: Clock,
   driver: Pick<InstanceDriver, 'open'>,

@@ -36,7 +36,7 @@ const hardwareRecheckMs = 3_000;
 const progressRecheckMs = 2_000;
 const firstProgressMs = 300;
 
-/** Writes what a pass has come to, and answers when to look again. */
+/** Writes the result of a pass to the status, and returns the delay until the next reconcile. */
 export async function reportStatus(
   deps: ReportStatusDeps,
   pass: Pass,
@@ -46,12 +46,12 @@ export async function reportStatus(
   const { clock } = deps;
   const { stored } = pass;
   const verdict = findCondition(stored.status, 'Resolved');
-  // The controllers look at each change first, and what they write brings it back here.
+  // The controllers validate each spec change first, and their write triggers another reconcile.
   if (verdict !== undefined && verdict.observedGeneration !== stored.metadata.generation)
     return blockedRecheckMs;
-  // A clone is there sooner than it could be told that it is being made.
+  // Progress is not reported yet, because a clone finishes faster than the status write would.
   if (pass.isDiskJustBegun === true) return firstProgressMs;
-  // A further try does not hide why the last one failed.
+  // A retry must not hide the error of the last attempt.
   if (
     pass.progress !== undefined &&
     findCondition(stored.status, 'Prepared')?.reason === 'Failed' &&
@@ -155,7 +155,7 @@ function recheckAfter(
   return Math.min(addressRecheckMs(facts, nowMs, isPolled), followsHost ? hardwareRecheckMs : Infinity);
 }
 
-/** What no look of this host will change. */
+/** The reasons that only a user can resolve. No reconcile on this host changes them. */
 const reasonsForPeople: ReadonlySet<string> = new Set([
   ...['NameTaken', 'ProtectedFromDeletion', 'ProtectedFromStart', 'RootDiskGone', 'SnapshotNotFound'],
   ...['AddressOutside', 'ImageRequirementNotMet', 'InvalidProxy', 'NotServed', 'WrongContentType'],
@@ -184,14 +184,14 @@ function describeBlocked(
 ): ConditionText {
   const isStalled = reasonsForPeople.has(reason);
   if (observed?.state !== 'Running') return { status: 'False', reason, message, isStalled };
-  // Whoever changed its spec since it was prepared has not got what he wants yet.
+  // If the spec has changed since the instance was prepared, that change has not been applied yet.
   const before = findCondition(stored.status, 'Prepared');
   const isAsWanted = before?.status === 'True' && before.observedGeneration === stored.metadata.generation;
   const status = isAsWanted ? 'True' : 'False';
   return { status, reason, message: `running with its previous configuration: ${message}`, isStalled };
 }
 
-/** A missing Secret or ConfigMap holds only the next start. */
+/** A missing Secret or ConfigMap blocks only the next start. */
 function describeStaleInputs({ inputs, observed }: Pass): ConditionText | undefined {
   if (inputs?.problem === undefined || observed?.state !== 'Running') return undefined;
   const { reason, message } = inputs.problem;
@@ -202,7 +202,7 @@ function describeStaleInputs({ inputs, observed }: Pass): ConditionText | undefi
   };
 }
 
-/** What was changed and does not hold yet. */
+/** Reports the changes that take effect only at the next start. */
 function describeWaiting({ runsWith, spec, state }: InstanceObservation): ConditionText | undefined {
   const changes = state === 'Running' && runsWith && spec ? findChanges(runsWith, spec).atNextStart : [];
   if (changes.length === 0) return undefined;
@@ -210,7 +210,7 @@ function describeWaiting({ runsWith, spec, state }: InstanceObservation): Condit
   return { status: 'True', reason: 'RestartNeeded', message };
 }
 
-/** A disk stays in the pool where it was made, whichever is named by now. */
+/** A disk stays in the pool where it was created, even if the spec now names another. */
 function describePool(actual: string | undefined, named: string, wanted = named): ConditionText {
   if (wanted !== named && wanted !== actual) {
     const message = `spec.moveToPool has no effect, because the root device names pool ${named}; name pool ${wanted} there too, or remove spec.moveToPool`;

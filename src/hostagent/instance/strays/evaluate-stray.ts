@@ -17,16 +17,15 @@ export interface StrayVerdict {
 }
 
 /**
- * What becomes of an instance on this host that the API has not placed here. That the API does not know it is no reason
- * to delete it: the database may have been recovered from a copy that lagged. Only a deletion that the API has told us of
- * is one, or the word of a person.
+ * Decides the fate of a local instance that the API has not placed here. Being unknown to the API is no reason to delete it,
+ * because the database may have been recovered from a stale copy. Only a deletion seen in the API, or a user's discard, is.
  */
 export function evaluateStray(
   { uid, isDeleted, isDiscarded }: StrayFacts,
   current: Instance | undefined,
 ): StrayVerdict {
   const isSame = current !== undefined && current.metadata.uid === uid;
-  // Placed nowhere yet, it may go on: it is the only one.
+  // An instance that is not placed anywhere yet may keep running, because this is its only copy.
   const isElsewhere = isSame && current.status?.member !== undefined;
   const reason = isElsewhere ? 'PlacedElsewhere' : current === undefined || isSame ? 'Unknown' : 'Replaced';
   if (isDiscarded || (isDeleted && !isSame)) return { fate: 'remove', reason };

@@ -9,7 +9,7 @@ export interface HostInventory {
   readonly records: Pick<InstanceRecords, 'listOf'>;
 }
 
-/** Of every instance that has a name on this host, or left something under it. */
+/** Returns the IDs of all instances that have this name on this host, or have left something under it. */
 export async function listInstanceIds(
   { disks, driver, records }: HostInventory,
   hostName: string,
@@ -17,7 +17,7 @@ export async function listInstanceIds(
 ): Promise<readonly string[]> {
   const ids = new Set([...(await records.listOf(hostName)), ...(await disks.listOf(hostName, signal))]);
   const observed = await driver.observe(hostName, signal);
-  // Without a uid it is one of those, as long as there are any.
+  // A container without a UID is assumed to be one of the known IDs, if there are any.
   if (observed !== undefined && (observed.uid !== '' || ids.size === 0)) {
     ids.add(volumeName(hostName, observed.uid));
   }

@@ -22,16 +22,16 @@ import type { StrayList } from './stray-list.ts';
 
 export type StrayDeps = RemoveCopyDeps & Uses<'logger'> & Watches<'members'> & { readonly strays: StrayList };
 
-// The API may be ahead of our cache for a moment.
+// The API may briefly be ahead of the cache.
 const cacheRecheckMs = 500;
-// Nothing announces that an instance is placed on another member, or that somebody has made one of its name.
+// Strays are polled, because no event signals that an instance is placed on another member, or that its name is reused.
 const runningRecheckMs = 10_000;
 const restingRecheckMs = 60_000;
 const stopGraceMs = 30_000;
 
 /**
- * Not in our cache: its object was lost, it went to another member, or the cache lags. Only the API itself may say so;
- * while it does not answer, everything stays as it is.
+ * Handles an instance that is not in the cache: its object was lost, it has moved, or the cache lags. Only the
+ * API can confirm which, so nothing changes while the API is unreachable.
  */
 export async function lookAfterUnknown(
   deps: StrayDeps,
@@ -50,8 +50,8 @@ export async function lookAfterUnknown(
 }
 
 /**
- * Everything under a name on this host but the instance that is placed here. Answers when to look again; undefined when
- * there is none.
+ * Handles everything under a name on this host, except the instance that is placed here. Returns the delay until
+ * the next check, or undefined if there are no strays.
  */
 export async function lookAfterStrays(
   deps: StrayDeps,
@@ -59,7 +59,7 @@ export async function lookAfterStrays(
   current: Instance | undefined,
   signal: AbortSignal,
 ): Promise<number | undefined> {
-  // Whatever was said to this member, a shared disk stays while the cluster has an instance for it.
+  // Regardless of any discard or deletion, a shared disk is kept while the cluster has an instance for it.
   const currentId = current && volumeName(hostName, current.metadata.uid ?? '');
   const placedId = current?.status?.member === deps.memberName ? currentId : undefined;
   const kept: MemberStatusStray[] = [];
@@ -77,7 +77,7 @@ export async function lookAfterStrays(
     const verdict = evaluateStray(facts, current);
     const waitMs = await carryOut(deps, hostName, stray, verdict, signal);
     if (waitMs !== undefined) waits.push(waitMs);
-    // Until nothing is left of it: the request to have it removed goes with the stray.
+    // The stray stays listed until it is fully removed, because the discard request is dropped together with the entry.
     if (verdict.fate !== 'remove' || waitMs !== undefined)
       kept.push(describeStray(hostName, stray, verdict.reason));
   }
@@ -88,7 +88,7 @@ export async function lookAfterStrays(
 interface Stray extends Partial<RemovalScope> {
   readonly id: string;
   readonly record: FoundRecord | undefined;
-  /** What the driver has of it. */
+  /** The driver's observation, if the container or VM with this name is this stray. */
   readonly observed: InstanceObservation | undefined;
 }
 
@@ -105,7 +105,7 @@ async function findStrays(
     const observed = await driver.observe(hostName, signal);
     const isOwner = await ownsContainer(records, observed, hostName, id);
     const record = await records.get(id);
-    // Written down before its disk was begun, and never made.
+    // The record was written before the disk's creation, which never completed.
     const isNothing =
       !isOwner && record !== 'unreadable' && record?.disk?.isMade === false && record.move === undefined;
     if (isNothing && !(await disks.listOf(hostName, signal)).includes(id)) await records.remove(id);
@@ -162,7 +162,7 @@ async function remove(
     if (waitMs !== undefined) return waitMs;
   } catch (error) {
     signal.throwIfAborted();
-    // Another instance of the name, which may be placed here, need not wait for that.
+    // Not rethrown, so that another instance with this name, which may be placed here, is not blocked.
     logger.warn({ instance: id, err: error }, 'cannot remove the leftovers of a deleted instance yet');
     return restingRecheckMs;
   }
@@ -172,7 +172,10 @@ async function remove(
   return undefined;
 }
 
-/** It must not run here, but its data may be the only one there is. Looked at until it stands still: it may be rebooting. */
+/**
+ * Stops a stray but keeps its data, which may be the only copy. It is rechecked until it has stopped, as it may
+ * be rebooting.
+ */
 async function stopHere(
   { clock, driver, logger }: StrayDeps,
   { observed, record }: Stray,

@@ -3,8 +3,8 @@ import type { InstanceRecords } from '../instance-records.ts';
 import { volumeName } from '../names.ts';
 
 /**
- * Whether what the driver has under a name is this instance, and not another one of that name. When the driver cannot
- * tell any more, it is whose record is the only one.
+ * Whether the driver's instance under this name has this ID. If the driver has lost its UID, it belongs to this
+ * ID only if no other record has the name.
  */
 export async function ownsContainer(
   records: Pick<InstanceRecords, 'listOf'>,

@@ -18,7 +18,7 @@ export interface StrayList {
   subscribe(changed: () => void): void;
 }
 
-/** Begins with what was told before: what is still so is found again, and not told as news. */
+/** Starts with the strays that were reported before, so that those that still exist are not reported as new. */
 export function createStrayList(
   before: readonly (readonly [hostName: string, stray: MemberStatusStray])[],
 ): StrayList {
@@ -51,7 +51,7 @@ export function createStrayList(
     listRunning: () =>
       list()
         .filter(({ manifest, state }) => state === 'Running' && manifest !== undefined)
-        .map(({ manifest = '' }) => JSON.parse(manifest) as Instance), // as this host wrote it
+        .map(({ manifest = '' }) => JSON.parse(manifest) as Instance), // this host wrote the manifest
     subscribe: (changed) => void watchers.add(changed),
   };
 }

@@ -1,7 +1,7 @@
 import type { UsageSample } from '../../../api/cluster/usage-sample.ts';
 import type { InstanceUsage } from '../driver.ts';
 
-/** The rates between two readings. Without the first, the counters have begun within the time. */
+/** Returns the rates between two readings. Without `before`, the counters are assumed to have started within the interval. */
 export function compareUsage(
   before: InstanceUsage | undefined,
   after: InstanceUsage,
@@ -9,7 +9,7 @@ export function compareUsage(
 ): UsageSample {
   const rate = (count: (usage: InstanceUsage) => number): number => {
     const [from, to] = [before === undefined ? 0 : count(before), count(after)];
-    // Counters begin again with each start.
+    // Counters reset at each start.
     return (to < from ? to : to - from) / seconds;
   };
   const traffic = (direction: 'received' | 'sent'): number =>

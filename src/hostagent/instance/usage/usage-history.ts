@@ -10,7 +10,7 @@ interface Round {
   readonly instances: ReadonlyMap<string, UsageSample>;
 }
 
-/** The last hour of this host and its instances. In memory only: for more there is Prometheus. */
+/** The last hour of usage of this host and its instances, in memory only. Use Prometheus for a longer history. */
 export class UsageHistory {
   readonly #rounds: Round[] = [];
   #last: HostUsage | undefined;
@@ -18,7 +18,7 @@ export class UsageHistory {
   add(usage: HostUsage): void {
     const before = this.#last;
     this.#last = usage;
-    // No rate can be told across a clock that was set back.
+    // No rate can be computed if the clock was set back.
     if (before === undefined || usage.atMs <= before.atMs) return;
     const span = { atMs: usage.atMs, seconds: (usage.atMs - before.atMs) / 1_000 };
     const instances = Object.entries(usage.instances).map(
@@ -32,7 +32,7 @@ export class UsageHistory {
     return this.#rounds.map(({ host }) => host);
   }
 
-  /** Without the minutes in which it did not run here. */
+  /** Omits the minutes in which the instance did not run here. */
   ofInstance(uid: string): readonly UsageSample[] {
     return this.#rounds.flatMap(({ instances }) => instances.get(uid) ?? []);
   }

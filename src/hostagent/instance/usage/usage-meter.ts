@@ -24,7 +24,7 @@ interface NamedUsage extends InstanceUsage {
   readonly namespace: string;
   readonly name: string;
   readonly type: 'container' | 'virtual-machine';
-  /** Of a container, where its pool counts it. */
+  /** The disk usage of a container, if its pool measures that. */
   readonly space?: DiskSpace | undefined;
 }
 
@@ -35,15 +35,15 @@ interface Reading {
   readonly monotonicMs: number;
   readonly host: InstanceUsage;
   readonly instances: ReadonlyMap<string, NamedUsage>;
-  /** The root file systems of containers, by uid. Of a machine the host sees a file, and not how full the guest finds it. */
+  /** The root file systems of containers, by UID. For a VM, the host sees only a file, and not the guest's usage. */
   readonly roots: ReadonlyMap<string, string>;
 }
 
 const longestLookMs = 10_000;
-const freshMs = 5_000; // whoever asks more often is told the same
+const freshMs = 5_000; // more frequent requests get the cached result
 const window = { shortestMs: 1_000, longestMs: 120_000 };
 
-/** Looks only when somebody asks, and keeps no more than the last reading. */
+/** Measures only on request, and keeps only the last reading. */
 export class UsageMeter {
   readonly #clock: Clock;
   readonly #driver: Pick<InstanceDriver, 'list' | 'observe' | 'readUsage'>;
@@ -85,7 +85,7 @@ export class UsageMeter {
     using deadline = createDeadline(this.#clock, longestLookMs, 'measuring the instances');
     const { signal } = deadline;
     const names = await this.#driver.list(signal);
-    // One that ends meanwhile, or hangs, is left out.
+    // An instance that exits meanwhile, or hangs, is omitted.
     const found = await Promise.all(
       names.map((hostName) => orAborted(this.#lookAt(hostName, signal), signal).catch(() => undefined)),
     );
