@@ -18,11 +18,11 @@ import type { ApiMetrics } from './metrics/api-metrics.ts';
 import { isLxdPath } from './paths/lxd-api.ts';
 import { isStoredSubresource } from './subresources/stored-subresources.ts';
 
-const maxUnknown = 2_000; // a bound before anybody is known; the shares are flow control's
+const maxUnknown = 2_000; // a limit before authentication; flow control shares it out afterwards
 const readMethods = new Set(['GET', 'HEAD']);
-/** What logs say of a request whose client did not wait for the answer; nobody receives it. */
+/** The status code logged for a request whose client disconnected first. It is never sent. */
 const clientClosedRequest = 499;
-// Made once: every request's signal aborts when its connection or stream ends, also after the answer.
+// Shared, because every request's signal aborts when its connection or stream ends, even after a response.
 const clientGone = new Error('the client disconnected');
 
 export interface ListenerDeps extends RequestDeps {
@@ -36,7 +36,7 @@ export interface RequestListener {
   idle(): Promise<void>;
 }
 
-/** Runs the stages for each request, turns what they throw into a Status, and logs what changed something. */
+/** Runs the stages for each request, converts their errors into a Status, and logs write requests. */
 export function createRequestListener(
   deps: ListenerDeps,
   addressOf: (request: AnyRequest) => string | undefined,
@@ -93,7 +93,7 @@ export function createRequestListener(
     }
   };
 
-  /** Whatever a client sends is first looked at in `serve`: a fault there costs this request, and nothing else. */
+  /** All client input is first parsed in `serve`, so that an exception there fails only this request. */
   const listen = (request: AnyRequest, response: AnyResponse): void => {
     response.on('error', () => undefined); // The client is gone; "close" follows and ends the work.
     const done = serve(request, response)
@@ -122,7 +122,7 @@ type Refuser = (exchange: Exchange, error: unknown) => Promise<Handled>;
 
 function createRefuser(logger: Logger): Refuser {
   return async (exchange, error) => {
-    // Whatever went wrong then, most likely because of it: there is nobody to tell, and nothing to look into.
+    // The error was probably caused by the disconnect, so it can be neither sent nor usefully investigated.
     if (exchange.isClientGone()) {
       logger.debug(
         { auditId: exchange.auditId, error: describeError(error) },
@@ -132,7 +132,7 @@ function createRefuser(logger: Logger): Refuser {
       return { code: exchange.response.headersSent ? exchange.response.statusCode : clientClosedRequest };
     }
     if (exchange.response.headersSent || exchange.response.destroyed) {
-      // Half an answer cannot be taken back; breaking it off at least tells the client.
+      // A partial response cannot be taken back, but aborting it signals the failure to the client.
       breakOff(exchange.response);
       return { code: exchange.response.statusCode };
     }
@@ -194,17 +194,17 @@ function open(
   };
 }
 
-/** The stream of HTTP/2 ends before its response says so. */
+/** In HTTP/2, the stream is destroyed before its response object reflects that. */
 function isDestroyed(response: AnyResponse): boolean {
   return 'stream' in response ? response.stream.destroyed : response.destroyed;
 }
 
-/** The content of an image may take longer than any other answer. */
+/** Streamed subresources, such as an image's content, may take longer than the request deadline. */
 function isStreamed({ subresource }: ResourceRequest): boolean {
   return subresource !== undefined && !isStoredSubresource(subresource);
 }
 
-/** Never throws: a target that is no path becomes one that nothing is served at. */
+/** Never throws. An invalid target becomes a path at which nothing is served. */
 function parseUrl(target: string): URL {
   const path = target.startsWith('/') ? target : '/invalid';
   return URL.parse(`https://localhost${path}`) ?? new URL('https://localhost/invalid');

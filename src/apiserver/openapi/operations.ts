@@ -79,7 +79,7 @@ const deleteParameters = [
   query('propagationPolicy', 'string', 'Background, Foreground or Orphan.'),
 ];
 
-/** Every address of a kind, with what can be done there. */
+/** Returns every path of a kind, with its operations. */
 export function pathsOf(kind: ServedKind): PathOperations[] {
   const root = `/${documentPath(kind)}`;
   const base = kind.namespaced ? `${root}/namespaces/{namespace}/${kind.plural}` : `${root}/${kind.plural}`;

@@ -5,10 +5,10 @@ import type { ServedKind } from '../schema/served-kind.ts';
 import { metaSchemas } from './meta-schemas.ts';
 import { groupVersionKind, metaTypes, schemaName } from './schema-names.ts';
 
-/** How a document points to a named schema: the two versions of OpenAPI keep them in different places. */
+/** Builds a reference to a named schema. OpenAPI v2 and v3 keep their schemas in different places. */
 export type MakeRef = (name: string) => string;
 
-/** The schemas of some kinds and of their lists, with the shared types, by name. */
+/** Returns the schemas of the kinds and their lists, plus the shared types, by name. */
 export function publishSchemas(kinds: readonly ServedKind[], ref: MakeRef): Record<string, OpenApiSchema> {
   const published = kinds.flatMap((kind) => [
     [schemaName(kind, kind.kind), publishKind(kind, ref)] as const,
@@ -18,8 +18,8 @@ export function publishSchemas(kinds: readonly ServedKind[], ref: MakeRef): Reco
 }
 
 /**
- * `kubectl explain` shows apiVersion, kind and metadata only where the schema has them, and follows only a
- * reference into the fields of metadata.
+ * `kubectl explain` shows apiVersion, kind and metadata only if the schema has them, and shows the fields of metadata only
+ * through a reference.
  */
 function publishKind(kind: ServedKind, ref: MakeRef): OpenApiSchema {
   const { schema } = kind;

@@ -17,7 +17,7 @@ export const metaTypes = {
 
 type Identified = Pick<ServedKind, 'builtIn' | 'group' | 'version'>;
 
-/** `dev.muster.v1alpha1.Instance`; the names that Kubernetes' own kinds have there. */
+/** Returns a name such as `dev.muster.v1alpha1.Instance`. Built-in kinds get the names that they have in Kubernetes. */
 export function schemaName(kind: Identified, typeName: string): string {
   return `${packageOf(kind)}.${kind.version}.${typeName}`;
 }

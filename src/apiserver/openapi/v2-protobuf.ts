@@ -2,9 +2,9 @@ import { encodeJson } from '../schema/encode-json.ts';
 import { asText, isJsonObject, type JsonObject } from '../../base/json-object.ts';
 
 /**
- * One line a message: number, key and type of each field. `[]` marks lists. `{}` marks maps: messages of a name and a
- * value for each key of the object that begins as the field says; `{1}` if each value is field 1 of one more message.
- * Numbers with dots lead through messages that have nothing else in them: the document is a union of unions.
+ * One line per message, with the number, key and type of each field. `[]` marks lists. `{}` marks maps, encoded as one
+ * name-value message for each object key that matches the field's key pattern; `{1}` wraps each value in field 1 of another
+ * message. Dotted numbers lead through wrapper messages without other fields, because the document is a union of unions.
  */
 const definitions: Readonly<Record<string, string>> = {
   Document: '1 swagger text, 2 info Info, 8 paths Paths, 9 definitions Schemas',
@@ -54,8 +54,8 @@ function parseField(text: string): Field {
 }
 
 /**
- * The Swagger document as the protobuf message `openapi.v2.Document` of the gnostic project. kubectl before 1.27 can
- * read no other form, and refuses to apply anything without it; Argo CD does not sync without it.
+ * Encodes the Swagger document as gnostic's protobuf message `openapi.v2.Document`. kubectl before 1.27 reads no other form
+ * and refuses to apply without it, and Argo CD needs it to sync.
  */
 export function encodeV2Document(document: JsonObject): Buffer {
   return encodeMessage('Document', document);
@@ -80,13 +80,13 @@ function encodeField({ path, key, type, isList, inEntry }: Field, object: JsonOb
   });
 }
 
-/** What stands behind a field's number. */
+/** A field's encoded value, without its tag. */
 interface Encoded {
   readonly wireType: 0 | 1 | 2;
   readonly bytes: Uint8Array;
 }
 
-/** Undefined for what has another type. */
+/** Returns undefined if the value does not have this type. */
 function encodeValue(type: string, value: unknown): Encoded | undefined {
   switch (type) {
     case 'text':
@@ -100,7 +100,7 @@ function encodeValue(type: string, value: unknown): Encoded | undefined {
         ? { wireType: 1, bytes: new Uint8Array(Float64Array.of(Number(value)).buffer) }
         : undefined;
     case 'any':
-      // Free values travel as YAML text, which JSON is.
+      // Arbitrary values are sent as YAML text, and JSON is valid YAML.
       return delimited(place([2], delimited(Buffer.from(encodeJson(value)))));
     default:
       return isJsonObject(value) ? encodeObject(type, value) : undefined;
@@ -123,7 +123,7 @@ function delimited(bytes: Uint8Array): Encoded {
   return { wireType: 2, bytes };
 }
 
-/** The value behind its number, within as many messages as the path says. */
+/** Encodes the value with its tag, nested in one message per further number in the path. */
 function place([number = 0, ...rest]: readonly number[], value: Encoded | undefined): Buffer {
   if (value === undefined) return Buffer.alloc(0);
   const { wireType, bytes } = rest.length === 0 ? value : delimited(place(rest, value));

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../base/json-object.ts';
 import type { OpenApiSchema } from '../schema/open-api-schema.ts';
 
-/** Keywords that OpenAPI v2 does not have. Clients of v2 only look at the shape, so the rest is left out. */
+/** The keywords that OpenAPI v2 lacks. v2 clients look only at the structure, so these are dropped. */
 const notInV2 = new Set(['allOf', 'anyOf', 'not', 'nullable', 'oneOf', 'x-kubernetes-validations']);
 
 /** Rewrites a v3 schema for a Swagger document. */
@@ -10,12 +10,12 @@ export function toV2Schema(schema: OpenApiSchema): JsonObject {
   if (reference?.$ref !== undefined) {
     return { ...pick(schema, ['description']), $ref: reference.$ref };
   }
-  // Old clients refuse what they find inside of an open node, and what has two types.
+  // Old clients reject fields inside a node that preserves unknown fields, and values that can have two types.
   if (
     schema['x-kubernetes-preserve-unknown-fields'] === true ||
     schema['x-kubernetes-int-or-string'] === true
   ) {
-    // A kind is found by what it says it is, whatever its objects hold.
+    // Clients find a kind by its group-version-kind extension, so keep that even for a free-form schema.
     const isKind = schema['x-kubernetes-group-version-kind'] !== undefined;
     return pick(schema, [
       ...(isKind ? (['type', 'x-kubernetes-group-version-kind'] as const) : []),

@@ -18,7 +18,7 @@ const maxOperations = 10_000;
 const maxCopiedSize = 3 * 1024 * 1024; // as much as a body may have
 const maxMovedItems = 100_000_000; // a tenth of a second
 
-/** The document between two operations, and what it has taken to get there. */
+/** The document between two operations, with the cost so far. */
 interface Draft {
   root: unknown;
   copiedSize: number;
@@ -26,8 +26,8 @@ interface Draft {
 }
 
 /**
- * RFC 6902 on a copy: all operations or none, and the argument stays as it is. Keys are only ever own properties, so
- * no path reaches a prototype.
+ * Applies an RFC 6902 patch to a copy, so that either all operations apply or none. Only own properties are accessed, so no
+ * path reaches a prototype.
  */
 export function applyJsonPatch(target: JsonObject, patch: unknown): unknown {
   const operations = parseOperations(patch);
@@ -36,7 +36,7 @@ export function applyJsonPatch(target: JsonObject, patch: unknown): unknown {
   return draft.root;
 }
 
-/** Thirty copies of a value into itself make a billion of it: what is copied counts as if it had been sent. */
+/** Copying a value into itself thirty times multiplies it by a billion, so copies count against the body size limit. */
 function copyFrom(draft: Draft, from: Pointer): unknown {
   const value = valueAt(draft.root, from);
   draft.copiedSize += sizeOf(value, maxCopiedSize - draft.copiedSize);
@@ -45,7 +45,7 @@ function copyFrom(draft: Draft, from: Pointer): unknown {
   throw apiError('RequestEntityTooLarge', message);
 }
 
-/** What is behind the place in a list has to move: many changes at the front of a long list would take minutes. */
+/** A splice moves all later items, so many changes at the front of a long list could take minutes. */
 function spliceAt(draft: Draft, list: unknown[], index: number, ...change: [number, ...unknown[]]): void {
   draft.movedItems += list.length - index;
   if (draft.movedItems > maxMovedItems) {
@@ -167,12 +167,12 @@ function malformed(problem: string): Error {
   return apiError('BadRequest', `error decoding patch: ${problem}`);
 }
 
-// The words of the Kubernetes API server, which names neither the operation nor the path.
+// Uses the Kubernetes API server's message, which names neither the operation nor the path.
 function inapplicable(): Error {
   return apiError('Invalid', 'the server rejected our request due to an error in our request', {});
 }
 
-/** Undefined when the text is no pointer. */
+/** Returns undefined if the text is not a JSON pointer. */
 function parsePointer(text: string): Pointer | undefined {
   if (text === '') return [];
   if (!text.startsWith('/') || /~(?![01])/.test(text)) return undefined;

@@ -62,13 +62,13 @@ function mergeByKey(present: readonly unknown[], patch: readonly unknown[], merg
     } else if (at === undefined) {
       places.set(key, merged.push(mergeMap({}, item)) - 1);
     } else {
-      merged[at] = mergeMap(merged[at] as JsonObject, item); // only objects have a place
+      merged[at] = mergeMap(merged[at] as JsonObject, item); // only objects are indexed
     }
   }
   return merged.filter((item) => item !== deleted);
 }
 
-/** Keeps the places of the others as they are until all is merged. */
+/** A placeholder that keeps the other items' indexes stable until the merge is done. */
 const deleted = Symbol('deleted');
 
 function placesByKey(list: readonly unknown[], mergeKey: string): Map<unknown, number> {
@@ -88,7 +88,7 @@ function applyListDirective(merged: JsonObject, key: string, value: unknown): vo
   if (Array.isArray(list)) merged[field] = list.filter((item) => !unwanted.has(item));
 }
 
-/** `$setElementOrder/F` names the items in the order that the client has them; others keep their place behind. */
+/** `$setElementOrder/F` lists the items in the client's order. Other items follow them, in their existing order. */
 function orderLists(merged: JsonObject, patch: JsonObject): JsonObject {
   const prefix = '$setElementOrder/';
   for (const [key, order] of Object.entries(patch)) {

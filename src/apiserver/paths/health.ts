@@ -5,7 +5,7 @@ import { type Answer, textAnswer, unknownPath } from '../http/answer.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 import type { PathHandler } from './path-handler.ts';
 
-/** Answers what is wrong, in words, or undefined. */
+/** Returns a description of the problem, or undefined if the check passes. */
 export type HealthCheck = () => Promise<string | undefined> | string | undefined;
 type Checks = ReadonlyMap<string, HealthCheck>;
 
@@ -19,7 +19,7 @@ export interface HealthDeps {
 const readMs = 2_000; // a probe usually gives up soon after
 const ownGroup = 'muster.dev';
 
-/** `livez` is about this process; `readyz` is also about whether it can do what it is asked. */
+/** `livez` checks only this process. `readyz` also checks that it can serve requests. */
 export function createHealthHandler(
   deps: HealthDeps,
   more: Readonly<Record<string, HealthCheck>> = {},

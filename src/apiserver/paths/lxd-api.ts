@@ -51,7 +51,7 @@ export function isLxdPath(path: string): boolean {
   return path === '/1.0' || path.startsWith('/1.0/');
 }
 
-/** The stages of a request below `/1.0`. A refusal is answered in LXD's envelope, because its clients read no Status. */
+/** Runs the stages of a request below `/1.0`. Errors use LXD's envelope, because its clients cannot parse a Status. */
 export async function serveLxdRequest(
   exchange: Exchange,
   info: RequestInfo,
@@ -101,7 +101,7 @@ async function admit(
   return user;
 }
 
-/** Returns undefined for a client without a valid credential, which LXD's clients expect to be told as `untrusted`. */
+/** Returns undefined for a client without a valid credential, which LXD's clients expect to be reported as `untrusted`. */
 async function authenticate(
   exchange: Exchange,
   deps: LxdDeps,

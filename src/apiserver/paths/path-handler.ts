@@ -3,10 +3,10 @@ import type { Exchange } from '../http/exchange.ts';
 import type { ApiMetrics } from '../metrics/api-metrics.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 
-/** Answers one family of paths that are no resources; undefined when the path is not one of them. */
+/** Serves one family of non-resource paths. Returns undefined for any other path. */
 export type PathHandler = (exchange: Exchange) => Answer | Promise<Answer> | undefined;
 
-/** `GET /metrics`, for those whom RBAC lets: it gives away the names of kinds, and what users do. */
+/** `GET /metrics`. It is subject to RBAC, because it reveals the names of kinds and what users do. */
 export function createMetricsHandler(
   metrics: ApiMetrics,
   formatMore = () => Promise.resolve(''),
@@ -19,7 +19,7 @@ export function createMetricsHandler(
   return ({ url }) => (url.pathname === '/metrics' ? answer() : undefined);
 }
 
-/** The Kubernetes version whose API is spoken; clients choose their behaviour by it. */
+/** The Kubernetes API version that this server implements. Clients adapt their behaviour to it. */
 const speaks = { major: '1', minor: '32', version: 'v1.32.0' };
 
 export function createVersionHandler(musterVersion: string): PathHandler {
@@ -42,7 +42,7 @@ const fixedPaths = [
   ...['/openapi/v2', '/openapi/v3', '/readyz', '/version'],
 ];
 
-/** `GET /` lists what there is, for people who look around with curl. */
+/** `GET /` lists the available paths, for users who explore with curl. */
 export function createIndexHandler(registry: KindRegistry): PathHandler {
   return ({ url }) => {
     if (url.pathname !== '/') return undefined;

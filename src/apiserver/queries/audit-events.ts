@@ -31,10 +31,13 @@ interface AuditQueryDeps {
   readonly clock: Clock;
 }
 
-/** One page of one member's log at a time. The client merges them: nothing is kept here between requests, or read twice. */
+/**
+ * Returns one page of one member's log per request. The client merges the pages, so the server keeps no state and reads
+ * nothing twice.
+ */
 export function createAuditQuery(deps: AuditQueryDeps): Query {
   const { log, memberName, others, clock } = deps;
-  // However many ask, one window is in memory, and a disk that hangs holds one thread.
+  // Serialize reads, so that only one window is in memory and a hung disk blocks only one thread.
   const turns = new Turns();
   return async (question): Promise<object> => {
     const { parameters, signal } = question;
@@ -72,7 +75,7 @@ function passOn(
   member: string,
   { sinceMs }: AuditFilter,
 ): Promise<object> {
-  // Two that disagree about a name, as during a rename, would hand it back and forth.
+  // Forward only once: two members that disagree about a name, as during a rename, would otherwise loop.
   if (others?.listNames().includes(member) !== true || parameters.has('passedOn'))
     throw apiError('NotFound', `member "${member}" not found`);
   const query = new URLSearchParams(parameters);
@@ -103,7 +106,10 @@ function readFilter(deps: AuditQueryDeps, question: Question): AuditFilter {
   };
 }
 
-/** An earlier namespace of the same name was somebody else's. */
+/**
+ * Without cluster-wide permission, hide entries from before the namespace was created: an earlier one may have had another
+ * tenant.
+ */
 function findEarliestMs({ authorizer, store, clock }: AuditQueryDeps, { user, namespace }: Question): number {
   const all = { verb: 'list', group: musterGroup, resource: auditEvents.plural };
   if (authorizer.decide(user, all).isAllowed) return 0;

@@ -15,13 +15,13 @@ interface PermissionDeps {
   readonly store: Store;
 }
 
-/** "Who may do this" and "what may they do", from the bindings and by the code that decide each request. */
+/** Answers "who may do this" and "what may this subject do", with the same bindings and code that authorize requests. */
 export function createPermissionsQuery(deps: PermissionDeps): Query {
   return async (question) => {
-    // Who has just taken a right away through another member wants to see that it is gone.
+    // A user who has just revoked a permission through another member expects to see it gone.
     await deps.store.readBarrier(question.signal);
     const found = question.parameters.has('verb') ? findWhoCan(deps, question) : findWhatCan(deps, question);
-    // The first bindings are both built in and stored.
+    // Remove duplicates, because the default bindings are both built in and stored.
     const items = new Map(
       found.map((one) => [JSON.stringify([one.namespace, one.binding, one.subject, one.role]), one]),
     );
@@ -34,7 +34,7 @@ function findWhoCan(
   question: Question,
 ): readonly Permission[] {
   const attributes = readAttributes(registry, question);
-  // What lies in no namespace, or in another, is not for those who may ask about one.
+  // Permission to query one namespace does not cover cluster-scoped resources or other namespaces.
   const namespace = isPathAttributes(attributes) ? undefined : attributes.namespace;
   checkRight(authorizer, question.user, {
     ...{ verb: 'list', group: musterGroup, resource: permissions.plural },
@@ -61,7 +61,7 @@ function readAttributes(registry: KindRegistry, { parameters, namespace: asked }
   const [word = '', subresource] = (parameters.get('resource') ?? '').split('/');
   const { group, resource, isNamespaced } = findResource(registry, word);
   const name = parameters.get('name') ?? undefined;
-  // As for a request, a Namespace lies in itself.
+  // As in a real request, a Namespace counts as being in itself.
   const own = group === '' && resource === 'namespaces' ? name : undefined;
   const namespace = isNamespaced ? asked : own;
   return {

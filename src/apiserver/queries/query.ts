@@ -7,7 +7,7 @@ import { plans } from '../../api/plan.ts';
 import type { User } from '../authn/user.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 
-/** Answers a list of something that is worked out and not stored. RBAC sees it as any other list. */
+/** Serves a list that is computed instead of stored. RBAC treats it like any other list. */
 export type Query = (question: Question) => object | Promise<object>;
 
 export interface Question {
@@ -24,7 +24,7 @@ interface NamedResource {
   readonly isNamespaced: boolean;
 }
 
-/** What rules can name though no kind is served there. */
+/** The resources that RBAC rules can name although no kind is stored for them. */
 const unstored: readonly NamedResource[] = [
   ...[auditEvents, permissions, plans, usages].map(({ plural }) => ({
     group: musterGroup,
@@ -34,7 +34,9 @@ const unstored: readonly NamedResource[] = [
   ...['users', 'groups'].map((resource) => ({ group: '', resource, isNamespaced: false })),
 ];
 
-/** By any name that kubectl takes for it. A slip is refused: "nobody" and "nothing" would be believed. */
+/**
+ * Accepts any name that kubectl does. Throws on an unknown name, because an empty result for a typo would look trustworthy.
+ */
 export function findResource(registry: KindRegistry, word: string): NamedResource {
   const [name = '', ...rest] = word.toLowerCase().split('.');
   const isOfGroup = ({ group }: { readonly group: string }): boolean =>

@@ -8,7 +8,7 @@ import { viewStore } from '../admission/store-view.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { Query } from './query.ts';
 
-/** Undefined of a member that does not answer in time. Never rejects. */
+/** Returns undefined if the member does not answer in time. Never rejects. */
 export type ReadSamples = (member: string) => Promise<MemberSamples | undefined>;
 
 interface UsageDeps {
@@ -22,7 +22,10 @@ type Round = readonly (readonly [member: string, samples: MemberSamples | undefi
 
 const freshMs = 5_000;
 
-/** What all instances and members use now. However many ask, each member is asked once in a while, and one that is offline not at all. */
+/**
+ * Returns the current usage of all instances and members. Results are cached briefly and shared between callers, and
+ * offline members are not queried.
+ */
 export function createUsagesQuery({ store, clock, authorizer, readSamples }: UsageDeps): Query {
   const held: { round?: Promise<Round>; untilMs: number } = { untilMs: 0 };
   const askAll = async (): Promise<Round> => {

@@ -30,13 +30,14 @@ interface ChargedWrite {
   readonly stored?: CountedWrite['stored'];
 }
 
-// Each lost race is another member's success, so this many in a row take a crowd of members that all write here.
+// Each lost race means that another member's write succeeded, so this many in a row need many members writing to the
+// namespace.
 const maxAttempts = 100;
 
 /**
- * Commits a write that makes the namespace hold more together with the new count, on the condition that nobody else
- * has counted meanwhile: no quota is overrun, whichever members the writes come through. Writes that add nothing, and
- * namespaces without a quota, commit as always.
+ * Commits a write that increases a namespace's usage together with the quota's new status, on the condition that the quota
+ * is unchanged. So no quota is exceeded, whichever members the writes come through. Writes that add nothing, and those in
+ * namespaces without a quota, commit normally.
  */
 export async function commitWithinQuotas(
   deps: QuotaDeps,
@@ -60,7 +61,7 @@ async function commitCounted(
 ): Promise<WriteResult> {
   for (let attempt = 1; ; attempt += 1) {
     const { refusal, companions, conditions } = evaluate(deps, counted);
-    // What was deleted on another member a moment ago may not have arrived here.
+    // Reject only after a read barrier, because a recent deletion through another member may not have arrived here.
     if (refusal !== undefined && attempt > 1) throw refusal;
     if (refusal === undefined) {
       const whole = {
@@ -77,12 +78,12 @@ async function commitCounted(
   }
 }
 
-/** Undefined for what no quota can refuse: what hosts and controllers report of things that are there already. */
+/** Returns undefined for writes that no quota may reject, such as host and controller reports on existing objects. */
 function countedWrite({ write, kind, place, user, object, stored }: ChargedWrite): CountedWrite | undefined {
   const { namespace, name } = place;
   const { operation } = write;
   if (namespace === undefined || operation.kind !== 'put') return undefined;
-  // A tenant that fills its quota must not keep limits from being set.
+  // A tenant that fills its quota must not be able to block changes to its limits.
   if (kind.prefix === quotaPrefix || kind.prefix === restrictionPrefix) return undefined;
   const isSystem = user.groups.includes(membersGroup) || user.groups.includes(controllersGroup);
   const counted = { kind, operation, object, place: { namespace, name }, ...(stored && { stored }) };
@@ -91,7 +92,10 @@ function countedWrite({ write, kind, place, user, object, stored }: ChargedWrite
   return kind.prefix === imagePrefix ? { ...counted, isImageReport: true } : undefined;
 }
 
-/** A full quota must hold up no Event, backup or rename. The snapshot of a backup goes soon, and a renamed one replaces another. */
+/**
+ * A full quota must not block an Event, a backup or a rename. A backup's snapshot is temporary, and a renamed one replaces
+ * another.
+ */
 function isForTheCluster({ prefix }: ResourceKind, object: JsonObject): boolean {
   if (prefix !== snapshotPrefix) return prefix === eventPrefix;
   return (

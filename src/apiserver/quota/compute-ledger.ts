@@ -12,7 +12,7 @@ export interface ComputeUse extends Amounts {
   readonly unlimited: Amounts;
 }
 
-/** As much of the objects as says what instances are allowed. */
+/** The parts of an instance or profile that determine its limits. */
 export type InstanceClaim = Pick<Instance['spec'], 'devices' | 'profiles' | 'resources'> &
   Pick<InstanceStatus, 'runsWith'> & { readonly mayHoldData?: boolean };
 export type ProfileClaim = Pick<Profile['spec'], 'devices' | 'resources'>;
@@ -29,7 +29,7 @@ interface Entry {
 const zero = mapAmounts(() => 0);
 const nothing: ComputeUse = { ...zero, unlimited: zero };
 
-/** What the instances of one namespace are allowed together, kept up to date change by change. */
+/** The total limits of one namespace's instances, updated incrementally. */
 export class ComputeLedger {
   readonly #instances = new Map<string, Entry>();
   readonly #profiles = new Map<string, ProfileClaim>();
@@ -53,7 +53,7 @@ export class ComputeLedger {
     if (change.kind === 'profiles') put(this.#profiles, change.name, change.claim);
   }
 
-  /** What it would be after the change. */
+  /** Returns the total as it would be after the change. */
   totalWith(change: Change): ComputeUse {
     return this.#listChanged(change).reduce(
       (total, [name, after]) => add(total, after?.use ?? nothing, this.#instances.get(name)?.use ?? nothing),
@@ -86,7 +86,7 @@ function put<T>(map: Map<string, T>, name: string, value: T | undefined): Map<st
   return map;
 }
 
-/** A profile that is not there yet says nothing; once it is made, that is a change to be judged. */
+/** A missing profile contributes nothing. Creating it later is checked as a change of its own. */
 function measure(claim: InstanceClaim, profiles: ReadonlyMap<string, ProfileClaim>): ComputeUse {
   const expanded = expandClaim(claim, (name) => profiles.get(name));
   const { cpus, memoryBytes, memoryPercent, diskBytes } = demandOf(expanded);
@@ -98,7 +98,7 @@ function measure(claim: InstanceClaim, profiles: ReadonlyMap<string, ProfileClai
     unlimited: {
       addresses: 0,
       cpu: Number(expanded.resources.cpus === undefined),
-      // A percentage has no size until the instance is placed, and another one after a move.
+      // A percentage has no size until the instance is placed, and its size changes with a move.
       memory: Number(expanded.resources.memory === undefined || memoryPercent !== undefined),
       storage: Number(diskBytes === 0),
     },

@@ -35,7 +35,7 @@ export interface Difference {
   readonly isCounted: boolean;
 }
 
-/** Pure but for the index, which it reads at one revision. */
+/** Computes a write's effect on one measure. Pure, except that it reads the index, at a single revision. */
 export function compareUse(measure: QuotaMeasure, write: CountedWrite, usage: UsageIndex): Difference {
   const { kind, place, operation, stored } = write;
   const { namespace } = place;

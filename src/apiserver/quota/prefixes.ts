@@ -1,7 +1,7 @@
 import { musterGroup } from '../../api/meta.ts';
 import { storagePrefix } from '../registry/storage-key.ts';
 
-/** Where the kinds lie that limits are about, and those that say them. */
+/** The storage prefixes of the kinds that limits apply to, and of the kinds that define limits. */
 export const imagePrefix = storagePrefix(musterGroup, 'images');
 export const volumePrefix = storagePrefix(musterGroup, 'storagevolumes');
 export const instancePrefix = storagePrefix(musterGroup, 'instances');

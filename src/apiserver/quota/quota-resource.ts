@@ -3,14 +3,14 @@ import { storagePrefix } from '../registry/storage-key.ts';
 
 /** What one entry of a quota's `hard` limits. */
 export type QuotaMeasure =
-  /** Objects of one kind, which all lie below the prefix. */
+  /** The number of objects of the kind stored below the prefix. */
   | { readonly kind: 'count'; readonly prefix: string }
-  /** What the specs of all instances allow them, running or not. */
+  /** The sum of the limits of all instances, running or not. */
   | { readonly kind: 'cpu' }
   | { readonly kind: 'memory' }
-  /** Their NICs, each of which holds an address of its network. */
+  /** The instances' NICs, each of which holds an address of its network. */
   | { readonly kind: 'addresses' }
-  /** The sizes of their root disks and of the volumes. */
+  /** The sizes of the instances' root disks and of the volumes. */
   | { readonly kind: 'storage' }
   /** The sizes of the image files. */
   | { readonly kind: 'images' }
@@ -18,7 +18,7 @@ export type QuotaMeasure =
   | { readonly kind: 'bytes' };
 
 const byName: ReadonlyMap<string, QuotaMeasure> = new Map<string, QuotaMeasure>([
-  // An instance has one number for each, which is what it may use: request and limit in one.
+  // An instance has one value per resource, which is both its request and its limit.
   ...['cpu', 'limits.cpu', 'requests.cpu'].map((name) => [name, { kind: 'cpu' }] as const),
   ...['memory', 'limits.memory', 'requests.memory'].map((name) => [name, { kind: 'memory' }] as const),
   ...['configmaps', 'secrets'].map(
@@ -32,10 +32,10 @@ const byName: ReadonlyMap<string, QuotaMeasure> = new Map<string, QuotaMeasure>(
 
 const countPattern = /^count\/([a-z0-9-]+)(?:\.([a-z0-9.-]+))?$/u;
 
-/** For refusals. */
+/** The supported names, for error messages. */
 export const quotaResourceNames: readonly string[] = ['count/PLURAL.GROUP', ...byName.keys()];
 
-/** Undefined for a name that nothing here is counted by. */
+/** Returns undefined for an unsupported resource name. */
 export function findMeasure(name: string): QuotaMeasure | undefined {
   const [, plural, group = ''] = countPattern.exec(name) ?? [];
   return plural === undefined ? byName.get(name) : { kind: 'count', prefix: storagePrefix(group, plural) };

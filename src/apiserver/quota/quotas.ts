@@ -79,7 +79,7 @@ export function readLimits({ spec }: JsonObject): readonly QuotaLimit[] {
     const measure = findMeasure(name);
     const text = String(value);
     const nanos = parseQuantity(text);
-    // Both are refused at the listener; what another release has let in counts nothing.
+    // Validation rejects both cases. An entry that another release accepted is ignored.
     if (measure === undefined || nanos === undefined) return [];
     const number = Number(nanos / nanosPerUnit) + Number(nanos % nanosPerUnit) / Number(nanosPerUnit);
     return [{ name, text, hard: number, measure }];

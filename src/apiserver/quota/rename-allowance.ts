@@ -20,7 +20,7 @@ export function beginsRename({ kind, object, place, stored }: CountedWrite, stor
   return fields.every((field) => isDeepStrictEqual(spec[field], former.spec[field]));
 }
 
-/** Whether the write turns an instance that waits for another one's disk into an instance of its own. */
+/** Whether the write turns an instance that is waiting for a renamed instance's disk into an independent one. */
 export function abandonsRename({ kind, object, stored }: CountedWrite): boolean {
   if (kind.prefix !== instancePrefix || stored === undefined) return false;
   const [before, after] = [stored.object, object] as unknown as [Instance, Instance]; // validated before

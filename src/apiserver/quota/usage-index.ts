@@ -86,7 +86,7 @@ function noteClaim(ledger: ComputeLedger, key: string, entry: StoredEntry | unde
   }
 }
 
-/** Of an instance or a profile. Without the rest, which would be kept in memory for nothing. */
+/** Extracts the claim of an instance or profile, so that the rest of the object is not kept in memory. */
 export function claimOf(object: unknown): InstanceClaim & ProfileClaim {
   const { spec, status } = object as Partial<Instance>; // -- validated by now
   const { devices, profiles, resources } = spec ?? {};

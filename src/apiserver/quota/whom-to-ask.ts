@@ -11,7 +11,10 @@ import type { JsonObject } from '../../base/json-object.ts';
 const clusterKey = storagePrefix(musterGroup, clusters.plural) + clusterName;
 const longestContact = 200;
 
-/** The end of each refusal by a limit: the contact on the limit at that key, else on its Namespace, else on the Cluster. */
+/**
+ * Returns the suffix of every limit error: the contact on the limit at `limitKey`, else on its Namespace, else on the
+ * Cluster.
+ */
 export function describeWhomToAsk(store: StoreReader, limitKey: string, namespace: string): string {
   for (const key of [limitKey, namespacePrefix + namespace, clusterKey]) {
     const entry = store.get(key);

@@ -19,7 +19,7 @@ export interface Write {
 export type WriteResult =
   | { readonly kind: 'conflict'; readonly key: string }
   | { readonly kind: 'written'; readonly revision: number }
-  /** Would have been written. */
+  /** The write would have succeeded. */
   | { readonly kind: 'dry-run' };
 
 export async function commitWrite(
@@ -46,7 +46,7 @@ function dryRun(store: Store, conditions: readonly Condition[]): WriteResult {
   return broken === undefined ? { kind: 'dry-run' } : { kind: 'conflict', key: broken.key };
 }
 
-/** How an object takes the place of the stored one: when it is being deleted, it goes as soon as nothing keeps it. */
+/** Returns the operation that replaces the stored object. A terminating object is deleted once it has no finalizers. */
 export function replaceStored(
   { codec }: ResourceKind,
   key: string,
@@ -60,7 +60,7 @@ export function replaceStored(
   return { operation, isRemoval, isGone };
 }
 
-/** What still has to happen before the object may go. Namespaces keep a second list in their spec. */
+/** Returns the finalizers that block the object's removal. Namespaces have a second list in their spec. */
 function pendingFinalizers(object: JsonObject): readonly unknown[] {
   const own = metadataOf(object).finalizers ?? [];
   if (object['apiVersion'] !== 'v1' || object['kind'] !== 'Namespace') return own;

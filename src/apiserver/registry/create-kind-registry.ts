@@ -20,7 +20,7 @@ import { createObjectCodec } from './object-codec.ts';
 import type { ResourceKind } from './resource-kind.ts';
 import { definitionPrefix, storagePrefix } from './storage-key.ts';
 
-/** Built-in kinds, and those of the CustomResourceDefinitions in the store as they come and go. */
+/** Creates a registry of the built-in kinds that also follows the CustomResourceDefinitions in the store. */
 export function createKindRegistry(store: StoreReader, logger: Logger): KindRegistry {
   const builtIns = [...builtInKinds, ...reviewKinds].map((served) =>
     buildResourceKind(served, apiVersionOf(sourceOf(served))),
@@ -32,7 +32,7 @@ export function createKindRegistry(store: StoreReader, logger: Logger): KindRegi
   const take = (entry: StoredEntry): void => {
     const definition = asDefinition(decodeStoredJson(entry.value) as JsonObject);
     const identity = identityOf(definition);
-    // A label that changed on the definition must not end the watches of its kind.
+    // A change that affects no served kind, such as a label on the CRD, must not end the kind's watches.
     if (byDefinition.get(entry.key)?.identity === identity) return;
     byDefinition.set(entry.key, { identity, kinds: kindsOf(definition, logger) });
   };
@@ -72,7 +72,7 @@ interface DefinitionKinds {
   readonly kinds: readonly ResourceKind[];
 }
 
-/** Two definitions with the same identity are served alike. */
+/** Two CRDs with the same identity are served identically. */
 function identityOf(definition: Definition): string {
   const { deletionTimestamp } = definition.metadata;
   return sha256Hex(encodeJson([definition.spec, isEstablished(definition), deletionTimestamp ?? '']));
@@ -118,7 +118,7 @@ function buildResourceKind(served: ServedKind, storedApiVersion: string): Resour
   };
 }
 
-/** The kind whose objects the store has. */
+/** Returns the kind under which the objects are stored. */
 function sourceOf(served: ServedKind): KindName {
   return served.view?.of ?? served.storedAs?.kind ?? served;
 }
@@ -134,7 +134,7 @@ function kindsOf(definition: Definition, logger: Logger): readonly ResourceKind[
       isTerminating,
     }));
   } catch (error) {
-    // One definition that this release cannot serve must not take the others with it.
+    // One CRD that this release cannot serve must not break the others.
     logger.error({ definition: name, error: describeError(error) }, 'a stored definition cannot be served');
     return [];
   }

@@ -17,7 +17,7 @@ export function storedApiVersion({ spec }: Definition): string {
   return `${spec.group}/${storage?.name ?? ''}`;
 }
 
-/** What a definition serves: one kind for each served version. */
+/** Returns one kind for each served version of a CRD. */
 export function kindsOfDefinition(definition: Definition): ServedKind[] {
   return definition.spec.versions
     .filter((version) => version.served)
@@ -49,7 +49,7 @@ function buildKind({ spec }: Definition, version: DefinitionVersion): ServedKind
   };
 }
 
-/** Names that a definition may leave out. */
+/** Fills in the names that a CRD may omit. */
 function completeNames(
   names: DefinitionNames,
 ): Pick<ServedKind, 'categories' | 'listKind' | 'shortNames' | 'singular'> {

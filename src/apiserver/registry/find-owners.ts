@@ -4,8 +4,8 @@ const closing = new Set([0x5d, 0x7d]);
 const key = Buffer.from('"managedFields":');
 
 /**
- * What to cut out of stored JSON to be rid of `managedFields`, with one comma; an empty stretch where there are none. The members of
- * `metadata` begin at `start`, and the name is among them.
+ * Returns the byte range of `managedFields` and one adjacent comma in stored JSON, or an empty range if there is none. The
+ * members of `metadata` begin at `start`, and always include the name.
  */
 export function findOwners(bytes: Uint8Array, start: number): readonly [from: number, to: number] {
   for (let from = start; ;) {
@@ -18,14 +18,14 @@ export function findOwners(bytes: Uint8Array, start: number): readonly [from: nu
   }
 }
 
-/** Behind the brace that closes the object whose first member begins at `start`. */
+/** Returns the offset after the closing brace of the object whose first member begins at `start`. */
 export function findEndOfObject(bytes: Uint8Array, start: number): number {
   let end = findEndOfMember(bytes, start);
   while (bytes[end] === syntax.comma) end = findEndOfMember(bytes, end + 1);
   return end + 1;
 }
 
-/** At the comma or the brace behind it. */
+/** Returns the offset of the comma or brace after the member that begins at `start`. */
 function findEndOfMember(bytes: Uint8Array, start: number): number {
   let depth = 0;
   let isInText = false;

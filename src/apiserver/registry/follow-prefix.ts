@@ -7,7 +7,7 @@ export interface PrefixFollower {
   change(changes: readonly Change[]): void;
 }
 
-/** Keeps a cache equal to everything below a prefix until the answer is called. */
+/** Keeps a cache in sync with all entries below a prefix. Returns a function that stops it. */
 export function followPrefix(store: StoreReader, prefix: string, follower: PrefixFollower): () => void {
   let handle: WatchHandle | undefined;
   let isStopped = false;
@@ -33,7 +33,7 @@ export function followPrefix(store: StoreReader, prefix: string, follower: Prefi
   };
 }
 
-/** The same for a cache that takes one entry after the other; `clear` empties it before it is filled again. */
+/** Like `followPrefix`, for a cache that takes one entry at a time. `clear` empties it before it is refilled. */
 export function followEntries(
   store: StoreReader,
   prefix: string,

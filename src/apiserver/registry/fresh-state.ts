@@ -1,14 +1,14 @@
 import { isApiError } from '../../api/api-error.ts';
 import type { Store, StoredEntry } from '../../consensus/store/store.ts';
 
-/** The write lost against another one that changed the same state meanwhile: look again. */
+/** The write conflicted with a concurrent one, and should be retried with fresh state. */
 export class LostRace extends Error {
   override readonly name = 'LostRace';
-  /** What the client is told when the race is lost again and again, or must not be repeated. */
+  /** The error that the client gets if the retries run out, or if the write must not be retried. */
   readonly refusal: Error;
   readonly maxAttempts: number;
 
-  /** `isShared`: it lost on a key that writes of many objects share, where each loss is the success of another. */
+  /** `isShared`: the conflict was on a key that the writes of many objects share, so each loss is another write's success. */
   constructor(refusal: Error, isShared = false) {
     super('the write lost a race');
     this.refusal = refusal;
@@ -17,8 +17,8 @@ export class LostRace extends Error {
 }
 
 /**
- * Writes start from this member's cache, which may lag behind the leader. So a refusal that fresher state could turn
- * into success is not final at the first attempt: the later ones wait for everything that was committed before them.
+ * Writes start from this member's cache, which may lag behind the leader. So if the first attempt fails in a way that
+ * fresher state could fix, it is retried. Every retry first waits for a read barrier.
  */
 export async function withFreshState<T>(
   store: Store,
@@ -38,8 +38,8 @@ export async function withFreshState<T>(
 }
 
 /**
- * For a write that would change nothing of `entry`. No commit compares that with the store, and a member that lags or is cut off would
- * say yes to a request that only its cache fulfils.
+ * Confirms that `entry` is current, for a write that changes nothing. No commit would check that, so a lagging or
+ * partitioned member could otherwise report success based on its stale cache.
  */
 export async function requireNewest(
   store: Store,
@@ -51,12 +51,12 @@ export async function requireNewest(
   if (store.get(key)?.revision !== revision) throw new LostRace(refuse());
 }
 
-/** Resolves once this member has seen the state of the cluster since it started; rejects when that takes too long. */
+/** Resolves once this member has loaded the cluster's state since it started. Rejects if that takes too long. */
 export type FirstSight = (signal: AbortSignal) => Promise<void>;
 
 /**
- * A member starts with nothing in memory, and learns what there is from the leader. Until then it would say that kinds,
- * objects and logins do not exist: scripts read that as deleted.
+ * A member starts with an empty cache, and fills it from the leader. Until then it would report that kinds, objects and
+ * logins do not exist, which scripts would read as deleted.
  */
 export function createFirstSight(store: Store): FirstSight {
   const seen = { isComplete: false };

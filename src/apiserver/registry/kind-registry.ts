@@ -10,7 +10,7 @@ export interface KindRegistry {
   close(): void;
 }
 
-/** One version of each kind, for work that goes through all stored objects. */
+/** Yields one version of each stored kind, for work that visits all stored objects. */
 export function* storedKinds(registry: KindRegistry): Generator<ResourceKind> {
   const seen = new Set<string>();
   for (const kind of registry.list()) {

@@ -2,19 +2,21 @@ import { apiError } from '../../api/api-error.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { ResourceKind } from './resource-kind.ts';
 
-/** A write looks at each field many times, and so many keep a member busy for a second. The largest definitions have half. */
+/**
+ * A write visits each field many times, and this many keep a member busy for a second. The largest CRDs have half as many.
+ */
 const maxFields = 50_000;
 
-/** Refuses what is small enough as a text, and has more fields and items than anybody needs. */
+/** Rejects an object that is within the size limit but has too many fields and items. */
 export function limitFields({ served }: ResourceKind, { metadata, ...content }: JsonObject): void {
-  // Each field has its twin there, and does not count twice.
-  const { managedFields, ...rest } = metadata as JsonObject; // of an object whose metadata was looked at
+  // managedFields mirrors the other fields, so it is counted separately.
+  const { managedFields, ...rest } = metadata as JsonObject; // the metadata's shape has been checked
   if (countFields([content, rest]) <= maxFields && countFields(managedFields) <= maxFields) return;
   const message = `${served.kind} has more than ${maxFields} fields and items: split it into several objects`;
   throw apiError('RequestEntityTooLarge', message);
 }
 
-/** Stops counting beyond what any object may have. */
+/** Stops counting once the limit is exceeded. */
 export function countFields(value: unknown): number {
   const waiting = [value];
   let count = 0;

@@ -10,7 +10,7 @@ export function withMetadata(object: JsonObject, metadata: ObjectMeta): JsonObje
   return { ...object, metadata };
 }
 
-/** Nothing waits for it, nobody owns it: then the lists are left out, as clients expect. */
+/** Omits empty `finalizers` and `ownerReferences`, as clients expect. */
 export function withoutEmptyLists<T extends Pick<ObjectMeta, 'finalizers' | 'ownerReferences'>>(
   metadata: T,
 ): T {

@@ -30,12 +30,12 @@ export interface CodecVersions {
   readonly form?: Pick<StoredForm, 'fromStored'> & Partial<StoredForm>;
 }
 
-/** So many decoded objects of each kind are kept. */
+/** The number of decoded objects that are kept per kind. */
 export const keptDecoded = 1_024;
-const quote = 0x22; // begins the first member: there is one to stand behind the comma
+const quote = 0x22; // starts the first member, which must exist to follow the inserted comma
 
 export function createObjectCodec(schema: KindSchema, versions: CodecVersions): ObjectCodec {
-  // Entries never change: what is known of one holds until the store lets go of it.
+  // Entries are immutable, so cached data stays valid until the store drops the entry.
   const known = new WeakMap<StoredEntry, Known>();
   const recent = createRecent();
   const remembered = (entry: StoredEntry): JsonObject | undefined => known.get(entry)?.decoded?.deref();
@@ -48,7 +48,7 @@ export function createObjectCodec(schema: KindSchema, versions: CodecVersions): 
     const isAsStored = object === bare && object['apiVersion'] === versions.apiVersion;
     const decoded = withRevision({ ...object, apiVersion: versions.apiVersion }, entry.revision);
     const metadataAt = isAsStored ? findMetadata(bare, entry.value) : undefined;
-    // Until the end of its turn V8 keeps all that a WeakRef was made for.
+    // V8 keeps the target of a new WeakRef alive until the end of the current job, so create none for a `glance`.
     known.set(entry, { metadataAt, ...(isKept ? { decoded: new WeakRef(decoded) } : {}) });
     return decoded;
   };
@@ -91,17 +91,17 @@ export function createObjectCodec(schema: KindSchema, versions: CodecVersions): 
 }
 
 interface Known {
-  /** Bytes are what the store keeps in any case: of thousands of objects, those that are asked for stay decoded. */
+  /** Weak, because the store keeps the bytes anyway. Of thousands of objects, only those in use stay decoded. */
   readonly decoded?: WeakRef<JsonObject>;
-  /** Where the members of `metadata` begin in the stored bytes; undefined when these are not what clients see. */
+  /** The offset of the members of `metadata` in the stored bytes. Undefined if the bytes differ from what clients see. */
   readonly metadataAt: number | undefined;
-  /** Behind its closing brace; looked for when somebody asks. */
+  /** The offset after the closing brace of `metadata`, computed on first use. */
   metadataEnd?: number;
-  /** Where `managedFields` are; the same. */
+  /** The range of `managedFields`, computed on first use. */
   owners?: readonly [from: number, to: number];
 }
 
-/** Holds the objects that were asked for last, so that they outlive the next collection. */
+/** Holds strong references to the most recently read objects, so that they survive garbage collection. */
 function createRecent(): { keep(object: JsonObject): JsonObject } {
   const objects: JsonObject[] = [];
   let next = 0;
@@ -124,7 +124,7 @@ function findMetadata(object: JsonObject, bytes: Uint8Array): number | undefined
   let before = '{';
   for (const [key, value] of Object.entries(object)) {
     if (key === 'metadata') break;
-    // Kind and apiVersion come first in what clients send; whatever else would cost more to step over than it saves.
+    // Clients send kind and apiVersion first. Skipping anything but strings would cost more than it saves.
     if (typeof value !== 'string') return undefined;
     before += `${JSON.stringify(key)}:${JSON.stringify(value)},`;
   }

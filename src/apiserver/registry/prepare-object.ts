@@ -49,7 +49,7 @@ export function prepareCreate(
   return { object: orderKeys(kind, object), unknownFields };
 }
 
-/** The one field that can be changed through an address of its own. */
+/** The one top-level field that each subresource can change. */
 const fieldsOfSubresources: Readonly<Record<string, string>> = { finalize: 'spec', status: 'status' };
 
 /** The object as it would replace `stored`, not yet validated. `subresource` limits what may change. */
@@ -90,8 +90,8 @@ function withNextGeneration(served: ServedKind, object: JsonObject, stored: Json
 }
 
 /**
- * Puts `Ready` in doubt with the change itself, since many clients wait for it and never look at the generation that it
- * speaks of. Only for our own kinds: their controllers say it again after each change, and others' may not.
+ * Sets `Ready` to Unknown in the same write as the change, because many clients wait for it without checking its
+ * generation. Only for Muster's kinds, whose controllers set it again after each change. Other controllers may not.
  */
 function doubtReady({ group }: ServedKind, object: JsonObject): JsonObject {
   const status = object['status'] as { conditions?: readonly Condition[] } | undefined; // as it was stored
@@ -103,7 +103,7 @@ function doubtReady({ group }: ServedKind, object: JsonObject): JsonObject {
   return { ...object, status: { ...status, conditions } };
 }
 
-/** What counts as a change of the request: everything but metadata, and but a status with its own sub-resource. */
+/** Returns the parts whose change increments the generation: everything except metadata, and except a status subresource. */
 function content(served: ServedKind, object: JsonObject): JsonObject {
   const { metadata: _metadata, apiVersion: _apiVersion, status, ...rest } = object;
   return served.statusSubresource ? rest : { ...rest, status };
@@ -123,14 +123,14 @@ function orderKeys({ apiVersion, served }: ResourceKind, object: JsonObject): Js
   return { apiVersion, kind: served.kind, metadata, ...rest };
 }
 
-/** Throws the 422 with every problem at once; adds advice to the warnings. */
+/** Throws a 422 that lists every problem. Adds any warnings to `warnings`. */
 export function validateObject(
   kind: ResourceKind,
   object: JsonObject,
   stored: JsonObject | undefined,
   warnings: Set<string>,
 ): void {
-  // Several patches may have made it large.
+  // Check again, because a series of patches may have made the object large.
   limitFields(kind, object);
   const causes: readonly StatusCause[] = kind.schema.validate(object, stored);
   if (causes.length > 0) throw invalidObject(kind.served, metadataOf(object).name, causes);
@@ -138,7 +138,7 @@ export function validateObject(
   if (kind.served.deprecationWarning !== undefined) warnings.add(kind.served.deprecationWarning);
 }
 
-/** Makes sure of the few metadata fields that are looked at before the schema has its say. */
+/** Validates the few fields that are read before schema validation. */
 export function checkEnvelope(kind: ResourceKind, object: JsonObject): JsonObject {
   const { served, apiVersion } = kind;
   const complete = served.builtIn ? { apiVersion, kind: served.kind, ...object } : object;

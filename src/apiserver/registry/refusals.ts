@@ -2,7 +2,7 @@ import { apiError, type StatusCause } from '../../api/api-error.ts';
 import type { ServedKind } from '../schema/served-kind.ts';
 import type { ResourceKind } from './resource-kind.ts';
 
-/** `instances.muster.dev`, or `configmaps` in the core group: what messages call the kind. */
+/** Returns the resource name that messages use: `instances.muster.dev`, or `configmaps` in the core group. */
 export function qualifiedResource({ group, plural }: ServedKind): string {
   return group === '' ? plural : `${plural}.${group}`;
 }
@@ -25,7 +25,7 @@ export function alreadyExists({ served }: ResourceKind, name: string, isTerminat
   return apiError('AlreadyExists', message, resourceDetails(served, name));
 }
 
-/** The user may write the object, and not this. */
+/** The error for a user who may write the object, but not make this particular change. */
 export function forbiddenWrite(
   { served }: ResourceKind,
   name: string,

@@ -2,7 +2,7 @@ import { type ConditionUpdate, setCondition } from '../../api/conditions.ts';
 import type { Condition } from '../../api/meta.ts';
 import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
 
-/** The object with these conditions in its status; the others stay as they are. */
+/** Returns the object with these conditions set in its status. Other conditions are unchanged. */
 export function withConditions(
   object: JsonObject,
   updates: readonly ConditionUpdate[],

@@ -20,14 +20,14 @@ export interface ReviewDeps {
 
 const reviewGroups = ['authentication.k8s.io', 'authorization.k8s.io'];
 
-/** Questions in the form of objects: answered at once, never stored. */
+/** Whether the kind is a review: a query in the form of an object, which is answered at once and never stored. */
 export function isReview({ served }: ResourceKind): boolean {
   return served.builtIn && reviewGroups.includes(served.group);
 }
 
 export async function answerReview(deps: ReviewDeps, context: ResourceContext): Promise<PlainAnswer> {
   const { exchange, kind } = context;
-  // Whoever has a login may ask, without any rights: a question needs no more room than a stranger has.
+  // Any authenticated user may send a review without permissions, so it gets only an unauthenticated client's body budget.
   exchange.body.countAs('strangers');
   const { value } = await readObject(exchange, kind.served.kind);
   const review = kind.schema.prune(checkEnvelope(kind, value)).object;
@@ -36,7 +36,7 @@ export async function answerReview(deps: ReviewDeps, context: ResourceContext): 
   return { kind: 'plain', code: 201, body: { ...review, status, ...hideToken(kind, spec) } };
 }
 
-/** What proves somebody's identity is not repeated, not even to those who know it. */
+/** Never echoes a token, even to the client that sent it. */
 function hideToken({ served }: ResourceKind, spec: JsonObject): object {
   if (served.kind !== 'TokenReview') return {};
   // Typed clients require the field.

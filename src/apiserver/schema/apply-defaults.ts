@@ -6,8 +6,8 @@ import { mapItems, mapValues, removed } from './map-changed.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 
 /**
- * Fills in defaults at every level that exists; parents are not made up. A null where none is allowed counts as
- * absent: it gives way to the default, or is dropped. (Not in lists: there it is an error for validation to report.)
+ * Fills in defaults at every level that exists, without creating missing parents. A null in a non-nullable field counts as
+ * absent: it is replaced by the default, or dropped. In a list it is kept, for validation to report.
  */
 export function defaultObject(object: JsonObject, schema: OpenApiSchema): JsonObject {
   return defaultKeys(object, schema, true);
@@ -43,7 +43,7 @@ function fillAbsent(object: JsonObject, schema: OpenApiSchema): JsonObject {
   return filled ?? object;
 }
 
-/** The few properties that have a default: every object that is read is looked through for them. */
+/** The few properties that have a default. Memoized, because every object that is read is checked for them. */
 const defaultsOf = memoize(({ properties = {} }: OpenApiSchema) =>
   Object.entries(properties).filter(([, child]) => child.default !== undefined),
 );

@@ -1,13 +1,13 @@
 import type { OpenApiSchema } from './open-api-schema.ts';
 
-/** The schema of one key: its own, or that of all further keys. `undefined` means that none describes it. */
+/** Returns the schema of one key, from `properties` or else `additionalProperties`, or undefined if there is none. */
 export function childSchema(schema: OpenApiSchema, key: string): OpenApiSchema | undefined {
   const { properties, additionalProperties } = schema;
   if (properties !== undefined && Object.hasOwn(properties, key)) return properties[key];
   return typeof additionalProperties === 'object' ? additionalProperties : undefined;
 }
 
-/** Whether keys that no schema describes belong here all the same. */
+/** Whether keys without a schema are kept. */
 export function keepsUnknown(schema: OpenApiSchema): boolean {
   return schema['x-kubernetes-preserve-unknown-fields'] === true || schema.additionalProperties === true;
 }
@@ -18,7 +18,7 @@ export interface PlacedSchema {
   readonly path: string;
 }
 
-/** The schemas below one, each for a `field`, for the values of a map or for the items of a list. */
+/** Yields the child schemas: those of each `field`, of a map's values and of a list's items. */
 export function* childrenOf(
   { properties = {}, additionalProperties, items }: OpenApiSchema,
   path: string,
@@ -32,7 +32,7 @@ export function* childrenOf(
   if (items !== undefined) yield { schema: items, path: `${path}.items`, role: 'item' };
 }
 
-/** The schemas that restrict the same value further. */
+/** Yields the schemas of `allOf`, `anyOf`, `oneOf` and `not`, which further restrict the same value. */
 export function* branchesOf(schema: OpenApiSchema, path: string): Generator<PlacedSchema> {
   for (const keyword of ['allOf', 'anyOf', 'oneOf'] as const) {
     for (const [index, branch] of (schema[keyword] ?? []).entries()) {

@@ -34,7 +34,7 @@ function compile(schema: JsonObject, allErrors: boolean): Validate {
   return (value) => {
     if (validate(value)) return [];
     const errors = validate.errors ?? [];
-    // They hold on to the value.
+    // The errors hold a reference to the value, so release them.
     validate.errors = null;
     return errors.flatMap(unwrap);
   };
@@ -47,7 +47,7 @@ function deferProperties({ properties, ...schema }: JsonObject): JsonObject {
     ...schema,
     ...(names.length > 0 && { [lazyKeyword]: properties }),
     ...(isJsonObject(additionalProperties) && {
-      // They decide which properties are additional.
+      // The names stay, because they determine which properties are additional.
       properties: Object.fromEntries(names.map((name) => [name, true])),
       additionalProperties: deferProperties(additionalProperties),
     }),
@@ -99,13 +99,13 @@ function buildAjv(allErrors: boolean): Ajv {
   const ajv = new Ajv({
     allErrors,
     verbose: true,
-    // `translateAjvErrors` writes them.
+    // `translateAjvErrors` writes the messages.
     messages: false,
     strict: false,
     // A definition's schema is checked when it is written.
     validateSchema: false,
     meta: false,
-    // Types come from the CRD as they are; nothing may be changed to fit.
+    // Values must have the CRD's types, and are never coerced.
     coerceTypes: false,
     ownProperties: true,
     // The optimizer takes as long as the rest of the compiler, and V8 does the same work.
@@ -125,11 +125,11 @@ function buildAjv(allErrors: boolean): Ajv {
   return ajv;
 }
 
-/** RE2, as in Kubernetes: the same dialect, and linear time whatever pattern a CRD brings. */
+/** Uses RE2, as Kubernetes does, for the same dialect and linear time with any pattern in a CRD. */
 const compilePattern = Object.assign(
   (pattern: string) => {
     const compiled = RE2JS.compile(pattern);
-    // ajv tells patterns apart by their text: without it every pattern of a schema would be the first one.
+    // ajv caches patterns by `toString()`. Without it, every pattern of a schema would be treated as the first one.
     return { test: (text: string) => compiled.matcher(text).find(), toString: () => pattern };
   },
   { code: 're2' },

@@ -1,7 +1,7 @@
-/** A body that is no JSON or YAML that the API takes; the API answers 400 with the message. */
+/** The body is not acceptable JSON or YAML. The API responds with 400 and this message. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError';
 }
 
-/** No real object comes near; recursive code downstream stays far from the end of the stack. */
+/** Far deeper than any real object, but shallow enough that recursive code cannot overflow the stack. */
 export const maxDepth = 1000;

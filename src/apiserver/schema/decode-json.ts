@@ -20,7 +20,7 @@ export function decodeJson(bytes: Uint8Array | string): Decoded {
   return { value, duplicateFields: reader.duplicateFields };
 }
 
-/** Decodes what the store holds: it has been checked when it was written, so the fast parser does unless digits ask. */
+/** Decodes a stored value. It was validated when written, so `JSON.parse` is enough unless it may have large integers. */
 export function decodeStoredJson(bytes: Uint8Array | string): unknown {
   const text = typeof bytes === 'string' ? bytes : decodeUtf8(bytes);
   return manyDigits.test(text) ? decodeJson(text).value : JSON.parse(text);
@@ -56,7 +56,7 @@ function decodeUtf8(bytes: Uint8Array): string {
 class JsonReader {
   readonly duplicateFields: string[] = [];
   readonly #text: string;
-  /** Where the reader is; a text only when somebody asks, for that is rare. */
+  /** The current path. It is formatted only when needed, which is rare. */
   readonly #path: (number | string)[] = [];
   #position = 0;
 

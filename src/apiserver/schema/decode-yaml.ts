@@ -2,17 +2,17 @@ import { CORE_SCHEMA, load, mergeTag, YAMLException } from 'js-yaml';
 import { DecodeError, maxDepth } from './decode-error.ts';
 import { decodeJson } from './decode-json.ts';
 
-/** Reading it takes several times as long as JSON, and nobody else is served meanwhile. */
+/** Parsing YAML takes several times as long as JSON, and blocks all other requests meanwhile. */
 const maxLength = 1024 * 1024;
 const schema = CORE_SCHEMA.withTags(mergeTag);
 /** Generous for hand-written files with anchors. */
 const maxAliases = 200;
-/** A document of a few lines can name a tree of billions through aliases of aliases. */
+/** Through nested aliases, a document of a few lines can expand to billions of nodes. */
 const maxNodes = 1_000_000;
 
 /**
- * Decodes one YAML document into plain JSON values of its own, with every alias copied out. Clients mostly send JSON
- * under the name of YAML; that keeps the exactness of the JSON decoder. Repeated keys are an error in YAML.
+ * Decodes one YAML document into plain JSON values, with every alias expanded to a copy. Clients mostly send JSON labelled
+ * as YAML, which goes through the JSON decoder to keep integers exact. Duplicate keys are an error in YAML.
  */
 export function decodeYaml(bytes: Uint8Array | string): unknown {
   const text = typeof bytes === 'string' ? bytes : new TextDecoder().decode(bytes);
@@ -50,7 +50,7 @@ function loadDocument(text: string): unknown {
 function copyPlain(value: unknown, count: { nodes: number }, depth: number): unknown {
   count.nodes += 1;
   if (count.nodes > maxNodes) throw new DecodeError('yaml: the document grows too large through its aliases');
-  // An alias inside its own anchor ends here as well.
+  // This also stops an alias inside its own anchor.
   if (depth > maxDepth) throw new DecodeError(`yaml: exceeded max depth of ${maxDepth}`);
   if (Array.isArray(value)) return value.map((item) => copyPlain(item, count, depth + 1));
   if (typeof value !== 'object' || value === null) return plainScalar(value);

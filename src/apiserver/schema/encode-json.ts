@@ -1,9 +1,10 @@
-/** Writes JSON, with the integers that `decodeJson` kept as bigint in full. */
+/** Encodes JSON, including the exact digits of the integers that `decodeJson` kept as bigint. */
 export function encodeJson(value: unknown): string {
   try {
     return JSON.stringify(value);
   } catch (error) {
-    // Big integers are rare, and a replacer makes every encoding several times slower: only they take this path.
+    // Only values with a bigint take this path. They are rare, and a replacer would make every encoding several times
+    // slower.
     if (!(error instanceof TypeError)) throw error;
     return encodeExactly(value);
   }

@@ -2,8 +2,8 @@ import { isJsonObject } from '../../base/json-object.ts';
 import { mapItems, mapValues } from './map-changed.ts';
 
 /**
- * Integers that a JavaScript number cannot hold are bigints in decoded objects. ajv knows only numbers; for checking
- * a type or a limit the nearest number will do.
+ * Decoded objects hold large integers as bigints, but ajv supports only numbers. The nearest number is enough to check a
+ * type or a limit.
  */
 export function roundBigIntegers(value: unknown): unknown {
   if (typeof value === 'bigint') return Number(value);

@@ -2,8 +2,8 @@ import { type ApiError, apiError, type StatusCause } from '../../api/api-error.t
 import { encodeJson } from './encode-json.ts';
 
 /**
- * The wordings of Kubernetes for problems of one field. Clients print them as they are, and kubectl's users search
- * the web for them, so they are kept to the letter.
+ * Kubernetes' messages for field errors. They are reproduced exactly, because clients print them unchanged and kubectl
+ * users search the web for them.
  */
 export const fieldCause = {
   required: (field: string, detail = ''): StatusCause => ({
@@ -53,10 +53,10 @@ export const fieldCause = {
   }),
 };
 
-/** A body of 3 MB can have half a million problems, and a refusal with all of them would have 300 MB. */
+/** A 3 MB body can have half a million errors, and a response with all of them would be 300 MB. */
 const maxCauses = 200;
 
-/** The 422 for an object; `kind` is the Kind and not the plural, unlike in every other refusal. */
+/** Builds the 422 for an object. Unlike in other errors, `details.kind` is the Kind and not the plural. */
 export function invalidObject(
   kind: { readonly group: string; readonly kind: string },
   name: string,
@@ -75,7 +75,7 @@ function withDetail(text: string, detail: string): string {
   return detail === '' ? text : `${text}: ${detail}`;
 }
 
-/** Values are quoted back to the sender; a huge one must not make a huge refusal. */
+/** Values are quoted in the error, so they are truncated to keep it small. */
 const maxValueLength = 1024;
 
 function formatValue(value: unknown): string {

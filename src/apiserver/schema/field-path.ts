@@ -9,7 +9,7 @@ export function indexPath(path: string, index: number): string {
 
 const maxPathLength = 1_024;
 
-/** Keys can be as long as a whole body, and people only want to find the place. */
+/** A key can be as long as the whole body, and users only need to locate the field. */
 export function shortenPath(path: string): string {
   return path.length <= maxPathLength ? path : `${path.slice(0, maxPathLength)}...`;
 }
@@ -17,8 +17,8 @@ export function shortenPath(path: string): string {
 const maxNoted = 100; // as many as Kubernetes reports
 
 /**
- * Adds the path of a field that should not be there to what is reported. A body can have a million of them below a key
- * that is as long as the rest of it, so that all of them together would be larger than any memory.
+ * Records the path of an unknown or duplicate field, up to a limit. A body can have a million of them below one huge key,
+ * and their full paths would exhaust memory.
  */
 export function notePath(noted: string[], build: () => string): void {
   if (noted.length < maxNoted) noted.push(shortenPath(build()));

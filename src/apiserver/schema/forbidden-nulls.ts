@@ -6,8 +6,8 @@ import { isJsonObject } from '../../base/json-object.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 
 /**
- * Nulls that neither the schema allows nor a default replaces. Most writes drop them silently; one that was applied
- * would come back as a field that its applier owns and that is not there, so it is refused.
+ * Finds nulls that the schema forbids and that no default replaces. Most writes drop them silently, but an apply is
+ * rejected, because its manager would own a field that does not exist.
  */
 export function findForbiddenNulls(value: unknown, schema: OpenApiSchema, path = ''): StatusCause[] {
   if (Array.isArray(value)) {

@@ -32,7 +32,7 @@ export interface KindSchema {
    * `stored` pass, so that a stricter schema does not block updates of old objects.
    */
   validate(object: JsonObject, stored?: JsonObject): StatusCause[];
-  /** Value of a selectable field as the selector compares it: text, "" when absent. */
+  /** Returns a selectable field's value as the string that selectors compare, or "" if it is absent. */
   selectableValue(object: JsonObject, field: string): string;
 }
 
@@ -91,7 +91,7 @@ function validateValues(
     .map(({ cause }) => cause);
 }
 
-/** The root always changes (its resourceVersion does), so this never lets a whole object through. */
+/** The root always changes, through its resourceVersion, so this never exempts a whole object. */
 function isUnchanged(place: readonly string[], object: JsonObject, stored: JsonObject | undefined): boolean {
   if (stored === undefined || place.length === 0 || place[0] === 'metadata') return false;
   const before = valueAt(stored, place);

@@ -1,9 +1,9 @@
 import type { JsonObject } from '../../base/json-object.ts';
 
-/** Marks a key that the copy shall not have. */
+/** Marks a key to omit from the copy. */
 export const removed = Symbol('removed');
 
-/** Copies only when `change` answers another value for some item, so that unchanged trees are shared. */
+/** Copies the list only if `change` returns a different value for some item, so that unchanged trees are shared. */
 export function mapItems(
   items: readonly unknown[],
   change: (item: unknown, index: number) => unknown,
@@ -18,7 +18,7 @@ export function mapItems(
   return copy ?? items;
 }
 
-/** The same for the values of an object; `removed` takes the key out. */
+/** Like `mapItems`, for the values of an object. Returning `removed` deletes the key. */
 export function mapValues(object: JsonObject, change: (value: unknown, key: string) => unknown): JsonObject {
   let copy: JsonObject | undefined;
   for (const [key, value] of Object.entries(object)) {

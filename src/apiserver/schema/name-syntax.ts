@@ -41,7 +41,7 @@ const labelValue: Syntax = {
   examples: ['MyValue', 'my_value', '12345'],
 };
 
-/** Each check answers the problems of a text in the words of Kubernetes; none means it is well formed. */
+/** Each check returns the text's problems in Kubernetes' wording. An empty list means that it is valid. */
 export function checkDnsLabel(text: string): string[] {
   return check(text, dnsLabel);
 }
@@ -85,7 +85,7 @@ function checkNamePart(name: string): string[] {
 }
 
 function check(text: string, syntax: Syntax): string[] {
-  // The length comes first: the patterns take quadratic time, which is nothing for 253 characters only.
+  // Check the length first, because the patterns take quadratic time. That is negligible for 253 characters.
   if (Buffer.byteLength(text) > syntax.maxBytes) return [`must be no more than ${syntax.maxBytes} bytes`];
   return new RegExp(`^${syntax.pattern}$`, 'u').test(text) ? [] : [describeSyntax(syntax)];
 }

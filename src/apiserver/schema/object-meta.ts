@@ -23,15 +23,12 @@ const nameChecks: Record<NameRule, (name: string) => string[]> = {
   'path-segment': checkPathSegment,
 };
 
-/**
- * Checks the metadata of an object that is about to be stored. The types of its fields have been checked before. An
- * embedded object has `path` in front of its fields and needs no name.
- */
+/** Validates the metadata of an object that is about to be stored. The types of its fields have already been checked. */
 export function validateObjectMeta(metadata: JsonObject, rules: ObjectMetaRules): StatusCause[] {
   return [...checkName(metadata, rules), ...checkNamespace(metadata, rules), ...validateMetaMaps(metadata)];
 }
 
-/** The part that an embedded resource is held to as well: its name may be given later by whoever creates it. */
+/** The checks that also apply to an embedded resource, whose name may be set later when it is created. */
 export function validateMetaMaps(metadata: JsonObject, path = 'metadata'): StatusCause[] {
   return [
     ...checkLabels(ownProperty(metadata, 'labels'), `${path}.labels`),
@@ -41,7 +38,7 @@ export function validateMetaMaps(metadata: JsonObject, path = 'metadata'): Statu
   ];
 }
 
-/** What an update may not do to metadata. */
+/** Returns the metadata changes that an update may not make. */
 export function validateObjectMetaUpdate(metadata: JsonObject, stored: JsonObject): StatusCause[] {
   const fixed = ['name', 'namespace', 'uid'].filter((key) => {
     const [before, after] = [ownProperty(stored, key), ownProperty(metadata, key)];
@@ -53,7 +50,7 @@ export function validateObjectMetaUpdate(metadata: JsonObject, stored: JsonObjec
   ];
 }
 
-/** Advice on finalizers that no one can attribute, sent as warnings. */
+/** Returns a warning for each finalizer whose name is not domain-qualified. */
 export function warnAboutFinalizers(metadata: JsonObject): string[] {
   return asTexts(ownProperty(metadata, 'finalizers'))
     .filter((name) => !name.includes('/') && !['foregroundDeletion', 'orphan'].includes(name))
@@ -109,7 +106,7 @@ function checkAnnotations(annotations: unknown, path: string): StatusCause[] {
   const causes: StatusCause[] = [];
   for (const [key, value] of Object.entries(annotations)) {
     bytes += Buffer.byteLength(key) + (typeof value === 'string' ? Buffer.byteLength(value) : 0);
-    // Capitals are legal in the keys of annotations, unlike in the prefix of a label's key.
+    // Upper case is allowed in annotation keys, unlike in the prefix of a label key.
     causes.push(
       ...checkQualifiedName(key.toLowerCase()).map((problem) => fieldCause.invalid(path, key, problem)),
     );

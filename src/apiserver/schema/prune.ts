@@ -7,14 +7,14 @@ import type { OpenApiSchema } from './open-api-schema.ts';
 
 const typeMeta = ['apiVersion', 'kind'];
 
-/** Removes what no schema describes, at every level; notes its paths in `unknownFields`. */
+/** Removes fields without a schema at every level, and records their paths in `unknownFields`. */
 export function pruneObject(object: JsonObject, schema: OpenApiSchema, unknownFields: string[]): JsonObject {
   return pruneKeys(object, { schema, isResource: true }, '', unknownFields);
 }
 
 interface Place {
   readonly schema: OpenApiSchema;
-  /** The root or an embedded resource: `apiVersion`, `kind` and `metadata` belong there whatever the schema says. */
+  /** The root or an embedded resource, which always has `apiVersion`, `kind` and `metadata`, whatever its schema. */
   readonly isResource: boolean;
 }
 

@@ -16,12 +16,12 @@ const sameKeywords = [
   'pattern',
   'required',
   'uniqueItems',
-  'x-muster-served', // ajv passes over it, and hands it back with an error
+  'x-muster-served', // ajv ignores it, but includes it in an error's parent schema
 ] as const;
 
 /**
- * Rewrites an OpenAPI v3 schema into the JSON Schema that ajv checks. Everything that is no value validation stays
- * out: pruning, defaults and list types have code of their own, because ajv's ideas of them differ.
+ * Converts an OpenAPI v3 schema into the JSON Schema that ajv checks, keeping only value validation. Pruning, defaults and
+ * list types have their own code, because ajv's semantics for them differ.
  */
 export function toJsonSchema(schema: OpenApiSchema): JsonObject {
   return {
@@ -55,7 +55,7 @@ function formatOf({ type, format }: OpenApiSchema): JsonObject {
   return Object.hasOwn(known, format) ? { format } : {};
 }
 
-/** OpenAPI 3.0 says "exclusive" with a boolean beside the limit; JSON Schema with a limit of its own. */
+/** OpenAPI 3.0 marks a limit as exclusive with a boolean. JSON Schema uses a separate numeric keyword. */
 function limitsOf(schema: OpenApiSchema): JsonObject {
   return knownOf({
     exclusiveMinimum: schema.exclusiveMinimum === true ? schema.minimum : undefined,
@@ -81,7 +81,7 @@ function junctorsOf(schema: OpenApiSchema): JsonObject {
   const junctors: JsonObject = {};
   for (const keyword of ['allOf', 'anyOf', 'oneOf'] as const) {
     const branches = schema[keyword];
-    // The only anyOf that an int-or-string may have says "integer or string" again.
+    // The only anyOf allowed on an int-or-string merely repeats "integer or string".
     if (branches === undefined || branches.length === 0 || isIntOrString(schema, keyword)) continue;
     junctors[keyword] = branches.map(toJsonSchema);
   }

@@ -12,7 +12,7 @@ export interface TranslatedError {
   readonly place: readonly string[];
 }
 
-/** Nobody reads more, and each is compared with each other one that may be an alternative to it. */
+/** More errors would not be read, and comparing each with its possible alternatives takes quadratic time. */
 const maxErrors = 1_000;
 
 export function translateAjvErrors(errors: readonly ErrorObject[], root: unknown): TranslatedError[] {
@@ -22,7 +22,7 @@ export function translateAjvErrors(errors: readonly ErrorObject[], root: unknown
   });
 }
 
-/** `/spec/ports/0/name` → `spec.ports[0].name`; only the value itself tells an index from a key of digits. */
+/** `/spec/ports/0/name` → `spec.ports[0].name`. Only the value shows whether digits are an index or a key. */
 function formatField(place: readonly string[], root: unknown): string {
   let value = root;
   let path = '';
@@ -43,8 +43,8 @@ function parsePointer(pointer: string): string[] {
 const branchingKeywords = new Set(['anyOf', 'oneOf']);
 
 /**
- * Of the branches of an anyOf or oneOf only the one that came closest is worth reporting; the problems of all the
- * others would have to be read as alternatives.
+ * For an anyOf or oneOf, reports only the branch with the fewest errors. Those of the other branches would be alternatives,
+ * not additional problems.
  */
 function bestBranches(errors: readonly ErrorObject[]): readonly ErrorObject[] {
   let kept = errors.filter(({ keyword }) => keyword !== 'if' && keyword !== 'propertyNames');
@@ -100,7 +100,7 @@ function translateType(error: ErrorObject, path: string): StatusCause {
   return fieldCause.typeInvalid(field, found, `${path} in body must be of type ${wanted}: "${found}"`);
 }
 
-/** By keyword: what a value should be like. `%s` stands for the keyword's parameter. */
+/** The expectation message for each keyword. `%s` stands for the keyword's parameter. */
 const expectations: ReadonlyMap<string, string> = new Map([
   ['maximum', 'should be less than or equal to %s'],
   ['minimum', 'should be greater than or equal to %s'],
@@ -131,7 +131,7 @@ function describe(keyword: string, params: Readonly<Record<string, unknown>>, pa
   }
 }
 
-/** Whole objects are not quoted back: their type says enough beside the path. */
+/** Objects and lists are shown by their type, which is enough together with the path. */
 function shownValue(value: unknown): unknown {
   return typeof value === 'object' && value !== null ? typeName(value) : value;
 }

@@ -10,8 +10,8 @@ const mac = /^([0-9a-f]{2}([:-]))(?:[0-9a-f]{2}\2){4}[0-9a-f]{2}$/iu;
 const email = /^[^\s@<>"(),;:\\[\]]{1,64}@[^\s@<>"(),;:\\[\]]{1,255}$/u;
 
 /**
- * The formats that Kubernetes checks on strings. All others are ignored there, and so here: a format is a hint of
- * the author, and a CRD that works elsewhere must work with us.
+ * The string formats that Kubernetes validates. It ignores all others, and so does Muster, because a CRD that works
+ * elsewhere must work here.
  */
 export const stringFormats: Readonly<Record<string, (text: string) => boolean>> = {
   byte: (text) => text.length % 4 === 0 && base64.test(text),
@@ -30,7 +30,7 @@ export const stringFormats: Readonly<Record<string, (text: string) => boolean>> 
   uuid: (text) => uuid.test(text),
 };
 
-/** Ranges that a number format sets; what JavaScript cannot hold exactly has been refused before. */
+/** The ranges of integer formats. */
 export const integerFormats: Readonly<Record<string, (value: number) => boolean>> = {
   int32: (value) => value >= -(2 ** 31) && value < 2 ** 31,
   uint32: (value) => value >= 0 && value < 2 ** 32,

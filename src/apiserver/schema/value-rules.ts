@@ -9,9 +9,8 @@ import { validateMetaMaps } from './object-meta.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 
 /**
- * Checks what JSON Schema has no words for: items that appear twice in sets and in maps by key, whole objects inside of
- * an object, and values that this release cannot act on. To accept and ignore those would be worse: the object would
- * look as if it worked.
+ * Checks what JSON Schema cannot express: duplicate items in sets and list maps, embedded resources, and values that this
+ * release does not support. Accepting and ignoring those would be worse, because the object would appear to work.
  */
 export function checkValueRules(value: unknown, schema: OpenApiSchema, path = ''): StatusCause[] {
   const served = schema['x-muster-served'];
@@ -25,7 +24,7 @@ export function checkValueRules(value: unknown, schema: OpenApiSchema, path = ''
     );
   }
   if (isJsonObject(value)) return checkObject(value, schema, path);
-  // What is no value of the enum at all is refused as such.
+  // A value that is not in the enum at all already gets an enum error.
   if (served === undefined || served.includes(value) || schema.enum?.includes(value) === false) return [];
   return [fieldCause.notServed(path, value, served)];
 }
@@ -42,7 +41,7 @@ function checkObject(object: JsonObject, schema: OpenApiSchema, path: string): S
   ];
 }
 
-/** Entries of a map, which a structural schema cannot limit. */
+/** Checks the keys of a map, which a structural schema cannot restrict. */
 function findUnservedKeys(map: JsonObject, prefixes: readonly string[], path: string): StatusCause[] {
   return Object.entries(map).flatMap((entry) => {
     const problem = explainConfig(entry, prefixes);
@@ -50,7 +49,7 @@ function findUnservedKeys(map: JsonObject, prefixes: readonly string[], path: st
   });
 }
 
-/** An embedded object names its type, and its metadata is sound. */
+/** An embedded resource must have an apiVersion, a kind and valid metadata. */
 function checkResource(resource: JsonObject, path: string): StatusCause[] {
   const empty = ['apiVersion', 'kind'].filter((key) => ownProperty(resource, key) === '');
   const metadata = ownProperty(resource, 'metadata');

@@ -7,10 +7,10 @@ import { toJsonSchema } from './to-json-schema.ts';
 
 export type ValueValidator = (value: unknown) => readonly ErrorObject[];
 
-/** Cheap to call: a server with many kinds must not pay for those that nobody writes. */
+/** Compiles lazily, so that a server with many kinds does not pay for those that are never written. */
 export function createValueValidator(schema: OpenApiSchema): ValueValidator {
   const compiled: { everyProblem?: ValueValidator; firstProblem?: ValueValidator } = {};
-  // Limits and defaults of 64 bits are bigint in a decoded schema.
+  // 64-bit limits and defaults are bigints in a decoded schema.
   const compile = (allErrors: boolean): ValueValidator =>
     compileLazily(roundBigIntegers(toJsonSchema(schema)) as JsonObject, allErrors);
   return (value) => {
@@ -21,7 +21,10 @@ export function createValueValidator(schema: OpenApiSchema): ValueValidator {
   };
 }
 
-/** A list of a million wrong items would otherwise make a million reports of several hundred bytes each. */
+/**
+ * Above this size only the first error is reported, or a million invalid items would yield a million errors of several
+ * hundred bytes.
+ */
 const maxNodesForEveryProblem = 20_000;
 
 function isLarge(root: unknown): boolean {

@@ -3,8 +3,8 @@ import { typeMeta } from './builtin/schema-parts.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 
 /**
- * A CRD says `type: object` for metadata, or nothing, and need not mention apiVersion and kind: every object has
- * them. This writes them out, at the root and in embedded resources, so that they are checked like all else.
+ * A CRD declares metadata at most as `type: object`, and need not mention apiVersion and kind. This adds their schemas, at
+ * the root and in embedded resources, so that they are validated like other fields.
  */
 export function withResourceFields(schema: OpenApiSchema, isRoot = true): OpenApiSchema {
   const isEmbedded = schema['x-kubernetes-embedded-resource'] === true;

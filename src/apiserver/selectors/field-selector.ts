@@ -7,7 +7,7 @@ export interface FieldRequirement {
   readonly value: string;
 }
 
-/** All requirements must hold; none holds for everything. */
+/** All requirements must match. An empty selector matches everything. */
 export type FieldSelector = readonly FieldRequirement[];
 
 const alwaysSelectable = ['metadata.name', 'metadata.namespace'];
@@ -41,7 +41,7 @@ export function matchesFields(selector: FieldSelector, valueOf: (field: string) 
 }
 
 /**
- * The one value of a field that the selector lets through, if it pins it. A list pinned to a name is authorized as
+ * Returns the single value that the selector requires for a field, if any. A list that is pinned to a name is authorized as
  * access to that name.
  */
 export function requiredValue(selector: FieldSelector, field: string): string | undefined {

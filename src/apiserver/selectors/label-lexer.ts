@@ -8,7 +8,7 @@ export interface Token {
 /** The operators of two characters come first, so that `a==b` is not `a=` and `=b`. */
 const token = /(==|!=|[=!(),<>])|[^=!(),<> \t\r\n]+/gu;
 
-/** Cuts a label selector into tokens; the last one is always `end`. */
+/** Splits a label selector into tokens. The last one is always `end`. */
 export function scanLabelSelector(text: string): Token[] {
   const tokens = [...text.matchAll(token)].map(([word, operator = 'identifier']) => ({
     kind: operator as TokenKind, // the pattern lists no other

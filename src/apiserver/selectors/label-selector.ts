@@ -10,7 +10,7 @@ export interface LabelRequirement {
   readonly values: readonly string[];
 }
 
-/** All requirements must hold; none holds for everything. */
+/** All requirements must match. An empty selector matches everything. */
 export type LabelSelector = readonly LabelRequirement[];
 
 type Labels = Readonly<Record<string, string>>;
@@ -26,7 +26,7 @@ const binaryOperators: Partial<Record<string, Operator>> = {
 };
 const int64 = /^[+-]?\d+$/u;
 
-/** Parses `a=b,c in (d,e),!f`; refuses with the 400 that Kubernetes answers. */
+/** Parses `a=b,c in (d,e),!f`. Throws the same 400 as Kubernetes on invalid input. */
 export function parseLabelSelector(text: string): LabelSelector {
   return new LabelParser(scanLabelSelector(text)).parse();
 }

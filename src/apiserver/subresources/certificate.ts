@@ -13,7 +13,7 @@ import type { ReadDeps } from '../verbs/read/read-revision.ts';
 import type { PlainAnswer, ResourceContext } from '../verbs/resource-context.ts';
 import { certificateDocument } from './stored-subresources.ts';
 
-/** Signs a key for an Identity, which the certificate names with its uid. Answers PEM. */
+/** Signs a key for an Identity, and puts the Identity's name and uid in the certificate. Returns PEM. */
 export type CertificateSigner = (request: {
   readonly user: string;
   readonly uid: string;
@@ -30,7 +30,7 @@ export interface CertificateDeps extends ReadDeps {
 const yearSeconds = 365 * 24 * 3_600;
 const seconds = { byDefault: yearSeconds, least: 600, most: 10 * yearSeconds };
 
-/** `muster auth add`: signs a key that was made elsewhere. Answered at once, never stored. */
+/** `muster auth add`: signs a key that the client generated. The certificate is returned, and never stored. */
 export async function issueCertificate(
   deps: CertificateDeps,
   context: ResourceContext,
@@ -65,9 +65,9 @@ function readPublicKey({ publicKey }: JsonObject, name: string): string {
     const isPublic = !String(publicKey).includes('PRIVATE KEY');
     if (isP256 && isPublic) return key.export({ type: 'spki', format: 'pem' }).toString();
   } catch {
-    // Said below: it came from outside, and what is wrong with it in detail helps nobody.
+    // Reported below. The parser's details would not help the user.
   }
-  // The value is not repeated: it may be a private key, given by mistake.
+  // The value is not echoed, because it may be a private key that was sent by mistake.
   const problem = 'must be a P-256 public key in PEM ("BEGIN PUBLIC KEY")';
   throw invalidObject(certificateDocument, name, [fieldCause.invalid('spec.publicKey', '<hidden>', problem)]);
 }

@@ -21,8 +21,8 @@ import { trackUpdate } from '../verbs/write/track-update.ts';
 import { evictionDocument } from './stored-subresources.ts';
 
 /**
- * What `kubectl drain` asks for each Pod. Nothing is deleted: a note in the Instance's status has the controllers evacuate
- * it, for as long as its member is cordoned.
+ * Handles the eviction that `kubectl drain` requests for each Pod. Nothing is deleted: a record in the Instance's status
+ * makes the controllers evacuate it for as long as its member is cordoned.
  */
 export async function evictInstance(
   deps: WriteDeps,
@@ -44,14 +44,14 @@ export async function evictInstance(
     const instance = instances.kind.codec.decode(entry) as unknown as Instance; // validated when written
     const { member, evacuation } = instance.status ?? {};
     if (member === undefined || evacuation?.evictedFrom?.includes(member) === true) return;
-    // The note is written in the controllers' name, for whoever could as well evacuate the whole member.
+    // The status is written with the controllers' permissions, so require permission to evacuate the whole member.
     checkRight(deps.authorizer, user, {
       verb: 'patch',
       group: musterGroup,
       resource: members.plural,
       name: member,
     });
-    // The cordon of a dry run was one, too.
+    // In a dry run of a drain, the cordon was only a dry run too.
     if (!isDryRun) requireCordon(deps, member);
     requireBudget(deps, instance);
     const noted = { from: member, ...evacuation, evictedFrom: [...(evacuation?.evictedFrom ?? []), member] };
@@ -81,7 +81,9 @@ function requireCordon({ store }: WriteDeps, name: string): void {
   );
 }
 
-/** So that the client hears why it waits. Evictions that pass here together are still carried out within the budget. */
+/**
+ * Lets the client see why it must wait. Concurrent evictions that pass this check are still carried out within the budget.
+ */
 function requireBudget({ store }: WriteDeps, instance: Instance): void {
   const spent = viewStore(store)
     .list(disruptionBudgets, instance.metadata.namespace ?? '')

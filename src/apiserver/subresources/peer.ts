@@ -24,9 +24,8 @@ import type { ObjectAnswer, ResourceContext } from '../verbs/resource-context.ts
 import { parseWriteOptions } from '../verbs/write/write-options.ts';
 
 /**
- * Changes the name and the address by which the other members know a member; its Member says what they shall be. With
- * another name its Member goes along in the same write. The member keeps both names then, until a patch takes
- * `formerName` away: no other member can have either.
+ * Changes the name and address by which the other members know a member, as requested on its Member. A rename also replaces
+ * the Member in the same write. Both names then stay reserved until a patch removes `formerName`.
  */
 export async function patchPeer(deps: WriteDeps, context: ResourceContext): Promise<ObjectAnswer> {
   const { exchange, kind, term } = context;
@@ -69,7 +68,7 @@ export async function patchPeer(deps: WriteDeps, context: ResourceContext): Prom
   });
 }
 
-/** The record as it shall be. The name that it had before is noted here, and by nobody else. */
+/** Returns the patched peer. Only this function sets `formerName`. */
 function readPatched(peer: Peer, patched: JsonObject): Peer {
   const { name, address, formerName, ...fixed } = patched;
   const { name: present, address: _address, formerName: former, ...rest } = peer;
@@ -87,7 +86,7 @@ function readPatched(peer: Peer, patched: JsonObject): Peer {
   );
 }
 
-/** It has to listen there before the others are told so: nobody else can know that. */
+/** Only the member itself may change its address, because only it knows that it is already listening there. */
 function checkAddress(context: ResourceContext, member: JsonObject, { address }: Peer): void {
   checkIsItself(context);
   const { spec } = member as unknown as Member; // as it was validated when it was stored
@@ -95,7 +94,10 @@ function checkAddress(context: ResourceContext, member: JsonObject, { address }:
   throw conflict(context.kind, context.info.name ?? '', `its spec now has the address ${spec.address}`);
 }
 
-/** It has to end what it does under the former name first, or it would take its instances for somebody else's. */
+/**
+ * Only the member itself may change its name. It must first stop its work under the old name, or it would treat its
+ * instances as another member's.
+ */
 function checkName({ store }: WriteDeps, context: ResourceContext, { name }: Peer): void {
   checkIsItself(context);
   const { kind } = context;
@@ -118,12 +120,12 @@ function checkIsItself({ kind, info: { name = '' }, user }: ResourceContext): vo
   throw forbiddenWrite(kind, name, problem);
 }
 
-/** To its readers it is another object, with a uid of its own; it keeps its age. */
+/** The renamed Member is a new object with a new uid, but keeps its creation time. */
 function renameMember(member: JsonObject, name: string, nowMs: number): JsonObject {
   const { annotations = {}, ...metadata } = metadataOf(member);
   const { [renameAnnotation]: _desired, ...kept } = annotations;
   const status = structuredClone(member['status'] ?? {}) as NonNullable<Member['status']>; // a stored Member's
-  // Until it has started with the new name nobody knows whether it comes back.
+  // The outcome is unknown until the member has restarted under the new name.
   const message = `renamed from ${metadata.name}; restarting under the new name`;
   setCondition(status, { type: 'Renamed', status: 'Unknown', reason: 'Restarting', message }, nowMs);
   const given = Object.keys(kept).length === 0 ? {} : { annotations: kept };

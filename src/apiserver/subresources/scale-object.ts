@@ -14,7 +14,7 @@ export const scaleSchema: OpenApiSchema = resourceSchema('The desired and curren
   }),
 });
 
-/** The object as tools see it that only care for the number of copies. */
+/** Returns the object's Scale, for tools that deal only with the number of replicas. */
 export function toScale(object: JsonObject, paths: ScaleSubresource): JsonObject {
   const { name, namespace, uid, resourceVersion, creationTimestamp } = metadataOf(object);
   const selector =
@@ -37,7 +37,7 @@ export function toScale(object: JsonObject, paths: ScaleSubresource): JsonObject
   };
 }
 
-/** The object with another number of copies. */
+/** Returns the object with the given number of replicas. */
 export function withReplicas(
   object: JsonObject,
   { specReplicasPath }: ScaleSubresource,
@@ -46,7 +46,7 @@ export function withReplicas(
   return setAtPath(object, keysOf(specReplicasPath), replicas);
 }
 
-/** A number that no scale can show must not get into the object by another way. */
+/** Rejects a replica count that a Scale could not represent, also in direct writes to the object. */
 export function checkReplicas(object: JsonObject, paths: ScaleSubresource): StatusCause[] {
   return [paths.specReplicasPath, paths.statusReplicasPath].flatMap((path) => {
     const value = valueAt(object, keysOf(path));

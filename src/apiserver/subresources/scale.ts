@@ -24,7 +24,7 @@ import { parseWriteOptions, reportFindings } from '../verbs/write/write-options.
 import { scaleSchema, toScale, withReplicas } from './scale-object.ts';
 import { scaleDocument } from './stored-subresources.ts';
 
-/** Reads and writes the number of copies; a write of it is one of the object. */
+/** Reads and writes the number of replicas. A write is handled as a write to the object. */
 export async function serveScale(deps: WriteDeps, context: ResourceContext): Promise<PlainAnswer> {
   const { exchange, info, kind } = context;
   const paths = kind.served.scaleSubresource;
@@ -41,7 +41,7 @@ export async function serveScale(deps: WriteDeps, context: ResourceContext): Pro
 }
 
 interface Wanted {
-  /** The scale as it shall be, made from the one that is. */
+  /** Computes the desired Scale from the current one. */
   readonly change: (scale: JsonObject) => JsonObject;
   readonly duplicateFields: readonly string[];
 }
@@ -90,7 +90,7 @@ function checkType({ apiVersion = 'autoscaling/v1', kind = scaleDocument.kind }:
   throw apiError('BadRequest', `expected a scale (autoscaling/v1, Kind=Scale), not ${given}`);
 }
 
-/** Without a resourceVersion the number is set whatever else has changed. */
+/** Without a resourceVersion, the number is set regardless of concurrent changes. */
 function checkPreconditions({ kind }: ResourceContext, scale: JsonObject, stored: JsonObject): void {
   const { uid = '', resourceVersion = '' } = metadataOf(scale);
   const current = metadataOf(stored);
@@ -107,7 +107,7 @@ function readReplicas(scale: JsonObject): number {
   throw apiError('BadRequest', `Scale in version "v1" cannot be handled as a Scale: ${problem}`);
 }
 
-/** What is applied to a scale, in the terms of its object: the applier owns the number there, and nothing else. */
+/** Converts an applied Scale into a configuration for its object, so that the manager owns only the replicas field. */
 function readApplied(
   { kind }: ResourceContext,
   place: ObjectPlace,

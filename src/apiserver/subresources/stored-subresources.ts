@@ -48,20 +48,20 @@ export const certificateDocument: SubresourceDocument = {
 };
 
 const storedSubresources: readonly StoredSubresource[] = [
-  /** What the controllers report; a write of it leaves everything else as it is. */
+  /** The controllers' reports. A write to it changes nothing else. */
   {
     name: 'status',
     verbs: ['get', 'patch', 'update'],
     isOf: ({ statusSubresource }) => statusSubresource,
   },
-  /** The number of copies, in a form that is the same for every kind. */
+  /** The number of replicas, in the same form for every kind. */
   {
     name: 'scale',
     verbs: ['get', 'patch', 'update'],
     document: scaleDocument,
     isOf: ({ scaleSubresource }) => scaleSubresource !== undefined,
   },
-  /** The only way to change what a namespace waits for: emptying its spec.finalizers lets it go. */
+  /** The only way to change a namespace's `spec.finalizers`. Emptying them lets the namespace be deleted. */
   {
     name: 'finalize',
     verbs: ['update'],
@@ -85,7 +85,7 @@ const storedSubresources: readonly StoredSubresource[] = [
     document: evictionDocument,
     isOf: ({ builtIn, group, plural }) => builtIn && group === '' && plural === 'pods',
   },
-  /** What the other members know a member by. */
+  /** The name and address by which the other members know a member. */
   {
     name: 'peer',
     verbs: ['patch'],

@@ -19,7 +19,10 @@ export interface StreamedSubresource {
   handle(request: SubresourceRequest): Promise<void>;
 }
 
-/** In which a member names the Session of a request that it hands on. A client that sends it can only end its own shell by it. */
+/**
+ * The header in which a member names the Session of a request that it forwards. A client that sets it can only end its own
+ * shell.
+ */
 export const sessionHeader = 'muster-session';
 
 export interface SubresourceRequest {

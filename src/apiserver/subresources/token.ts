@@ -17,7 +17,7 @@ export interface TokenDeps extends ReadDeps {
 
 const seconds = { byDefault: 3_600, least: 600, most: 2 ** 32 };
 
-/** `kubectl create token`: answered at once, never stored. */
+/** `kubectl create token`. The token is returned, and never stored. */
 export async function issueToken(deps: TokenDeps, context: ResourceContext): Promise<PlainAnswer> {
   const { value } = await readObject(context.exchange, tokenDocument.kind);
   const spec = asObject(value['spec']);

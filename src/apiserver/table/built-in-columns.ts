@@ -6,7 +6,7 @@ import { compileJsonPath } from '../../api/formats/json-path.ts';
 
 type Cell = Column['cell'];
 
-/** The columns that people know from Kubernetes where a JSONPath cannot say them; `undefined` for all other kinds. */
+/** Returns Kubernetes' familiar columns for built-in kinds whose columns a JSONPath cannot express, otherwise undefined. */
 export function builtInColumns({ group, kind, builtIn }: ServedKind): readonly Column[] | undefined {
   if (!builtIn) return undefined;
   const key = `${group}/${kind}`;
@@ -64,7 +64,7 @@ function pathCell(jsonPath: string): Cell {
   return (object) => find(object)[0] ?? '';
 }
 
-/** The first path that leads to a value. */
+/** Returns a function that gives the first non-empty value among the paths. */
 function firstOf(...jsonPaths: readonly string[]): (object: JsonObject) => unknown {
   const finds = jsonPaths.map(compileJsonPath);
   return (object) =>
@@ -105,7 +105,7 @@ function describeRoles(node: JsonObject): string {
   return roles.toSorted().join(',') || '<none>';
 }
 
-/** `cpu: 3/8, secrets: 1/10`, as kubectl's users know it. */
+/** Uses kubectl's format: `cpu: 3/8, secrets: 1/10`. */
 function describeQuota({ status }: JsonObject, isShown: (name: string) => boolean): string {
   const { hard, used } = isJsonObject(status) ? status : {};
   if (!isJsonObject(hard)) return '';

@@ -21,7 +21,7 @@ export function printerColumn(column: PrinterColumn): Column {
   };
 }
 
-/** A cell is null where there is nothing of the column's type to show; clients print that as they like. */
+/** A cell is null if there is no value of the column's type. Clients decide how to print that. */
 function formatCell(found: readonly unknown[], type: string, now: number): unknown {
   const [first] = found;
   if (first === undefined || (found.length === 1 && first === null)) return null;

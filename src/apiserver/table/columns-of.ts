@@ -10,7 +10,7 @@ const ageColumn: PrinterColumn = {
   description: 'Time since the object was created.',
 };
 
-/** Name first, then what the kind declares, or its age where it declares nothing. */
+/** The name, followed by the kind's declared columns, or by the age if it declares none. */
 export function columnsOf(kind: ServedKind): readonly Column[] {
   const { storedAs } = kind;
   if (storedAs !== undefined) {

@@ -5,7 +5,7 @@ const year = 365 * day;
 
 /** `5s`, `3m20s`, `45m`, `5h10m`, `30h`, `3d4h`, `20d`, `3y40d`: two units only while the smaller one still matters. */
 export function formatAge(seconds: number): string {
-  // A clock a second ahead of ours is normal; further ahead is a wrong time.
+  // A clock up to a second ahead of ours is normal. A time further ahead is invalid.
   if (seconds < -1) return '<invalid>';
   if (seconds < 0) return '0s';
   const units = [

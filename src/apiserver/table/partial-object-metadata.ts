@@ -3,12 +3,12 @@ import type { JsonObject } from '../../base/json-object.ts';
 
 const metaV1 = 'meta.k8s.io/v1';
 
-/** The object without everything but its metadata, for clients that only keep count. */
+/** Returns only the object's metadata, for clients that need nothing else. */
 export function toPartialObjectMetadata(object: JsonObject, apiVersion = metaV1): JsonObject {
   return { kind: 'PartialObjectMetadata', apiVersion, metadata: object['metadata'] ?? {} };
 }
 
-/** The same without `managedFields`, which are most of it. */
+/** Like `toPartialObjectMetadata`, without `managedFields`, which are most of its size. */
 export function withoutOwners(object: JsonObject, apiVersion: string): JsonObject {
   const { managedFields: _owners, ...metadata } = metadataOf(object);
   return { kind: 'PartialObjectMetadata', apiVersion, metadata };

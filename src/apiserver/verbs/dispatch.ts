@@ -52,7 +52,7 @@ const handlers: Readonly<Record<ResourceVerb, VerbHandler>> = {
   watch: watchObjects,
 };
 
-/** Sub-resources in a form of their own; the others are written and read as their object is. */
+/** Subresources with their own format. The others are read and written like their object. */
 const formHandlers: ReadonlyMap<string, VerbHandler> = new Map<string, VerbHandler>([
   ['scale', serveScale],
   ['token', issueToken],
@@ -60,7 +60,7 @@ const formHandlers: ReadonlyMap<string, VerbHandler> = new Map<string, VerbHandl
   ['peer', patchPeer],
 ]);
 
-/** What comes out of a guest has the origin of the web page, and as a page it would act for whoever looks at it. */
+/** Content from a guest is served from the web page's origin. If a browser rendered it, it could act as the viewing user. */
 const neverAPage = {
   'cache-control': 'no-store',
   'content-disposition': 'attachment',
@@ -79,7 +79,7 @@ export async function dispatch(deps: DispatchDeps, context: ResourceContext): Pr
     return answerReview(deps, context);
   }
   if (subresource === undefined) {
-    // A POST to an object's path; the name belongs into the body.
+    // A POST to an object's path is not allowed. The name belongs in the body.
     if (verb === 'create' && name !== undefined) throw notSupported(context);
     return handlers[verb](deps, context);
   }
@@ -90,7 +90,7 @@ export async function dispatch(deps: DispatchDeps, context: ResourceContext): Pr
   return handle(deps, context);
 }
 
-/** What can be done with the view of an object of another kind, and with what is inside of that. */
+/** Dispatches a request for a view of another kind, or for one of the view's subresources. */
 async function dispatchView(
   deps: DispatchDeps,
   context: ResourceContext,
@@ -122,7 +122,7 @@ async function dispatchAbsent(deps: DispatchDeps, context: ResourceContext): Pro
   return handlers[verb](deps, context);
 }
 
-/** `behind` names the object itself, where the request names a view of it. */
+/** If the request names a view, `behind` refers to the underlying object. */
 async function stream(deps: DispatchDeps, context: ResourceContext, behind = context): Promise<VerbAnswer> {
   const { exchange, info, kind, user } = context;
   const { group, plural } = kind.served;
@@ -151,7 +151,7 @@ async function stream(deps: DispatchDeps, context: ResourceContext, behind = con
     user,
     connectAsUser: () => deps.connectAs(user),
     session: followSession(deps, exchange.log.session ?? headerOf(exchange.request, sessionHeader)),
-    // Both versions of HTTP have the same methods; handlers need not know which one it is.
+    // Both HTTP versions have the same methods, so handlers need not distinguish them.
     request: exchange.request as IncomingMessage,
     response: exchange.response as ServerResponse,
     signal: AbortSignal.any([exchange.signal, deps.stopping, forbidden.signal]),
@@ -177,7 +177,7 @@ function isView({ info, kind }: ResourceContext, source: ResourceKind): Error {
   const { kind: shown, singular } = source.served;
   const ways: Partial<Record<ResourceVerb, string>> = {
     create: 'created from YAML: kubectl explain',
-    // People delete a Pod to restart it.
+    // Users often delete a Pod to restart it.
     delete: `${shown === 'Instance' ? 'restarted by "muster restart", or deleted with its disk' : 'deleted'}: kubectl delete`,
   };
   const way = `${ways[info.verb] ?? 'changed: kubectl edit'} ${singular}`;

@@ -9,13 +9,13 @@ import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { ResourceContext } from './resource-context.ts';
 
-/** Where the URL says that the object is. */
+/** Returns the object's name and namespace from the URL. */
 export function placeOf({ info }: ResourceContext): ObjectPlace {
   if (info.name === undefined) throw apiError('BadRequest', 'name must be provided');
   return { name: info.name, namespace: info.namespace };
 }
 
-/** Where a new object goes: its own name, or one made from `generateName`. */
+/** Returns a new object's place, with its own name or one generated from `generateName`. */
 export function placeOfNew({ info }: ResourceContext, object: JsonObject): ObjectPlace {
   const { name = '', generateName: prefix = '' } = metadataOf(object) as Partial<
     ReturnType<typeof metadataOf>
@@ -38,7 +38,7 @@ export function findStored(
 /** An empty namespace in the body means the one of the URL. */
 export function checkNamespaceMatches({ info, kind }: ResourceContext, object: JsonObject): void {
   const given = metadataOf(object).namespace ?? '';
-  // A namespace on a cluster-scoped object is for validation to refuse, field by field.
+  // A namespace on a cluster-scoped object is left for validation to reject, as a field error.
   if (given === '' || !kind.served.namespaced || given === info.namespace) return;
   const message = 'the namespace of the provided object does not match the namespace sent on the request';
   throw apiError('BadRequest', message);
@@ -54,7 +54,7 @@ export function checkNameMatches(place: ObjectPlace, object: JsonObject): void {
   throw apiError('BadRequest', message);
 }
 
-/** `uid` is the one of the stored object, if there is any. */
+/** `uid` is that of the stored object, if there is one. */
 export function checkUidIsKept({ served }: ResourceKind, input: JsonObject, uid: string | undefined): void {
   const { uid: given = '', name } = metadataOf(input);
   if (given === '' || given === uid) return;

@@ -13,7 +13,7 @@ import type { ListAnswer, ObjectAnswer, PlainAnswer, ResourceContext } from './r
 
 type Shown = ListAnswer | ObjectAnswer | PlainAnswer;
 
-/** The HTTP answer, in the form that the client asked for. */
+/** Builds the HTTP response in the format that the client requested. */
 export function showAnswer(answer: Shown, context: ResourceContext, clock: Clock): Answer {
   const { shape, encoding, dropsOwners = false } = context.representation;
   if (answer.kind === 'list' && encoding === 'json') {
@@ -93,8 +93,8 @@ function tableRequest({ exchange, representation }: ResourceContext, clock: Cloc
 }
 
 /**
- * kubectl decodes the metadata of each row three times over and shows nothing of who owns which field, which is most
- * of it. Everybody else may look.
+ * kubectl decodes each row's metadata three times, and never shows managedFields, which are most of it. Other clients get
+ * them.
  */
 function isKubectl({ request }: Exchange): boolean {
   return headerOf(request, 'user-agent')?.startsWith('kubectl/') === true;

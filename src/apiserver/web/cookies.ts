@@ -9,10 +9,10 @@ export interface Cookie {
 
 /** The longest that a session lasts, however much it is used. */
 export const sessionCookie: Cookie = { name: '__Host-muster', sameSite: 'Strict', lifeMs: 7 * 86_400_000 };
-/** It has to come back with the browser from the provider's site. */
+/** Lax, because the browser must send it when it returns from the provider's site. */
 export const signOnCookie: Cookie = { name: '__Host-muster-sign-on', sameSite: 'Lax', lifeMs: 600_000 };
 
-/** Goes with whatever is answered, a refusal too. An empty value deletes it. */
+/** Sets a cookie on the response, including an error response. An empty value deletes it. */
 export function setCookie({ response }: Exchange, { name, sameSite, lifeMs }: Cookie, value: string): void {
   const maxAge = value === '' ? 0 : lifeMs / 1_000;
   const others = [response.getHeader('set-cookie') ?? []].flat().map(String);

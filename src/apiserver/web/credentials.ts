@@ -9,7 +9,10 @@ import type { Identities } from '../authn/identities.ts';
 import { type OidcSettings, userOf } from '../authn/oidc.ts';
 import type { User } from '../authn/user.ts';
 
-/** What a session has come from. It is asked again at each request, so that a session never has more than that has now. */
+/**
+ * The credential that a session was created from. It is rechecked on every request, so a session never grants more than it
+ * does.
+ */
 export type Credential =
   | { readonly by: 'Certificate'; readonly user: User; readonly authorityKey: string }
   | { readonly by: 'SingleSignOn'; readonly claims: JWTPayload; readonly clientID: string }
@@ -29,7 +32,7 @@ export interface CredentialDeps {
   readonly oidcSettings: () => OidcSettings | undefined;
 }
 
-/** Who it stands for now; undefined when it is void. */
+/** Returns the credential's current user, or undefined if it is no longer valid. */
 export async function checkCredential(
   credential: Credential,
   deps: CredentialDeps,
@@ -47,12 +50,12 @@ export async function checkCredential(
   }
 }
 
-/** Of a token that has been verified. */
+/** The token must already have been verified. */
 export function proveByToken(token: string, user: User): Proof {
   return { credential: { by: 'Token', token }, user, untilMs: (decodeJwt(token).exp ?? Infinity) * 1_000 };
 }
 
-/** Members and links are known by keys that are taken back in ways of their own, which a session would outlive. */
+/** Members and links cannot get a session: their keys are revoked by other means, which a session would outlive. */
 export function proveByCertificate(
   certificate: X509Certificate,
   user: User,
@@ -79,11 +82,11 @@ function checkClaims(
   try {
     return userOf(claims, settings);
   } catch {
-    return undefined; // The settings have changed, and ask for a claim that it lacks.
+    return undefined; // The settings have changed, and require a claim that the token lacks.
   }
 }
 
-// Reading certificates costs more than most requests do.
+// Memoized, because parsing certificates costs more than most requests.
 const listKeys = memoize((pems: readonly string[]) =>
   pems.map((pem) => keyFingerprint(new X509Certificate(pem))),
 );

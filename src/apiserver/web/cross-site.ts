@@ -4,7 +4,7 @@ import { apiError } from '../../api/api-error.ts';
 import { isCrossSite } from '../../base/net/is-cross-site.ts';
 import { type AnyRequest, type Exchange, headerOf } from '../http/exchange.ts';
 
-/** Before anybody is asked who they are: it holds for every credential. Other pages may lead to ours, and no more. */
+/** Runs before authentication, so it applies to every credential. Other sites may only link to our page. */
 export function refuseCrossSite(exchange: Exchange): void {
   const { request, method, url } = exchange;
   const { origin, 'sec-fetch-site': site } = request.headers;
@@ -37,14 +37,14 @@ function isPythonWebSocket(headers: IncomingHttpHeaders, ownOrigin: string | und
   );
 }
 
-/** Somebody has typed the bare address into a browser. */
+/** Whether a browser is requesting the bare address. */
 export function isEntryPage({ request, method, url }: Exchange): boolean {
   return (
     url.pathname === '/' && method === 'GET' && headerOf(request, 'accept')?.includes('text/html') === true
   );
 }
 
-/** This member, as the client calls it. */
+/** Returns this member's origin as the client addresses it. */
 export function originOf(request: AnyRequest): string | undefined {
   return URL.parse(`https://${headerOf(request, ':authority') ?? headerOf(request, 'host') ?? ''}`)?.origin;
 }

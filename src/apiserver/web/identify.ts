@@ -28,7 +28,7 @@ export interface Sender {
 
 const barrierMs = 1_000;
 
-/** The certificate first, then the token, then the cookie: who has proven one identity needs no other. */
+/** Tries the certificate, then the token, then the cookie. The first one that identifies a user wins. */
 export async function identify(exchange: Exchange, deps: IdentifyDeps): Promise<Sender> {
   const sender = await identifyWithoutCookie(exchange, deps);
   if (sender.user !== anonymousUser) return sender;
@@ -50,17 +50,17 @@ export async function identifyWithoutCookie(
 async function identifyByCookie(exchange: Exchange, secret: string, deps: IdentifyDeps): Promise<Sender> {
   const { sessions } = deps;
   let found = await sessions.find('cookie', secret);
-  // Another member may have made it a moment ago.
+  // The session may have just been created through another member.
   if (found === undefined && (await catchUp(deps, exchange.signal)))
     found = await sessions.find('cookie', secret);
-  // The cookie stays. A late refusal would delete that of the next session, and without one the page would be told that
-  // it lacks rights, and not that it has to sign in.
+  // Keep the cookie. A late 401 could delete that of a newer session, and without a cookie the page would get a permission
+  // error instead of a request to sign in.
   if (found === undefined) throw unauthorized();
   sessions.renew(found);
   return { user: found.user, session: found.session };
 }
 
-/** True once this member has all that was written before; false, and soon, without a quorum. */
+/** Returns true once this member's cache has all earlier writes. Returns false quickly if there is no quorum. */
 export async function catchUp(
   { store, clock }: Pick<IdentifyDeps, 'clock' | 'store'>,
   signal: AbortSignal,

@@ -33,7 +33,7 @@ export function createSeals(keys: TokenKeys, clock: Clock): Seals {
           });
           return { content: payload['content'], untilMs: (payload.exp ?? 0) * 1_000 };
         } catch {
-          // Another key may have closed it.
+          // It may have been sealed with another key.
         }
       }
       return undefined;

@@ -21,13 +21,13 @@ const contentTypes: ReadonlyMap<string, string> = new Map([
   ['.webmanifest', 'application/manifest+json'],
   ['.woff2', 'font/woff2'],
 ]);
-/** The better one first. */
+/** In order of preference. */
 const packings = [
   { encoding: 'br', suffix: '.br' },
   { encoding: 'gzip', suffix: '.gz' },
 ];
 
-/** Read again for each request: browsers keep the assets, and a new build needs no restart. */
+/** Reads the files on every request. Browsers cache the assets, and a new build then needs no restart. */
 export async function servePage(exchange: Exchange, directory: string | undefined): Promise<Answer> {
   const { pathname, search } = exchange.url;
   if (!pathname.startsWith(webPaths.page)) return redirectTo(webPaths.page + search);

@@ -40,7 +40,7 @@ export async function signIn(exchange: Exchange, deps: SessionRouteDeps): Promis
   return describe(await beginSession(exchange, proof, deps), true, deps);
 }
 
-/** Anybody can send a link of their own. It would end the session of whoever opens it, who then works in the sender's name. */
+/** Prevents login CSRF: an attacker's sign-in link would end the victim's session, and have them work as the attacker. */
 async function refuseTakeover(exchange: Exchange, { user }: Proof, deps: SessionRouteDeps): Promise<void> {
   const { user: present = anonymousUser } =
     (await identify(exchange, deps).catch(ignoreReasons('Unauthorized'))) ?? {};
@@ -51,7 +51,7 @@ async function refuseTakeover(exchange: Exchange, { user }: Proof, deps: Session
   );
 }
 
-/** Sets the cookie. The session that the browser has had before ends. */
+/** Starts a session and sets its cookie. Ends the browser's previous session. */
 export async function beginSession(
   exchange: Exchange,
   proof: Proof | undefined,
@@ -69,7 +69,7 @@ export async function beginSession(
   return { user: proof.user, session: begun.session };
 }
 
-/** The browser forgets its cookie in any case: without a quorum that is all that can be done. */
+/** Always deletes the cookie, which is all that can be done without quorum. */
 export async function signOut(exchange: Exchange, deps: SessionRouteDeps): Promise<SessionState> {
   const sender = await identify(exchange, deps).catch(ignoreReasons('Unauthorized'));
   if (sender !== undefined) note(exchange, sender);
@@ -79,7 +79,7 @@ export async function signOut(exchange: Exchange, deps: SessionRouteDeps): Promi
   return describe(sender?.session === undefined ? sender : undefined, hasQuorum, deps);
 }
 
-/** Not for a cookie, nor with `--as`: the code would outlive the session, or the right to act for somebody. */
+/** Refused for a cookie or with `--as`, because the code would outlive that session or the permission to impersonate. */
 export async function issueCode(exchange: Exchange, deps: SessionRouteDeps): Promise<SignInCode> {
   await requireQuorum(exchange, deps);
   const { user, token, session } = await requireSender(exchange, deps);
@@ -141,7 +141,7 @@ async function checkToken(token: string, { authenticateToken }: SessionRouteDeps
   throw apiError('Unauthorized', `the token is expired or not valid for this cluster: ${advice}`);
 }
 
-/** JSON alone: the form of another page could send anything else, also in a browser that tells no origin. */
+/** Accepts only JSON. A form on another site could send other content types, even from a browser that sends no Origin. */
 async function readSecrets(exchange: Exchange): Promise<{ readonly code?: string; readonly token?: string }> {
   const isJson = parseMediaType(headerOf(exchange.request, 'content-type') ?? '').type === 'application/json';
   const body = isJson ? parseJson((await readBody(exchange)).toString()) : undefined;

@@ -21,7 +21,7 @@ export interface SessionStoreDeps {
 }
 
 const prefix = storagePrefix(musterGroup, sessions.plural);
-/** Of one person, or of the ServiceAccounts of one namespace, of which a tenant can make any number. */
+/** Per user. The ServiceAccounts of one namespace count as one user, because a tenant can create any number of them. */
 export const mostPerOwner = 32;
 
 export function findSession(store: StoreReader, name: string): StoredSession | undefined {
@@ -35,8 +35,8 @@ export function listSessions(store: StoreReader): readonly StoredSession[] {
 }
 
 /**
- * Writes it in the place of `former`: a code that is spent, or the same session as it was. False where somebody else has come
- * first. The owner's that were written longest ago make room.
+ * Writes the session in place of `former`, which is a redeemed code or the session's previous version. Returns false on a
+ * conflict. Above the limit, the owner's least recently written sessions are deleted.
  */
 export async function putSession(
   { store, registry }: SessionStoreDeps,

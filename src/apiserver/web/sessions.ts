@@ -17,7 +17,7 @@ export interface SessionDeps extends CredentialDeps, SessionStoreDeps {
   readonly clock: Clock;
 }
 
-/** What the secret of a Session is given out as. One is never taken for the other. */
+/** How a Session's secret is issued. A secret of one kind is never accepted as the other. */
 export type Use = 'code' | 'cookie';
 
 export interface GoodSession extends Proof, StoredSession {}
@@ -26,7 +26,7 @@ const lifeMs: Readonly<Record<Use, number>> = { code: 300_000, cookie: 12 * 3_60
 const renewEveryMs = 3_600_000;
 const renewalMs = 10_000;
 
-/** Sessions of browsers. The store has a hash of each secret, and any member checks one from its own copy. */
+/** Browser sessions. The store has a hash of each secret, so any member can check one from its own cache. */
 export class Sessions {
   readonly #deps: SessionDeps;
   readonly #renewing = new Set<string>();
@@ -35,7 +35,7 @@ export class Sessions {
     this.#deps = deps;
   }
 
-  /** Undefined where the code that it is made of was spent meanwhile. */
+  /** Creates a session. Returns undefined if the code that it is created from was redeemed concurrently. */
   async begin(
     { request, log, signal }: Exchange,
     use: Use,
@@ -67,7 +67,7 @@ export class Sessions {
       : undefined;
   }
 
-  /** By this member's copy. */
+  /** Looks the session up in this member's cache. */
   async find(use: Use, secret: string): Promise<GoodSession | undefined> {
     const stored = findSession(this.#deps.store, nameOf(use, secret));
     const opened = stored === undefined ? undefined : await this.#open(stored.session);
@@ -76,7 +76,7 @@ export class Sessions {
     return user && { ...stored, user, credential: opened.content, untilMs: opened.untilMs };
   }
 
-  /** Whether it can never be used again. No identity provider is asked: one that is away ends nothing. */
+  /** Whether the session can never be used again. Does not ask the identity provider, so that its outage ends no session. */
   async isOver(session: Session): Promise<boolean> {
     const opened = await this.#open(session);
     if (opened === undefined) return true;
@@ -84,7 +84,7 @@ export class Sessions {
     return !isProviders && (await checkCredential(opened.content, this.#deps)) === undefined;
   }
 
-  /** Nobody waits for it, and without a quorum it is left for later. */
+  /** Extends the session in the background. Without quorum, it is left for a later request. */
   renew({ session, entry, untilMs }: GoodSession): void {
     const { clock, store } = this.#deps;
     const { metadata, spec, status } = session;
@@ -112,7 +112,7 @@ export class Sessions {
     const { clock, seals } = this.#deps;
     const opened =
       Date.parse(spec.expiresAt) > clock.now() ? await seals.open(metadata.name, spec.seal) : undefined;
-    return opened && { ...opened, content: opened.content as Credential }; // nothing else is sealed for a name
+    return opened && { ...opened, content: opened.content as Credential }; // only credentials are sealed under a session's name
   }
 }
 

@@ -22,7 +22,7 @@ export interface SignOnDeps extends SessionRouteDeps {
   readonly logger: Logger;
 }
 
-/** Travels sealed in a cookie, so that any member can finish what another has begun. */
+/** Stored in a sealed cookie, so that any member can finish a sign-on that another one started. */
 interface Attempt {
   readonly issuer: string;
   readonly state: string;
@@ -33,7 +33,7 @@ interface Attempt {
 }
 
 const purpose = 'sign-on';
-// The provider is not asked again, so that this is how long somebody stays whom it has dropped.
+// The provider is not asked again, so a user that it has disabled keeps access for up to this long.
 const lifeMs = 12 * 3_600_000;
 const mostNextLength = 1_500; // a cookie holds 4 kB
 
@@ -101,7 +101,7 @@ export function finishSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answ
   });
 }
 
-/** Without it, anybody could lead a browser here with a code of their own, and have it work in their name. */
+/** Checks the state. Otherwise an attacker could send a browser here with their own code, and sign it in as the attacker. */
 async function readAttempt(
   { request, url }: Exchange,
   { issuerURL }: OidcSettings,
@@ -123,7 +123,7 @@ function requireSettings({ oidcSettings }: SignOnDeps): OidcSettings {
   throw apiError('BadRequest', 'this cluster has no single sign-on: spec.oidc of the Cluster is not set');
 }
 
-/** A page of ours, or the first one. */
+/** Returns the requested page if it is one of ours, otherwise the start page. */
 function readNext(text: string | null): string {
   const own = 'https://localhost';
   const url = URL.parse(text ?? '', own);
@@ -131,7 +131,7 @@ function readNext(text: string | null): string {
   return next.startsWith(webPaths.page) && next.length <= mostNextLength ? next : webPaths.page;
 }
 
-/** Strangers ask, so what has gone wrong between member and provider is for the log. */
+/** The caller is unauthenticated, so errors between the member and the provider are only logged. */
 async function orBackToLogin(
   { logger, memberName }: SignOnDeps,
   run: () => Promise<string>,

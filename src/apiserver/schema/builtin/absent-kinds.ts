@@ -2,7 +2,7 @@ import type { ServedKind } from '../served-kind.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { resourceSchema } from './schema-parts.ts';
 
-/** Whatever `kubectl apply --prune` and `kubectl cluster-info` ask every cluster for. */
+/** The kinds that `kubectl apply --prune` and `kubectl cluster-info` request from every cluster. */
 const names: Readonly<Record<string, readonly string[]>> = {
   '': ['Endpoints', 'PersistentVolume', 'PersistentVolumeClaim', 'ReplicationController', 'Service'],
   apps: ['DaemonSet', 'Deployment', 'ReplicaSet', 'StatefulSet'],
@@ -12,8 +12,8 @@ const names: Readonly<Record<string, readonly string[]>> = {
 const plurals: Readonly<Record<string, string>> = { Endpoints: 'endpoints', Ingress: 'ingresses' };
 
 /**
- * Kinds of Kubernetes of which Muster has no objects. Clients can list them, since they take an unknown kind for a
- * broken cluster; whoever creates one is told what there is instead.
+ * Kubernetes kinds that have no objects in Muster. They can be listed, because clients take an unknown kind for a broken
+ * cluster. An attempt to create one gets an error that names the alternative.
  */
 export const absentKinds: readonly ServedKind[] = Object.entries(names).flatMap(([group, kinds]) =>
   kinds.map((kind) =>

@@ -14,7 +14,7 @@ import { secretKind } from './secret.ts';
 import { serviceAccountKind } from './service-account.ts';
 import { nodeMetricsKind, podMetricsKind } from './usage-metrics.ts';
 
-/** The stored kinds that are there without a definition, because clients and the API itself rely on them. */
+/** The kinds that exist without a CRD, because clients and the API itself rely on them. */
 export const builtInKinds: readonly ServedKind[] = [
   configMapKind,
   customResourceDefinitionKind,

@@ -8,8 +8,8 @@ const maxMessageLength = 1024;
 const changeable = new Set(['metadata', 'series', 'apiVersion', 'kind']);
 
 /**
- * The rules for events in the form of the core group. An event with `eventTime` is of the new style: it says who did
- * what, and only its series grows. Those without are written by older recorders, which update counts as they like.
+ * Validates an Event in the core group's form. One with `eventTime` is new-style: it must name its reporter and action, and
+ * only its series may change. The others come from older recorders, which update counts freely.
  */
 export function* checkEvent(event: JsonObject, stored: JsonObject | undefined): Generator<StatusCause> {
   yield* checkNamespace(event);
@@ -22,7 +22,7 @@ export function* checkEvent(event: JsonObject, stored: JsonObject | undefined): 
   }
 }
 
-/** An event lies where its object does; those about cluster-scoped objects lie in `default`. */
+/** An Event is in its object's namespace. Events about cluster-scoped objects are in `default` or `kube-system`. */
 function* checkNamespace({ metadata, involvedObject }: JsonObject): Generator<StatusCause> {
   const namespace = asText(asObject(metadata)['namespace']);
   const wanted = asText(asObject(involvedObject)['namespace']);

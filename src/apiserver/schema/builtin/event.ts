@@ -57,7 +57,7 @@ export const eventKind = builtInKind({
   ),
   prepare(object) {
     const timed = withExactTimes(object);
-    // Recorders of the new form leave the old source out; readers expect it to be there.
+    // New-style recorders omit the deprecated `source`, but readers expect it.
     return timed['source'] === null || timed['source'] === undefined ? { ...timed, source: {} } : timed;
   },
   validateMore: checkEvent,
@@ -80,7 +80,7 @@ const storedNames: Readonly<Record<string, string>> = {
 const shownNames = Object.fromEntries(Object.entries(storedNames).map(([shown, stored]) => [stored, shown]));
 const { required: _required, properties = {}, ...schema } = eventKind.schema;
 
-/** The events of the core group once more, under the names that newer clients use. */
+/** The core group's Events, served under the field names that newer clients use. */
 export const newEventKind = builtInKind({
   group: 'events.k8s.io',
   kind: 'Event',
@@ -99,7 +99,7 @@ export const newEventKind = builtInKind({
   },
   prepare: withExactTimes,
   *validateMore(event, stored) {
-    // Only events of the old form may come without a time, and those come from the core group.
+    // Only old-style Events may lack `eventTime`, and those are created through the core group.
     if (stored === undefined && typeof event['eventTime'] !== 'string')
       yield fieldCause.required('eventTime');
     const before = stored === undefined ? undefined : withoutDerivedTime(rename(stored, storedNames));
@@ -115,7 +115,7 @@ function deriveTime({ metadata }: JsonObject): JsonObject[string] {
   return withExactTimes({ eventTime: asObject(metadata)['creationTimestamp'] ?? null })['eventTime'] ?? null;
 }
 
-/** An event of the old form stays one when a client writes back what it has read. */
+/** Keeps an old-style Event old-style when a client writes back what it has read. */
 function withoutDerivedTime(event: JsonObject): JsonObject {
   const { eventTime, ...rest } = event;
   const isNewForm = ['action', 'reportingComponent', 'reportingInstance'].every(

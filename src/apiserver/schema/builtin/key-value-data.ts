@@ -10,7 +10,7 @@ const keyRule =
   "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  " +
   "or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')";
 
-/** Keys become file names where the data is mounted, and all of it is held in memory by every member. */
+/** Keys become file names when the data is mounted. The size is limited, because every member holds the data in memory. */
 export function* checkDataKeys(object: JsonObject, fields: readonly string[]): Generator<StatusCause> {
   let bytes = 0;
   for (const name of fields) {

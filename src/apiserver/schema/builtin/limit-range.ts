@@ -6,7 +6,7 @@ import { builtInKind } from './built-in-kind.ts';
 import { checkQuantity, quantityMap, withTextQuantities } from './quantities.ts';
 import { field, resourceSchema } from './schema-parts.ts';
 
-/** From the least to the most that makes sense. */
+/** In the required ascending order. */
 const bounds = ['min', 'defaultRequest', 'default', 'max'] as const;
 const resources = ['cpu', 'memory'];
 
@@ -76,7 +76,7 @@ function checkBound(quantities: JsonObject, path: string): StatusCause[] {
   });
 }
 
-/** What a new instance gets must be something that it may have. */
+/** Checks that the bounds are in order, so that a new instance's defaults are within the range. */
 function* checkOrder(item: JsonObject, path: string): Generator<StatusCause> {
   for (const name of resources) {
     const given = bounds.flatMap((bound) => {

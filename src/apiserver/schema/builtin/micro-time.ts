@@ -2,7 +2,7 @@ import { type JsonObject, isJsonObject } from '../../../base/json-object.ts';
 
 const wholeTime = /^(.+:\d\d)(?:\.(\d+))?(Z|[+-]\d\d:\d\d)$/u;
 
-/** Times of events and leases have six digits after the second, whatever the client wrote. */
+/** Normalizes the times of Events and Leases to six fractional digits, whatever the client wrote. */
 export function withMicroTimes(object: JsonObject, keys: readonly string[]): JsonObject {
   const changed = keys.flatMap((key) => {
     const value = object[key];
@@ -12,7 +12,7 @@ export function withMicroTimes(object: JsonObject, keys: readonly string[]): Jso
   return changed.length === 0 ? object : { ...object, ...Object.fromEntries(changed) };
 }
 
-/** The same in an object within. */
+/** Like `withMicroTimes`, for a nested object. */
 export function withMicroTimesIn(object: JsonObject, field: string, keys: readonly string[]): JsonObject {
   const inner = object[field];
   return isJsonObject(inner) ? { ...object, [field]: withMicroTimes(inner, keys) } : object;

@@ -17,6 +17,6 @@ export const namespaceKind = builtInKind({
       conditions: field.keyedList('Conditions that block the deletion.', conditionSchema, 'type'),
     }),
   }),
-  // What it waits for is changed through the sub-resource finalize alone.
+  // `spec.finalizers` can be changed only through the `finalize` subresource.
   prepare: (object, stored) => (stored === undefined ? object : { ...object, spec: stored['spec'] ?? {} }),
 });

@@ -9,7 +9,7 @@ import { viewMetadata } from './view-metadata.ts';
 
 const resourcesSchema = field.textMap('The amount of each resource.');
 
-/** Every Member as tools for Kubernetes see it; `kubectl cordon` and `uncordon` are all that can be done with it. */
+/** A view of each Member for Kubernetes tools. The only possible changes are `kubectl cordon` and `uncordon`. */
 export const nodeKind = builtInKind({
   kind: 'Node',
   shortNames: ['no'],

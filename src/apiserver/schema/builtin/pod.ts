@@ -12,8 +12,7 @@ import { viewMetadata } from './view-metadata.ts';
 const addressSchema = field.object('One address.', { ip: field.text('The address.') });
 
 /**
- * `kubectl exec`, `cp`, `logs`, `port-forward` and whatever else was made for Kubernetes know Pods only: so every Instance
- * can be seen as one.
+ * A view of each Instance, because `kubectl exec`, `cp`, `logs`, `port-forward` and other Kubernetes tools know only Pods.
  */
 export const podKind = builtInKind({
   kind: 'Pod',
@@ -68,7 +67,8 @@ export const podKind = builtInKind({
 function showPod(instance: Instance): JsonObject {
   const { metadata, spec, status = {} } = instance;
   const container = { name: 'instance', image: spec.image ?? '' };
-  // A Pod never changes its node. `kubectl drain` waits until there is another of that name, elsewhere or nowhere.
+  // A Pod never changes its node, and `kubectl drain` waits for it to be replaced. So the uid changes when the instance
+  // moves or is parked.
   const isOff = isParked(instance);
   const incarnation = 2 * Math.max(0, (status.epoch ?? 0) - 1) + Number(isOff);
   return {
@@ -125,7 +125,7 @@ function identifyRun(
 
 type Phase = 'Pending' | 'Running' | 'Succeeded' | 'Unknown';
 
-/** kubectl connects to what runs, and says at once of what has succeeded that it has ended. */
+/** kubectl connects to a Running Pod, and immediately reports a Succeeded one as ended. */
 function phaseOf(spec: Instance['spec'], state: InstanceStatus['state']): Phase {
   switch (state) {
     case 'Frozen':

@@ -11,7 +11,7 @@ export function quantityMap(description: string): OpenApiSchema {
   return field.map(description, { description: quantity, 'x-kubernetes-int-or-string': true });
 }
 
-/** Clients may write numbers, and read texts. */
+/** Clients may write quantities as numbers, but always read them as strings. */
 export function withTextQuantities(holder: JsonObject, fields: readonly string[]): JsonObject {
   const changed = fields.flatMap((name) => {
     const quantities = ownProperty(holder, name);

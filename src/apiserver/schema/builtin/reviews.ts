@@ -45,7 +45,7 @@ function accessReview(kind: string, fields: Fields, isNamespaced = false): Serve
   });
 }
 
-/** Questions in the form of objects: they can be created, are answered at once, and are never stored. */
+/** Queries in the form of objects. They can only be created, are answered at once, and are never stored. */
 export const reviewKinds: readonly ServedKind[] = [
   accessReview('SelfSubjectAccessReview', {}),
   accessReview('SubjectAccessReview', subject),

@@ -17,7 +17,7 @@ export const field = {
     'x-kubernetes-list-type': 'atomic',
   }),
   list: (description: string, items: OpenApiSchema): OpenApiSchema => ({ type: 'array', description, items }),
-  /** A list whose items are told apart by some of their fields, and owned one by one. */
+  /** A list whose items are identified by a key field, and owned individually. */
   keyedList: (description: string, items: OpenApiSchema, key: string): OpenApiSchema => ({
     ...{ type: 'array', description, items },
     'x-kubernetes-list-type': 'map',
@@ -27,12 +27,12 @@ export const field = {
     ...{ type: 'object', description, additionalProperties: values },
   }),
   textMap: (description: string): OpenApiSchema => field.map(description, { type: 'string' }),
-  /** Anything that JSON can say. */
+  /** Any JSON value. */
   any: (description: string): OpenApiSchema => ({
     description,
     'x-kubernetes-preserve-unknown-fields': true,
   }),
-  /** A key that ends in `!` is one that has to be there. */
+  /** A key that ends in `!` is required. */
   object: (description: string, fields: Fields): OpenApiSchema => {
     const required = Object.keys(fields).filter((key) => key.endsWith('!'));
     const properties = Object.entries(fields).map(([key, schema]) => [key.replace(/!$/u, ''), schema]);
@@ -52,7 +52,7 @@ export const typeMeta = {
   kind: field.text('The kind of the object.'),
 };
 
-/** A whole kind: apiVersion, kind and metadata besides its own fields. */
+/** The schema of a whole kind: its own fields plus apiVersion, kind and metadata. */
 export function resourceSchema(description: string, fields: Fields): OpenApiSchema {
   return field.object(description, {
     ...typeMeta,
@@ -61,7 +61,7 @@ export function resourceSchema(description: string, fields: Fields): OpenApiSche
   });
 }
 
-/** An object that is set as a whole: half of another one would mean something else. */
+/** Marks an object as atomic, because merging parts of two values would change its meaning. */
 export function asOne(schema: OpenApiSchema): OpenApiSchema {
   return { ...schema, 'x-kubernetes-map-type': 'atomic' };
 }
@@ -83,9 +83,9 @@ export const labelSelectorSchema = asOne(
   ),
 );
 
-/** Of a keyed list in a status. */
+/** One entry of `status.conditions`. */
 export const conditionSchema = field.object('One finding.', {
-  // Kubernetes takes a condition that says neither.
+  // Kubernetes accepts a condition without a type or a status.
   'type!': { ...field.text('The type of the condition.'), default: '' },
   'status!': { ...field.text('True, False or Unknown.'), default: '' },
   lastTransitionTime: field.time('When the status last changed.'),

@@ -5,7 +5,7 @@ import { builtInKind } from './built-in-kind.ts';
 import { checkDataKeys, checkUnchanged } from './key-value-data.ts';
 import { field, resourceSchema } from './schema-parts.ts';
 
-/** Such a Secret asks for a token of the ServiceAccount that its annotation names. */
+/** A Secret of this type requests a token for the ServiceAccount that its annotation names. */
 export const tokenSecret = {
   type: 'kubernetes.io/service-account-token',
   accountName: 'kubernetes.io/service-account.name',
@@ -44,7 +44,7 @@ const requiredKeys: ReadonlyMap<unknown, readonly string[]> = new Map([
   ['kubernetes.io/ssh-auth', ['ssh-privatekey']],
 ]);
 
-/** `stringData` is a convenience of writing: what is stored, and read back, is `data` alone. */
+/** `stringData` is a write-only convenience. Only `data` is stored and returned. */
 function mergeStringData(object: JsonObject): JsonObject {
   const { stringData, ...rest } = object;
   if (!isJsonObject(stringData)) return stringData === null ? rest : object;
@@ -55,8 +55,8 @@ function mergeStringData(object: JsonObject): JsonObject {
   return { ...rest, data: { ...asObject(object['data']), ...Object.fromEntries(encoded) } };
 }
 
-/** Of whom the Secret asks a token; undefined where it is for something else. */
+/** Returns the ServiceAccount whose token the Secret requests, or undefined for a Secret of another type. */
 export function accountNameOf({ type, metadata }: JsonObject): string | undefined {
-  const { annotations } = metadata as ObjectMeta; // the schema has been there
+  const { annotations } = metadata as ObjectMeta; // validated by the schema
   return type === tokenSecret.type ? (annotations?.[tokenSecret.accountName] ?? '') : undefined;
 }

@@ -24,7 +24,7 @@ export function viewMetadata(
   });
 }
 
-/** Tools that go by uids must not take the two for one; of the same incarnation it is the same each time. */
+/** Derives a uid that differs from the object's, so that tools do not confuse the two. It is stable for one incarnation. */
 function viewUid(uid: string, incarnation: number): string {
   return uid
     .replace(/^(.{14})4/u, '$18')

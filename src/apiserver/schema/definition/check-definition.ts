@@ -8,7 +8,7 @@ import type { DefinitionSpec } from './definition-spec.ts';
 
 const apiApproved = 'api-approved.kubernetes.io';
 
-/** What makes a CustomResourceDefinition one that can be served. Its own schema has been checked before. */
+/** Checks that a CustomResourceDefinition can be served. It has already been validated against its kind's schema. */
 export function* checkDefinition(object: JsonObject, stored: JsonObject | undefined): Generator<StatusCause> {
   const spec = object['spec'] as DefinitionSpec; // -- checked by the schema of the kind.
   yield* checkName(asObject(object['metadata']), spec);
@@ -75,7 +75,7 @@ function* checkVersions(
   if (conversion?.strategy === 'Webhook') {
     yield fieldCause.notServed('spec.conversion.strategy', 'Webhook', ['None']);
   }
-  // Objects of a version that was stored once may still be there in that form.
+  // Objects may still be stored in any version that was once the storage version.
   const before = valueAt(stored, ['status', 'storedVersions']);
   for (const [index, name] of (Array.isArray(before) ? before : []).entries()) {
     if (names.includes(String(name))) continue;
@@ -84,7 +84,7 @@ function* checkVersions(
   }
 }
 
-/** Keys in the store and addresses of objects are made of these. */
+/** These fields are immutable, because store keys and object URLs are built from them. */
 function* checkFixed(spec: DefinitionSpec, before: DefinitionSpec): Generator<StatusCause> {
   const pairs = [
     ['spec.group', before.group, spec.group],

@@ -14,12 +14,15 @@ import { findMalformedNodes } from './well-formed-schema.ts';
 
 const maxSelectableFields = 8;
 const selectablePath = /^(?:\.[A-Za-z0-9_-]+)+$/u;
-/** What a printer column may look like; the table layer reads it with more patience than this. */
+/** The required form of a printer column's path. The table code accepts more than this. */
 const columnPath = /^\.(?!\.)/u;
 
 const ownSchemas = new Set<string>();
 
-/** The schemas of this release are checked by its tests. Checking them again would take a sixth of a new cluster's start. */
+/**
+ * Skips validation for this release's own schemas, which its tests check. Validating them would take a sixth of a new
+ * cluster's start.
+ */
 export function trustSchemas(versions: readonly CustomResourceDefinitionVersion[]): void {
   for (const { schema } of versions) ownSchemas.add(sha256Hex(encodeJson(schema?.openAPIV3Schema ?? {})));
 }
@@ -40,7 +43,7 @@ export function* checkVersion(version: DefinitionVersion, path: string): Generat
     if (malformed.length > 0) return;
     const wrongShape = checkStructural(schema, at);
     yield* wrongShape;
-    // Defaults and rules can only be checked against a schema that makes sense.
+    // Defaults and rules can be checked only against a structural schema.
     if (wrongShape.length === 0) yield* [...checkDefaults(schema, at), ...checkRules(schema, at)];
   }
   yield* checkColumns(version, path);

@@ -1,9 +1,9 @@
 import { isJsonObject, type JsonObject } from '../../../base/json-object.ts';
 
-/** Fills in the names and the conversion that a definition may leave out. */
+/** Fills in the names and the conversion strategy that a CRD may omit. */
 export function prepareDefinition(object: JsonObject): JsonObject {
   if (!isJsonObject(object['spec'])) return object;
-  // False is the only value there is, so it is not kept.
+  // False is the only valid value, so it is not stored.
   const { preserveUnknownFields, ...spec } = object['spec'];
   return {
     ...object,

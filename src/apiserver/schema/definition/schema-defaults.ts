@@ -8,7 +8,7 @@ import { translateAjvErrors } from '../translate-ajv-error.ts';
 import { checkValueRules } from '../value-rules.ts';
 import { createValueValidator } from '../value-validator.ts';
 
-/** A default is written into objects without another check, so it must be right by itself. */
+/** Defaults are written into objects without further checks, so each must be valid by itself. */
 export function checkDefaults(schema: OpenApiSchema, path: string): StatusCause[] {
   const own = schema.default === undefined ? [] : checkDefault(schema, `${path}.default`);
   return [...own, ...childrenOf(schema, path).flatMap((child) => checkDefaults(child.schema, child.path))];
@@ -18,7 +18,7 @@ function checkDefault(node: OpenApiSchema, at: string): StatusCause[] {
   if (node.default === null && node.nullable !== true) {
     return [fieldCause.invalid(at, null, 'must not be null unless nullable is true')];
   }
-  // Wrapped into an object, because that is what the walkers work on.
+  // Wrap the value in an object, because pruning and defaulting work on objects.
   const wrapper: OpenApiSchema = { type: 'object', properties: { value: node } };
   const unknownFields: string[] = [];
   const pruned = pruneObject({ value: node.default }, wrapper, unknownFields);

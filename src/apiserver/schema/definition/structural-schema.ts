@@ -9,7 +9,7 @@ const refusedKeywords = [
   ...['$ref', 'definitions', 'dependencies', 'deprecated', 'discriminator', 'id', 'patternProperties'],
   ...['readOnly', 'writeOnly', 'xml'],
 ];
-/** What describes the shape rather than a value, and so belongs outside of allOf, anyOf, oneOf and not. */
+/** Keywords that describe structure rather than values, and so are not allowed inside allOf, anyOf, oneOf and not. */
 const shapeKeywords = [
   'additionalProperties',
   'default',
@@ -22,7 +22,7 @@ const types = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
 /** Recursion and compile time both grow with depth. */
 const maxDepth = 64;
 
-/** How messages call what is below a schema. */
+/** How error messages refer to each kind of child schema. */
 const places = {
   field: 'specified object fields',
   value: 'specified map values',
@@ -30,8 +30,8 @@ const places = {
 };
 
 /**
- * Checks that a schema is structural: that the type of every field is said once, in one tree, so that pruning,
- * defaults and apply never have to guess. `path` is where the schema stands in its definition.
+ * Checks that a schema is structural: every field's type is declared once, in one tree, so that pruning, defaulting and
+ * apply never have to guess. `path` is the schema's location in its CRD.
  */
 export function checkStructural(schema: OpenApiSchema, path: string): StatusCause[] {
   return [...checkRoot(schema, path), ...checkNode(schema, path, 0)];
@@ -100,7 +100,7 @@ function* checkKeywords(schema: OpenApiSchema, path: string): Generator<StatusCa
   }
 }
 
-/** A pattern that does not compile would otherwise come to light with the first object. */
+/** Otherwise an invalid pattern would be noticed only when the first object is written. */
 function* checkPattern({ pattern }: OpenApiSchema, path: string): Generator<StatusCause> {
   if (pattern === undefined) return;
   try {
@@ -162,7 +162,7 @@ function* checkBranches(schema: OpenApiSchema, path: string): Generator<StatusCa
   }
 }
 
-/** A branch may only restrict values of fields that the tree outside of it has described. */
+/** A branch may only restrict the values of fields that are declared outside it. */
 function* checkBranch(
   branch: OpenApiSchema,
   outside: OpenApiSchema,

@@ -23,8 +23,8 @@ const shapes: ReadonlyMap<string, Shape> = new Map<string, Shape>([
 ]);
 
 /**
- * Whether a schema is one at all. A definition keeps its schema as free-form JSON, and everything that reads schemas
- * relies on the types of their keywords.
+ * Checks the types of a schema's keywords. A CRD stores its schema as free-form JSON, and all code that reads schemas
+ * relies on these types.
  */
 export function findMalformedNodes(schema: unknown, path: string): StatusCause[] {
   if (!isJsonObject(schema)) return [malformed(path, schema, 'an object')];

@@ -23,7 +23,7 @@ export function parseContinueToken(text: string): ContinueToken {
   if (typeof rv !== 'number' || !Number.isSafeInteger(rv) || typeof after !== 'string') {
     throw invalidToken('it is incomplete');
   }
-  // The key may come from anyone: it must stay below the prefix that the request was authorized for.
+  // The token comes from the client, so its key must stay below the prefix that the request was authorized for.
   if (after === '' || after.split('/').some((segment) => segment === '..'))
     throw invalidToken('the key is invalid');
   return { revision: rv, after };

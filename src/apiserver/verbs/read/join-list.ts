@@ -12,7 +12,7 @@ const end = Buffer.from(']}\n');
 const endOfRow = Buffer.from('}');
 const endOfPartialObject = Buffer.from('}}');
 
-/** Without decoding and encoding: a big list is mostly bytes that the store has already. */
+/** Concatenates the stored bytes, so that a large list need not be decoded and encoded again. */
 export function joinList(
   entries: readonly StoredEntry[],
   metadata: JsonObject,
@@ -27,7 +27,7 @@ export function joinList(
   return Buffer.concat([...pieces, end]);
 }
 
-/** What `Tabulator.table` builds, joined in the same way: most of a row is the object's metadata. */
+/** Produces the same output as `Tabulator.table`, from stored bytes like `joinList`, because most of a row is metadata. */
 export function joinTable(
   entries: readonly StoredEntry[],
   metadata: JsonObject,
@@ -62,7 +62,7 @@ export function joinTable(
   return Buffer.concat([...pieces, end]);
 }
 
-/** Of more objects than are kept, the first would be gone when the last is there, and so would all others. */
+/** A list that is larger than the decode cache bypasses it, because it would only evict its own objects and all others. */
 export function decoderFor(entries: readonly StoredEntry[], codec: ObjectCodec): ObjectCodec['decode'] {
   return entries.length > keptDecoded ? codec.glance : codec.decode;
 }

@@ -9,7 +9,7 @@ import { type ListOptions, parseListOptions } from './list-options.ts';
 import { type ReadDeps, reachRevision } from './read-revision.ts';
 import { type Selection, parseSelection } from './selection.ts';
 
-/** The rows that kubectl asks for, and by how much later pages of a table are longer. */
+/** kubectl's page size, and the factor by which later pages of a table are larger. */
 const longPage = { from: 500, factor: 4 };
 
 export async function listObjects(deps: ReadDeps, context: ResourceContext): Promise<ListAnswer> {
@@ -20,16 +20,16 @@ export async function listObjects(deps: ReadDeps, context: ResourceContext): Pro
   const wanted = options.token === undefined ? options.revision : snapshotOf(options.token);
   await reachRevision(deps, wanted, exchange.signal);
   const prefix = collectionPrefix(context);
-  // Without a selector the page is full after its limit; with one, nobody knows how far to read.
+  // Without a selector, the limit applies directly. With one, the number of entries to read is unknown.
   const limit = selection.isEverything ? options.limit : undefined;
   const range = readRange(deps, { prefix, options, limit });
   return collectPage({ context, options, selection, prefix, range });
 }
 
 /**
- * kubectl reads a table 500 rows at a time, and makes no more than five requests a second after its first ten: most of
- * the time it would wait for itself. So the pages after the first hold more than was asked for, as servers may decide.
- * Who looks at a few rows, or at objects, gets what was asked for.
+ * kubectl reads a table 500 rows at a time, and throttles itself to five requests per second after the first ten. So pages
+ * after the first hold more than requested, which is up to the server. Small limits and non-table lists get the requested
+ * size.
  */
 function withPageSize(options: ListOptions, { representation }: ResourceContext): ListOptions {
   const { limit, token } = options;
@@ -37,7 +37,7 @@ function withPageSize(options: ListOptions, { representation }: ResourceContext)
   return isLongTable && token !== undefined ? { ...options, limit: limit * longPage.factor } : options;
 }
 
-/** Everything of the kind, or of its part in one namespace. */
+/** Returns the storage prefix of the kind, limited to the request's namespace if it has one. */
 export function collectionPrefix({ kind, info }: ResourceContext): string {
   return info.namespace === undefined
     ? kind.prefix
@@ -69,7 +69,7 @@ function readRange({ store }: ReadDeps, { prefix, options, limit }: Reading): Ra
   }
 }
 
-/** The client may go on with this token, at the price that its pages no longer show one state. */
+/** The error includes a token with which the client may continue, but its pages are then no longer consistent. */
 function expiredToken({ after }: ContinueToken): Error {
   const message =
     'The provided continue parameter is too old to display a consistent list result. You can start a new list ' +
@@ -107,7 +107,7 @@ function collectPage({ context, options, selection, prefix, range }: Page): List
   }
   return page(matching, revision);
 
-  /** With a selector nobody knows how many of the rest match. */
+  /** With a selector, the number of remaining matches is unknown. */
   function rest(last: StoredEntry, count?: number): Pick<ListAnswer, 'continue' | 'remainingItemCount'> {
     const token = formatContinueToken({ revision, after: last.key.slice(prefix.length) });
     return { continue: token, ...(count === undefined ? {} : { remainingItemCount: count }) };

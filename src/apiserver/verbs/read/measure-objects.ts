@@ -15,7 +15,7 @@ export interface Usage {
   readonly memoryBytes: number;
 }
 
-/** What Instances and Members take of their hosts now, by uid; without those of which nobody knows it. */
+/** Returns the current usage of Instances and Members by uid. Objects whose usage is unknown are omitted. */
 export type ReadUsage = (
   objects: readonly KubernetesObject[],
   signal: AbortSignal,
@@ -25,7 +25,7 @@ export interface MeasureDeps extends ReadDeps {
   readonly readUsage: ReadUsage;
 }
 
-/** The metrics API of Kubernetes. `behind` names the objects that are measured. */
+/** Serves Kubernetes' metrics API. `behind` refers to the objects that are measured. */
 export async function measureObjects(
   deps: MeasureDeps,
   context: ResourceContext,

@@ -10,7 +10,7 @@ export interface ReadDeps {
   readonly clock: Clock;
 }
 
-const maxWaitMs = 3_000; // a client that is ahead of this member by more is told to come back
+const maxWaitMs = 3_000; // after this wait, a client that is ahead of this member is asked to retry
 
 /** The revision of a resourceVersion parameter; undefined when it is absent. */
 export function parseResourceVersion(text: string | null, optionsKind = 'ListOptions'): number | undefined {
@@ -20,7 +20,9 @@ export function parseResourceVersion(text: string | null, optionsKind = 'ListOpt
   throw invalidOptions(optionsKind, fieldCause.invalid('resourceVersion', text, 'must be a decimal integer'));
 }
 
-/** Waits until this member's cache may answer: the newest state, any state, or one not older than asked for. */
+/**
+ * Waits until this member's cache is fresh enough: fully current if `wanted` is undefined, otherwise at least at `wanted`.
+ */
 export async function reachRevision(
   { store, clock }: ReadDeps,
   wanted: number | undefined,

@@ -2,10 +2,10 @@ import type { Clock } from '../../../base/clock.ts';
 import { inStep } from '../../../base/in-step.ts';
 import type { ResourceContext } from '../resource-context.ts';
 
-/** How long at most a watch or a session goes on of somebody who may not have it any more. */
+/** The longest that a watch or session continues after its user has lost access. */
 const recheckMs = 10_000;
 
-/** Calls `end` when the request would not be let in any more. The answer stops looking. */
+/** Calls `end` once the request would no longer be authorized. Returns a function that stops the checks. */
 export function endWhenForbidden(
   clock: Clock,
   { isStillAllowed }: Pick<ResourceContext, 'isStillAllowed'>,

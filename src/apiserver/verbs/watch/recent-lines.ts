@@ -3,15 +3,15 @@ import type { Change } from '../../../consensus/store/store.ts';
 
 type Lines = Map<string, Buffer>;
 
-const maxChanges = 128; // what one batch of the store holds
+const maxChanges = 128; // about one batch of the store
 const maxBytes = 1024 * 1024;
 
-/** The lines of the last few changes, because many watchers of one kind are told of the same ones. */
+/** Caches the encoded events of recent changes, because all watchers of a kind get the same ones. */
 export class RecentLines {
   readonly #byChange = new Map<Change, Lines>();
   #bytes = 0;
 
-  /** The change as an event of this type, encoded when nobody was told of it yet. */
+  /** Returns the change as an event of this type, and encodes it on first use. */
   get(change: Change, type: string, encode: () => Buffer): Buffer {
     const lines = this.#byChange.get(change) ?? new Map<string, Buffer>();
     this.#byChange.set(change, lines);

@@ -33,7 +33,7 @@ const eventHeads: Readonly<Record<ChangeType, Buffer>> = {
 };
 const eventEnd = Buffer.from('}\n');
 
-// Forgotten with the kind, as when its definition changes.
+// Dropped together with the kind, as when its CRD changes.
 const recentLines = new WeakMap<ResourceKind, RecentLines>();
 
 interface EncoderOptions {
@@ -56,7 +56,7 @@ export function createWatchEncoder(
       : formatEvent(type, encodeJson(show(kind.codec.decode(entry))));
   const encode = (type: ChangeType, { entry, previous, revision }: Change): Buffer => {
     if (type !== 'DELETED' && entry !== undefined) return showEntry(type, entry);
-    // What left the watcher's view is shown as it last was there, at the revision of its leaving.
+    // An object that left the watcher's view is sent in its last matching state, with the revision of the change.
     const last = previous === undefined ? {} : kind.codec.decode(previous);
     return formatEvent(type, encodeJson(show(withRevision(last, revision))));
   };
@@ -67,7 +67,7 @@ export function createWatchEncoder(
     change(change, transition) {
       const type = typeOf(change, transition);
       const form = dropsOwners ? `bare ${type}` : type;
-      // Tables differ between watchers: in what they include, and in their first event.
+      // Tables are not cached, because they differ between watchers in their content and in their first event.
       return isWhole ? recent.get(change, form, () => encode(type, change)) : encode(type, change);
     },
     bookmark(revision, isInitialEnd) {
@@ -92,7 +92,7 @@ function formatEvent(type: string, object: string): Buffer {
   return Buffer.from(`{"type":"${type}","object":${object}}\n`);
 }
 
-/** As stored: what was sent to the store as JSON need not be written as JSON again. */
+/** Reuses the stored JSON bytes instead of encoding the object again. */
 function joinEvent(type: ChangeType, object: readonly Uint8Array[]): Buffer {
   return Buffer.concat([eventHeads[type], ...object, eventEnd]);
 }

@@ -23,7 +23,7 @@ export interface WatchDeps extends ReadDeps {
   readonly stopping: AbortSignal;
 }
 
-// Clients that set no limit are spread, so that they do not all come back in the same second.
+// The default timeout is randomized, so that clients do not all reconnect in the same second.
 const defaultTimeoutSeconds = { from: 1800, to: 3600 };
 
 export async function watchObjects(deps: WatchDeps, context: ResourceContext): Promise<WrittenAnswer> {
@@ -44,7 +44,7 @@ export async function watchObjects(deps: WatchDeps, context: ResourceContext): P
     clock: deps.clock,
     allowsBookmarks: options.allowsBookmarks,
   });
-  // Whatever ends the watch, a fault on the way into it included, leaves no timer and no listener behind.
+  // However the watch ends, including by an error during setup, no timer or listener is left behind.
   using undo = new DisposableStack();
   undo.defer(endWith(exchange.signal, stream));
   undo.defer(endWith(deps.stopping, stream));
@@ -64,7 +64,7 @@ export async function watchObjects(deps: WatchDeps, context: ResourceContext): P
 
 function beginAnswer(exchange: Exchange): Writable {
   sendHead(exchange.response, 200, { 'content-type': 'application/json', ...commonHeaders(exchange) });
-  // The client waits for the answer's head before it looks at its own time limit.
+  // The client waits for the response headers before it checks its own timeout.
   flushHead(exchange.response);
   return exchange.response;
 }
@@ -92,7 +92,7 @@ interface Feed {
   readonly context: ResourceContext;
 }
 
-/** Connects the store's changes with the stream; nothing happens between the snapshot and the first change. */
+/** Feeds the store's changes to the stream. It is synchronous, so no change is missed after the initial snapshot. */
 function feed({ store }: ReadDeps, { stream, options, selection, prefix, context }: Feed): () => void {
   const { codec } = context.kind;
   const isWanted = (entry: StoredEntry | undefined): boolean =>
@@ -104,7 +104,7 @@ function feed({ store }: ReadDeps, { stream, options, selection, prefix, context
     if (options.allowsBookmarks) stream.pushBookmark(revision, true);
     from = revision;
   }
-  // Where nothing is ever written, as without a quorum, bookmarks still have to show that the watch is alive.
+  // Even if nothing is ever written, as without quorum, bookmarks must show that the watch is alive.
   stream.reached(from);
   try {
     const handle = store.watch(

@@ -13,21 +13,25 @@ export interface WatchStreamOptions {
   readonly allowsBookmarks: boolean;
 }
 
-// Client-node gives up a watch that is silent for 30 s. Sooner, they would be much of what wakes a member at rest.
+// client-node abandons a watch that is silent for 30 s. More frequent bookmarks would be a large part of an idle member's
+// wake-ups.
 const bookmarkAfterMs = 24_000;
-const roundedMs = 1_000; // by which a timer that goes off with others may come too soon
+const roundedMs = 1_000; // a timer that is coalesced with others may fire this much early
 const maxQueuedChanges = 10_000; // a watcher that falls further behind is cut off, and resumes
 
 type Item = () => Buffer;
 
 /**
- * Writes one watch's lines as fast as its client reads them. Changes wait as references and are encoded only when
- * they are written, so that a slow client costs little memory until it is cut off.
+ * Writes one watch's events as fast as its client reads them. Changes are queued as references and encoded only when
+ * written, so that a slow client uses little memory until it is disconnected.
  */
 export class WatchStream {
   readonly #options: WatchStreamOptions;
   #queue: Item[] = [];
-  /** Of the queue, what was there to catch up with: a client that resumes from far back must get through it. */
+  /**
+   * The queued items from the initial catch-up. They do not count toward the limit, so that a client can resume from far
+   * back.
+   */
   #catchUpCount = 0;
   #isLive = false;
   #isWriting = false;
@@ -58,7 +62,7 @@ export class WatchStream {
     this.#pump();
   }
 
-  /** From now on changes are news: a client that does not keep up with them is cut off. */
+  /** Ends the catch-up. From now on, a client that falls too far behind is disconnected. */
   startLive(): void {
     this.#isLive = true;
   }
@@ -76,7 +80,7 @@ export class WatchStream {
     this.#push(() => this.#options.encoder.bookmark(revision, isInitialEnd));
   }
 
-  /** The watcher has been given everything up to this revision. */
+  /** Records that all events up to this revision have been queued. */
   reached(revision: number): void {
     this.#revision = Math.max(this.#revision, revision);
   }
@@ -88,7 +92,7 @@ export class WatchStream {
     this.#pump();
   }
 
-  /** Ends after what is queued; the client goes on from the last revision that it saw. */
+  /** Ends after the queued events. The client resumes from the last revision that it saw. */
   finish(): void {
     if (this.#isEnding) return;
     if (this.#options.response.destroyed) {
@@ -107,8 +111,8 @@ export class WatchStream {
   }
 
   /**
-   * Soon and not at once: what is announced here was committed in this turn. The answer to whoever wrote it leaves
-   * first, and what the other members need of it in the next, before this member tells its own watchers.
+   * Delays the write by two event loop turns. The change was committed in this turn, so the writer's response goes out
+   * first, then the feed to the other members, and only then this member's own watch events.
    */
   #pump(): void {
     if (this.#isWriting || this.#hasEnded) return;

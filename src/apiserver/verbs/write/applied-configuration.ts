@@ -9,7 +9,7 @@ import type { JsonObject } from '../../../base/json-object.ts';
 import { checkNameMatches, checkNamespaceMatches } from '../object-place.ts';
 import type { ResourceContext } from '../resource-context.ts';
 
-/** The configuration with its name, limited to what the request can write; throws the 400 for everything wrong with it. */
+/** Returns the configuration with its name, limited to the part that the request can write. Throws a 400 if it is invalid. */
 export function checkApplied(context: ResourceContext, place: ObjectPlace, value: JsonObject): JsonObject {
   const { kind } = context;
   const { apiVersion = '', kind: given = '' } = value;
@@ -29,12 +29,12 @@ export function checkApplied(context: ResourceContext, place: ObjectPlace, value
   return limitToPart(context, named);
 }
 
-/** The status is applied through its own address, where nothing else is. */
+/** The status is applied only through its subresource, which applies nothing else. */
 function limitToPart({ kind, info }: ResourceContext, configuration: JsonObject): JsonObject {
   const { status, ...rest } = configuration;
   if (info.subresource !== 'status') return kind.served.statusSubresource ? rest : configuration;
   const { apiVersion, kind: name, metadata } = configuration;
-  const { name: objectName, namespace, uid, resourceVersion } = metadata as JsonObject; // checkEnvelope has seen it
+  const { name: objectName, namespace, uid, resourceVersion } = metadata as JsonObject; // checked by checkEnvelope
   const given = Object.entries({ name: objectName, namespace, uid, resourceVersion });
   const identity = Object.fromEntries(given.filter(([, text]) => text !== undefined));
   return { apiVersion, kind: name, metadata: identity, ...(status === undefined ? {} : { status }) };

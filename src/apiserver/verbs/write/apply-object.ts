@@ -35,8 +35,8 @@ interface Application {
 }
 
 /**
- * Server-side apply: PATCH with everything that one manager wants of the object, and nothing else. `readConfiguration`
- * makes that of the body, or refuses it.
+ * Server-side apply: a PATCH with exactly the fields that one manager wants to own. `readConfiguration` extracts them from
+ * the body, or throws.
  */
 export async function applyObject(
   deps: WriteDeps,
@@ -51,7 +51,7 @@ export async function applyObject(
   const application = { place, configuration, duplicateFields, options };
   return withFreshState(deps.store, exchange.signal, () => {
     const isNew = deps.store.get(storageKey(kind.prefix, place)) === undefined;
-    // A status cannot be made by itself.
+    // A write to a subresource cannot create the object.
     return isNew && info.subresource === undefined
       ? createApplied(deps, context, application)
       : updateApplied(deps, context, application);
@@ -79,7 +79,7 @@ async function updateApplied(
   return replaceObject(deps, context, { ...application, ...merged, entry });
 }
 
-/** What is to be stored, and how it is to be remembered; throws the 409 with all conflicts. */
+/** Returns the object to store and its managedFields tracking. Throws a 409 that lists all conflicts. */
 function mergeApplied(
   { clock, registry }: WriteDeps,
   context: ResourceContext,

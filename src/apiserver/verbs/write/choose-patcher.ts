@@ -7,14 +7,14 @@ import { applyStrategicMergePatch } from '../../patch/strategic-merge-patch.ts';
 import { type JsonObject, isJsonObject } from '../../../base/json-object.ts';
 import { applyPatchType } from './apply-object.ts';
 
-/** Makes of an object what the patch says; throws the refusal of a patch that cannot be applied. */
+/** Applies a patch to an object. Throws an API error if the patch cannot be applied. */
 export type Patcher = (object: JsonObject, patch: unknown) => JsonObject;
 
 const jsonPatchType = 'application/json-patch+json';
 const mergePatchType = 'application/merge-patch+json';
 const strategicPatchType = 'application/strategic-merge-patch+json';
 
-/** By the type of the body; server-side apply is not among them, since it needs more than the object. */
+/** Selects the patcher by content type. Server-side apply is handled elsewhere, because it needs more than the object. */
 export function choosePatcher(
   contentType: string,
   { isStrategic }: { readonly isStrategic: boolean },

@@ -17,7 +17,7 @@ import type { ObjectAnswer, ResourceContext } from '../resource-context.ts';
 import { trackUpdate } from './track-update.ts';
 import { parseWriteOptions } from './write-options.ts';
 
-/** `kubectl cordon` and `uncordon` patch a Node; what they wish is written into the Member that it shows. */
+/** `kubectl cordon` and `uncordon` patch a Node. This writes the change to the underlying Member. */
 export async function cordonMember(
   deps: WriteDeps,
   context: ResourceContext,
@@ -52,7 +52,7 @@ function withCordon(node: JsonObject, unschedulable: boolean): JsonObject {
   return { ...node, spec: { ...(node['spec'] as JsonObject | undefined), unschedulable } };
 }
 
-/** A member that was for some instances only is so again afterwards, and not for all. */
+/** A member that had `scheduling: group` before the cordon returns to that afterwards, and not to `all`. */
 export function setCordon({ spec, metadata, ...rest }: Member, isRequested: boolean): Member {
   const { [cordonAnnotation]: before, ...annotations } = metadata.annotations ?? {};
   const { scheduling } = memberSettings(spec);

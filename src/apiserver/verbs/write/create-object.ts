@@ -24,7 +24,7 @@ import { trackUpdate } from './track-update.ts';
 import { type WriteOptions, parseWriteOptions, reportFindings } from './write-options.ts';
 
 const maxGenerateAttempts = 8;
-const longestName = 253; // it is logged before it is validated
+const longestName = 253; // the name is logged before it is validated
 
 export async function createObject(deps: WriteDeps, context: ResourceContext): Promise<ObjectAnswer> {
   const { exchange, kind, info } = context;
@@ -42,7 +42,7 @@ export async function createObject(deps: WriteDeps, context: ResourceContext): P
   return insert(deps, context, { input, duplicateFields, options });
 }
 
-/** A PUT or an apply that finds nothing creates: the right to update must not be a way around that. */
+/** A PUT or an apply of a missing object creates it, so permission to update must not bypass permission to create. */
 export function checkMayCreate({ authorizer }: WriteDeps, { exchange, info, user }: ResourceContext): void {
   checkRight(authorizer, user, attributesOf({ ...info, verb: 'create' }, exchange.url.searchParams));
 }
@@ -51,11 +51,11 @@ interface NewObject {
   readonly input: JsonObject;
   readonly duplicateFields: readonly string[];
   readonly options: WriteOptions;
-  /** How the write is remembered in managedFields; as an ordinary one unless something else is said. */
+  /** How the write is recorded in managedFields. The default is an ordinary update. */
   readonly tracking?: Tracking;
 }
 
-/** Stores the object; a generated name that is taken is replaced by another one. */
+/** Stores the object. If a generated name is taken, tries another one. */
 export async function insert(
   deps: WriteDeps,
   context: ResourceContext,
@@ -108,7 +108,8 @@ async function insertOnce(
   const result = await commitWithinQuotas(deps, { write, kind, place, user, object }, exchange.signal);
   if (result.kind !== 'conflict') for (const warning of warnings) exchange.warnings.add(warning);
   switch (result.kind) {
-    // As it will be read: without the default of its status, kstatus would call a new object current.
+    // Return the object with defaults, as a read would. Without its default status, kstatus would report a new object as
+    // current.
     case 'written':
       return withRevision(kind.schema.applyDefaults(object), result.revision);
     case 'dry-run':

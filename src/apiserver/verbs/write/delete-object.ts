@@ -30,7 +30,7 @@ function successStatus({ served }: ResourceKind, object: JsonObject): object {
   return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details };
 }
 
-/** Deletes what a list with the same parameters shows; who has gone meanwhile is not missed. */
+/** Deletes the objects that a list with the same parameters returns. Ignores those that are already gone. */
 export async function deleteCollection(deps: WriteDeps, context: ResourceContext): Promise<ListAnswer> {
   const options = await readDeleteOptions(context.exchange);
   context.exchange.log.isDryRun = options.isDryRun;

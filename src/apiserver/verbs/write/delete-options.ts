@@ -16,7 +16,7 @@ export interface DeleteOptions {
 
 const policies = ['Background', 'Foreground', 'Orphan'] as const;
 
-/** From the body, which may be empty whatever its type says, and from the query. */
+/** Reads the options from the query and from the body, which may be empty whatever its content type. */
 export async function readDeleteOptions(exchange: Exchange): Promise<DeleteOptions> {
   const body = await readBody(exchange);
   const contentType = headerOf(exchange.request, 'content-type');

@@ -9,9 +9,8 @@ import type { ResourceKind } from '../../registry/resource-kind.ts';
 import { isJsonObject } from '../../../base/json-object.ts';
 
 /**
- * What is stored together with a new namespace: the profile `default`, with the disk and the NIC that the one
- * of the namespace `default` has then. Nobody can come in between, so whoever applies a profile of that name always
- * changes this one.
+ * Returns the write that creates the profile `default` with a new namespace, with the current devices of the one in
+ * namespace `default`. Both are in one transaction, so applying a profile of that name always updates this one.
  */
 export function buildFirstProfile(
   { registry, store, clock }: WriteDeps,
@@ -26,7 +25,7 @@ export function buildFirstProfile(
   const model = store.get(keyIn(defaultNamespace));
   if (model === undefined) return [];
   const { spec } = profiles.codec.decode(model);
-  // Only these: its environment may hold what is not meant for others.
+  // Copy only the devices, because the profile's environment may hold values that are not meant for other namespaces.
   const devices = isJsonObject(spec) ? spec['devices'] : undefined;
   const place = { namespace, name: defaultProfile };
   const input = { metadata: place, spec: devices === undefined ? {} : { devices } };

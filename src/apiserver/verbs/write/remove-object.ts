@@ -31,7 +31,7 @@ interface Removed {
   readonly isGone: boolean;
 }
 
-/** Deletes the object at once, or marks it when finalizers have work to do first. */
+/** Deletes the object at once, or marks it for deletion if it has finalizers. */
 export async function removeObject(deps: WriteDeps, removal: Removal, signal: AbortSignal): Promise<Removed> {
   return withFreshState(deps.store, signal, () => removeOnce(deps, removal, signal));
 }
@@ -43,7 +43,7 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
   admitDelete({ operation: 'delete', kind, place, user, stored }, deps);
   const object = markForDeletion(kind, stored, options.propagationPolicy, deps.clock.now());
   const { isGone, ...replacement } = replaceStored(kind, entry.key, object);
-  // A second request changes nothing any more.
+  // A repeated deletion changes nothing.
   if (!isGone && object === stored) {
     await requireNewest(deps.store, entry, () => conflict(kind, place.name), signal);
     return { object: stored, isGone };
@@ -82,7 +82,7 @@ function terminatingStatus(namespace: JsonObject): JsonObject {
   return { ...(namespace['status'] as JsonObject | undefined), phase: 'Terminating' };
 }
 
-/** What becomes of dependents is remembered as a finalizer until the garbage collection has seen to it. */
+/** The propagation policy is recorded as a finalizer, until the garbage collector has carried it out. */
 function withPolicy(finalizers: readonly string[], policy: PropagationPolicy | undefined): string[] {
   if (policy === undefined) return [...finalizers];
   const others = finalizers.filter((name) => name !== 'orphan' && name !== 'foregroundDeletion');

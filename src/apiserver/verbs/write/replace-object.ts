@@ -30,8 +30,8 @@ interface Replacement {
 }
 
 /**
- * The common end of updates and patches: puts `input` in the place of `entry`, or answers the stored object when that
- * would change nothing. Throws `LostRace` when the entry is no longer the newest.
+ * The shared last step of updates and patches. Replaces `entry` with `input`, or returns the stored object if nothing would
+ * change. Throws `LostRace` if the entry is no longer current.
  */
 export async function replaceObject(
   deps: WriteDeps,

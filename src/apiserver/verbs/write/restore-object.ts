@@ -11,8 +11,8 @@ import type { ResourceContext } from '../resource-context.ts';
 const uidForm = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 /**
- * An object that the cluster has lost comes back as itself: with the uid by which hosts know what is theirs, and the
- * status that it had. That is more than any create may do, so it takes the verb `restore` in the whole cluster.
+ * Recreates a lost object with its original uid, by which hosts recognize their data, and its previous status. An ordinary
+ * create may not do that, so this requires the verb `restore` cluster-wide.
  */
 export function restoreObject(
   { authorizer }: WriteDeps,

@@ -7,13 +7,13 @@ import type { ResourceContext } from '../resource-context.ts';
 import type { WriteOptions } from './write-options.ts';
 
 interface UntrackedWrite {
-  /** As the client sent it, or as its patch made it. */
+  /** The object as the client sent it, or the result of its patch. */
   readonly input: JsonObject;
   readonly options: WriteOptions;
   readonly isPatch?: boolean;
 }
 
-/** How every write but an apply is remembered: under the name that the client gives, or that of its program. */
+/** Tracks a write other than an apply, under the client's field manager, or else its User-Agent. */
 export function trackUpdate(
   context: ResourceContext,
   { input, options, isPatch = false }: UntrackedWrite,

@@ -15,7 +15,7 @@ import type { ObjectAnswer, ResourceContext } from '../resource-context.ts';
 import { trackUpdate } from './track-update.ts';
 import { parseWriteOptions } from './write-options.ts';
 
-// Kind by kind as in Kubernetes. Custom resources need a resourceVersion, and are not created by a PUT.
+// The per-kind rules follow Kubernetes. Custom resources need a resourceVersion, and cannot be created by a PUT.
 const needRevision = new Set(['events', 'leases', 'customresourcedefinitions']);
 const createdByUpdate = new Set(['clusterrolebindings', 'clusterroles', 'leases', 'rolebindings', 'roles']);
 
@@ -41,12 +41,12 @@ export async function updateObject(deps: WriteDeps, context: ResourceContext): P
   });
 }
 
-/** The path says it as well: a body may leave it out. */
+/** The body may omit the namespace, because the path has it. */
 function inNamespace(object: JsonObject, namespace: string | undefined): JsonObject {
   return namespace === undefined ? object : withMetadata(object, { ...metadataOf(object), namespace });
 }
 
-/** All other built-in kinds may be overwritten without knowing what is there. */
+/** Built-in kinds other than those in `needRevision` allow unconditional updates. */
 function checkRevisionGiven(served: ServedKind, name: string, revision = ''): void {
   if ((served.builtIn && !needRevision.has(served.plural)) || !['', '0'].includes(revision)) return;
   const problem = 'Invalid value: 0x0: must be specified for an update';

@@ -13,7 +13,7 @@ export interface WriteOptions {
 const fieldValidations = ['Ignore', 'Strict', 'Warn'] as const;
 const maxManagerBytes = 128;
 
-/** `optionsKind` only words the refusals: CreateOptions, UpdateOptions, PatchOptions. */
+/** `optionsKind` is used only in error messages: CreateOptions, UpdateOptions or PatchOptions. */
 export function parseWriteOptions(query: URLSearchParams, optionsKind: string): WriteOptions {
   const fieldManager = query.get('fieldManager') ?? '';
   checkFieldManager(fieldManager, optionsKind);
@@ -59,7 +59,7 @@ export interface StrictFindings {
   readonly duplicateFields: readonly string[];
 }
 
-/** Fields that the object must not have: a refusal, warnings, or nothing, as the client asked. */
+/** Reports unknown and duplicate fields as an error, as warnings or not at all, according to `fieldValidation`. */
 export function reportFindings(
   findings: StrictFindings,
   mode: FieldValidation,
