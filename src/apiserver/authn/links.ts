@@ -77,7 +77,7 @@ export function buildLinkContext({ own }: LinkRecord): SecureContext | undefined
 
 /** Returns the TLS server name (SNI) that the client sent, or an empty string. */
 export function serverNameOf(connection: Certified | undefined): string {
-  const { servername } = (connection ?? {}) as { readonly servername?: unknown }; // set on TLS sockets, but not on the internal listener's
+  const { servername } = (connection ?? {}) as { readonly servername?: unknown }; // only on TLS sockets
   return typeof servername === 'string' ? servername : '';
 }
 

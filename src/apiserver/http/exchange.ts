@@ -61,7 +61,7 @@ export interface Exchange {
 /** Returns the request's connection. In HTTP/2, `request.socket` is a proxy that lacks the certificate methods. */
 export function connectionOf(request: AnyRequest): Certified | undefined {
   const stream = 'stream' in request ? request.stream : undefined;
-  return (stream === undefined ? request.socket : stream.session?.socket) as Certified | undefined; // a TLS socket, or one of the internal listener
+  return (stream === undefined ? request.socket : stream.session?.socket) as Certified | undefined; // TLS or internal
 }
 
 export function headerOf(request: AnyRequest, name: string): string | undefined {

@@ -34,7 +34,7 @@ export function readBackup(archive: Buffer): ReadBackup {
 }
 
 function parseManifest(content: Buffer | undefined): BackupManifest {
-  const manifest = parseJson(content?.toString() ?? '') as BackupManifest | undefined; // the format is checked below, and the checksums by the caller
+  const manifest = parseJson(content?.toString() ?? '') as BackupManifest | undefined; // format checked below
   if (manifest?.format === backupFormat) return manifest;
   const said =
     typeof manifest?.format === 'string' ? `its format is ${String(manifest.format)}` : 'it has no manifest';

@@ -61,7 +61,7 @@ async function exchange(
     const method = content === undefined ? 'GET' : 'POST';
     const headers = { host: address, 'content-type': 'application/json', 'user-agent': 'muster' };
     const asked = request({ createConnection: () => socket, method, path, headers, signal });
-    asked.on('error', () => undefined).end(content && JSON.stringify(content)); // errors surface below, or while reading the response
+    asked.on('error', () => undefined).end(content && JSON.stringify(content)); // errors surface below
     const [response] = (await once(asked, 'response', { signal })) as [IncomingMessage]; // the event's argument type
     const { statusCode: code = 0 } = response;
     const said: unknown = JSON.parse(await readText(response, mostBytes));
