@@ -6,7 +6,7 @@ const forwardingFiles = {
   ipv6: '/proc/sys/net/ipv6/conf/all/forwarding',
 } as const;
 
-/** By commands, as everything here: what counts is the network namespace that they run in. */
+/** Uses commands, like all network code here, so that the change applies in the network namespace that they run in. */
 export async function enableForwarding(
   commands: CommandRunner,
   family: 'ipv4' | 'ipv6',
@@ -16,7 +16,10 @@ export async function enableForwarding(
   await writeSysctl(commands, [forwardingFiles[family]], '1', signal);
 }
 
-/** On any bridge, an instance could otherwise give the host an IPv6 route. With IPv6, the gateway would also hear itself. */
+/**
+ * Otherwise an instance on any bridge could give the host an IPv6 route, and an IPv6 gateway would accept its
+ * own advertisements.
+ */
 export async function ignoreAdvertisements(
   commands: CommandRunner,
   networkInterface: string,
@@ -27,14 +30,14 @@ export async function ignoreAdvertisements(
   await commands.run({ program: 'sh', args: ['-c', '[ ! -e "$1" ] || echo 0 >"$1"', 'sh', file] }, signal);
 }
 
-/** A host that forwards ignores router advertisements, and would lose its own IPv6 route, unless told otherwise. */
+/** Sets accept_ra to 2. With 1, a forwarding host ignores router advertisements, and would lose its own IPv6 route. */
 async function ensureRouterAdvertisements(commands: CommandRunner, signal: AbortSignal): Promise<void> {
   const args = ['--recursive', '--files-with-matches', '--include=accept_ra', '--line-regexp', '1'];
   const files = await commands
     .run({ program: 'grep', args: [...args, '/proc/sys/net/ipv6/conf'] }, signal)
     .catch((error: unknown) => {
       if (!isHostError(error, 'CommandFailed')) throw error;
-      return ''; // no interface accepts any
+      return ''; // no interface accepts advertisements
     });
   const found = files.split('\n').filter((file) => file !== '');
   if (found.length > 0) await writeSysctl(commands, found, '2', signal);
@@ -55,12 +58,12 @@ interface IpNetconf {
   readonly forwarding?: boolean;
 }
 
-/** Reads `ip -j netconf show`. */
+/** Parses the output of `ip -j netconf show`. */
 export function parseForwarding(text: string): {
   readonly forwardsIpv4: boolean;
   readonly forwardsIpv6: boolean;
 } {
-  const entries = JSON.parse(text) as readonly IpNetconf[]; // iproute2's own form
+  const entries = JSON.parse(text) as readonly IpNetconf[]; // the format is defined by iproute2
   const has = (wanted: string): boolean =>
     entries.some(
       ({ family, interface: name, forwarding }) => name === 'all' && family === wanted && forwarding === true,

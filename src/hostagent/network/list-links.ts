@@ -25,5 +25,5 @@ export async function listLinks(
 ): Promise<ReadonlyMap<string, Link>> {
   const args = ['-json', '-details', 'addr', 'show'];
   const text = await commands.run({ program: 'ip', args, outputLimitBytes: 64 * 2 ** 20 }, signal);
-  return new Map((JSON.parse(text) as readonly Link[]).map((link) => [link.ifname, link])); // iproute2's own form
+  return new Map((JSON.parse(text) as readonly Link[]).map((link) => [link.ifname, link])); // the format is defined by iproute2
 }

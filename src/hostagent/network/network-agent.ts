@@ -52,7 +52,7 @@ export interface NetworkAgentDeps extends AgentTools {
     spec: NetworkSpec,
     signal: AbortSignal,
   ) => Promise<Pick<NetworkStatusMember, 'bgpPeers' | 'firewall'>>;
-  /** Whether an instance runs here with a port on this bridge, known to the API or not. */
+  /** Whether a local instance runs with a port on this bridge, whether or not the API knows it. */
   readonly hasPortsOn: (bridge: string, signal: AbortSignal) => Promise<boolean>;
 }
 
@@ -60,19 +60,19 @@ const looksMax = 3;
 const subnetWait = 'waiting for a subnet';
 const routedResyncMs = 10_000;
 
-/** Makes this member's part of each network, and keeps what DHCP and DNS know of the instances up to date. */
+/** Creates this member's part of each network, and keeps the instances' DHCP and DNS entries up to date. */
 export function createNetworkAgent(deps: NetworkAgentDeps): Reconcile {
   return createMemberPartAgent(deps, {
     resource,
     informer: deps.networks,
     records: deps.records,
     isUsedHere: (stored) => deps.listHosts(stored).length > 0,
-    // The kernel forgets whom it answers for when a parent goes down, and tells nobody who does not listen.
+    // The kernel drops its proxy neighbor entries when a parent goes down, and the agent does not listen for that event.
     resyncMsOf: ({ spec }) => (spec.type === 'routed' ? routedResyncMs : undefined),
     isCarrying: (record, signal) => deps.hasPortsOn(record.interface, signal),
     create: (stored, record, signal) =>
       createNetwork(deps, stored, record, signal).catch(async (error: unknown) => {
-        // Instances go on while a tunnel or dnsmasq fails, so an ACL that was tightened must not wait for that.
+        // Instances keep running while a tunnel or dnsmasq fails, so a tightened ACL must still be applied.
         if (record !== undefined) await Promise.allSettled([deps.reconcilePolicies(stored, signal)]);
         throw error;
       }),
@@ -117,20 +117,20 @@ async function createNetwork(
   if (wait !== undefined) return { name: memberName, state: 'Pending', message: wait };
   const { externalInterfaces } = spec;
   const known: NetworkRecord = { uid: spec.uid, type, interface: spec.interface };
-  // Written down before they are taken and forgotten after they are given back, so that none stays behind.
+  // Interfaces are recorded before they are added as ports and dropped after they are released, so that none is left behind.
   const takenInterfaces = [...new Set([...(record?.externalInterfaces ?? []), ...externalInterfaces])];
   await records.put(name, { ...known, externalInterfaces: takenInterfaces });
   const observed = await converge(driver, { ...spec, takenInterfaces }, signal);
   if (takenInterfaces.length > externalInterfaces.length) {
     await records.put(name, { ...known, externalInterfaces });
   }
-  // Made before another network turned out to have its subnet: now it is without, and the other's works.
+  // The network was created before its subnet turned out to belong to another. It has now released that subnet.
   if (!isAllocated(stored)) return { name: memberName, state: 'Pending', message: subnetWait };
-  // An empty cache would make all NICs look gone, and take their routes.
+  // With an empty cache, all NICs would appear to be gone, and would lose their routes.
   if (spansMembers(stored)) await orAborted(portsSynced, signal);
   for (const step of planHosts(spec, listHosts(stored), observed)) {
     await driver.apply(spec, step, signal).catch((error: unknown) => {
-      // One instance without an address of its own: it says so itself, and the others have theirs.
+      // One instance that cannot get its address reports that itself, and must not block the others.
       if (step.action !== 'putHost' || !isHostError(error, 'InUse', 'NoSpace')) throw error;
       logger.warn({ network: name, cause: describeError(error) }, 'cannot assign an instance its address');
     });
@@ -139,7 +139,10 @@ async function createNetwork(
   return { name: memberName, state: 'Created', ...(await remarkOn?.(stored, spec, signal)) };
 }
 
-/** What has to come before anything is done. One that was made and has lost its subnet does not wait: it gives it up. */
+/**
+ * Returns what the network waits for, if anything. A created network that has lost its subnet does not wait, but
+ * releases it.
+ */
 function findWait(
   stored: Network,
   record: NetworkRecord | undefined,
@@ -151,7 +154,7 @@ function findWait(
   return awaitsNode(stored, memberName) ? "waiting for this member's allocation" : undefined;
 }
 
-/** Looks again after acting: a network of the same name that is gone goes first, and what did not take shows. */
+/** Observes again after each round, to create the network after removing a stale one, and to detect steps without effect. */
 async function converge(
   driver: NetworkDriver,
   spec: NetworkSpec,
@@ -174,7 +177,7 @@ function describeStep(step: NetworkStep): string {
   return step.action === 'putPiece' ? `${step.action} ${step.piece.id}` : step.action;
 }
 
-/** An address that is wanted and not chosen yet is on its way. */
+/** Whether every requested subnet has been allocated. */
 function isAllocated(network: Network): boolean {
   const { ipv4, ipv6 } = networkSettings(network);
   const { ipv4Address, ipv6Address } = network.status ?? {};
@@ -183,7 +186,7 @@ function isAllocated(network: Network): boolean {
   return !waits(ipv4.address, ipv4Address) && !waits(ipv6.address, ipv6Address);
 }
 
-/** Whether the controller has decided that it gets no subnet, and is not merely about to choose. */
+/** Whether the controller has refused the network a subnet, as opposed to not having chosen one yet. */
 function isRefused({ status }: Network): boolean {
   return findCondition(status, 'Allocated')?.status === 'False';
 }

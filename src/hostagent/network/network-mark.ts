@@ -3,12 +3,14 @@ import type { NetworkRef } from './driver.ts';
 
 const prefix = '# of network ';
 
-/** A comment for the files of a NIC: it keeps its id, and so their names, when it is put on another network. */
+/**
+ * Returns a comment that marks a NIC's files with their network. A NIC keeps its ID and file names when it changes networks.
+ */
 export function markOf({ name }: Pick<NetworkRef, 'name'>): string {
   return prefix + name;
 }
 
-/** The former network then has to leave it alone. */
+/** Whether the file is marked for another network, in which case this network must not touch it. */
 export async function isAnothers(file: string, network: NetworkRef): Promise<boolean> {
   const text = await readText(file);
   return text.includes(prefix) && !text.includes(`${markOf(network)}\n`);

@@ -1,18 +1,18 @@
 import ipaddr from 'ipaddr.js';
 import type { CommandRunner } from '../exec/command.ts';
 
-/** Chains carry the digest of the rules in a name of their own: the host says by itself which rules it has. */
+/** A marker chain has the digest of the rules in its name, so the loaded version can be read from the host. */
 export const digestChainPrefix = 'rules_';
 
-/** The device group of all bridges of ours, so that a network's rules need not name the others. */
+/** The device group of all managed bridges, so that a network's rules need not list the other bridges. */
 export const bridgeGroup = 28_021;
 
-/** nft applies a script in one step or not at all. */
+/** nft applies a script atomically. */
 export async function loadRules(commands: CommandRunner, text: string, signal: AbortSignal): Promise<void> {
   await commands.run({ program: 'nft', args: ['-f', '-'], input: { kind: 'text', text } }, signal);
 }
 
-/** The first line makes the table if need be, so that the second can delete it. */
+/** The first line creates the table if it is missing, so that the deletion cannot fail. */
 export function dropTable(table: string): string {
   return `table ${table}\ndelete table ${table}\n`;
 }
@@ -24,7 +24,7 @@ export function replaceTable(table: string, chains: Readonly<Record<string, read
   return `${dropTable(table)}table ${table} {\n${bodies.join('')}}\n`;
 }
 
-/** For a raw match: nft of Debian 12 has no name for the address that neighbour discovery is about. */
+/** Formats an address for a raw match. Debian 12's nft has no keyword for the target address of neighbor discovery. */
 export function toHex(address: string): string {
   const bytes = ipaddr.IPv6.parse(address).toByteArray();
   return `0x${bytes.map((byte) => byte.toString(16).padStart(2, '0')).join('')}`;

@@ -12,7 +12,7 @@ export function ofFamily(family: Family, addresses: readonly string[]): readonly
   return addresses.filter((address) => familyOf(address) === family);
 }
 
-/** A rule about a set of items, or none: nft refuses an empty set. */
+/** Returns a rule that matches a set of items, or no rule if there are none, because nft rejects an empty set. */
 export function ruleFor(items: readonly string[], build: (set: string) => string): readonly string[] {
   return items.length === 0 ? [] : [build(`{ ${[...new Set(items)].join(', ')} }`)];
 }

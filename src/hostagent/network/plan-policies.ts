@@ -11,12 +11,12 @@ import type { NetworkPolicies } from './policies.ts';
 
 export interface PolicyWorld extends Omit<PolicySources, 'nics' | 'networkAcls'> {
   readonly memberName: string;
-  /** The forwards of all networks, like the ports. */
+  /** The forwards of all networks. `ports` also covers all networks. */
   readonly forwards: readonly NetworkForward[];
   readonly ports: readonly NetworkPort[];
 }
 
-/** What a member with these NICs has to carry out for a bridge; undefined for nothing, which is found cheaply. */
+/** Returns the policies that a member with these NICs must enforce on a bridge, or undefined, which is cheap to determine. */
 export function planPolicies(
   network: Network,
   local: readonly PolicyNic[],
@@ -31,7 +31,8 @@ export function planPolicies(
     .filter(({ metadata }) => !localIds.has(metadata.name))
     .map((port) => nicOfPort(port, network));
   const nics = [...local, ...far];
-  // On a bridge of its own a member reaches no target of another: the way there is by the world outside.
+  // A bridge that is local to each member cannot reach another member's targets. That traffic goes through the
+  // outside network.
   const elsewhere = new Set(served.filter(({ status }) => status?.targets?.length).map(keyOf));
   const forwards = compileForwards(network, served, nics).filter(
     ({ key, targets }) => targets.length > 0 || spansMembers(network) || !elsewhere.has(key),

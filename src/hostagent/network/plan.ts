@@ -7,13 +7,13 @@ import {
   type Piece,
 } from './driver.ts';
 
-/** What is not wanted any more, and what is missing, in the order in which the pieces can work. */
+/** Plans the removal of unwanted pieces, and then the creation of missing ones in dependency order. */
 export function planNetwork(
   network: NetworkSpec,
   wanted: readonly Piece[],
   { ownerUid, pieces }: Pick<NetworkObservation, 'ownerUid' | 'pieces'>,
 ): readonly NetworkStep[] {
-  // A network of the same name that the API does not know any more.
+  // The interface belongs to an earlier network with the same name, which the API no longer knows.
   if (ownerUid !== undefined && ownerUid !== network.uid) return [{ action: 'deleteNetwork' }];
   const stale = ownPieces(pieces).filter((id) => wanted.every((piece) => piece.id !== id));
   const missing = wanted.filter(({ id, digest }) => pieces.get(id) !== digest);
@@ -35,7 +35,7 @@ function ownPieces(pieces: ReadonlyMap<string, string>): readonly string[] {
   return [...pieces.keys()].filter((id) => !id.startsWith(hostPiece));
 }
 
-/** Known hosts are put again: a step that is done already costs nothing, and their addresses may have changed. */
+/** Known hosts are put again, because their addresses may have changed, and an unchanged step is cheap. */
 export function planHosts(
   network: NetworkSpec,
   wanted: readonly NetworkHost[],

@@ -1,7 +1,7 @@
 import type { CompiledPolicy, PolicyNic } from '../../api/policy/compiled-policy.ts';
 import type { CompiledForward } from '../../api/policy/forwards.ts';
 
-/** Whose a NIC is, as far as ACLs and forwards ask. */
+/** The identity of a NIC's owner, as ACLs and forwards need it. */
 export type NicOwner = Pick<PolicyNic, 'acls' | 'instance' | 'labels' | 'namespace'>;
 
 export interface LocalNic extends PolicyNic {
@@ -20,5 +20,5 @@ export interface NetworkPolicies {
   readonly memberAddresses: readonly string[];
 }
 
-/** Gets the NICs that have their addresses on this member. Answers undefined where there is nothing to carry out. */
+/** Receives the NICs that have addresses on this member. Returns undefined if there is nothing to enforce. */
 export type PlanPolicies = (nics: readonly LocalNic[]) => NetworkPolicies | undefined;

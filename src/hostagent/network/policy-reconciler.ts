@@ -13,7 +13,7 @@ import type { NetworkDriver } from './driver.ts';
 import { planPolicies } from './plan-policies.ts';
 import type { NicOwner, LocalNic, NetworkPolicies, PlanPolicies } from './policies.ts';
 
-/** Brings the ACLs and forwards of a network into force, for all its NICs here: also for one that is about to be plugged. */
+/** Applies a network's ACLs and forwards for all its local NICs, including one that is about to be attached. */
 export type ReconcilePolicies = (network: Network, signal: AbortSignal, plugged?: NicOwner) => Promise<void>;
 
 export function createPolicyReconciler(
@@ -26,7 +26,10 @@ export function createPolicyReconciler(
   const filled = Promise.all([acls, addressSets, forwards, namespaces, ports].map(({ synced }) => synced));
   void filled.then(() => (caches.areFilled = true));
 
-  /** An empty cache must not be taken for no ACLs. But while an earlier release leads, there are none, and it never fills. */
+  /**
+   * Waits for the caches, because an empty cache must not be mistaken for having no ACLs. Returns false while
+   * the leader runs an earlier release, which has no ACLs, so that the caches never fill.
+   */
   async function arePoliciesServed(signal: AbortSignal): Promise<boolean> {
     try {
       await clusterApi.list(networkForwards, { resourceVersion: '0' }, signal);
@@ -43,7 +46,7 @@ export function createPolicyReconciler(
     (nics) =>
       planPolicies(
         networks.get(known.metadata.name) ?? known,
-        // A start that took long brings the labels of before.
+        // Uses the current labels, because a slow start passes stale ones.
         nics.map((nic) => {
           const instance = instances.get(formatKey({ namespace: nic.namespace, name: nic.instance }));
           return instance === undefined ? nic : { ...nic, labels: instance.metadata.labels ?? {} };
@@ -55,7 +58,7 @@ export function createPolicyReconciler(
         },
       );
 
-  /** To one instance of each group: what no single ACL shows, such as that together they are too many. */
+  /** Records an Event on one instance per group, for problems that no single ACL shows, such as too many rules in total. */
   function reportProblems(nics: readonly LocalNic[], policies: NetworkPolicies | undefined) {
     for (const {
       nics: ids,
@@ -79,7 +82,7 @@ export function createPolicyReconciler(
         signal,
       );
     } catch (error) {
-      // The NICs that are guarded are closed then. The others of the network go on.
+      // Guarded NICs then fail closed, and the network's other NICs keep working.
       const sources = { acls: acls.list(), networkAcls: network.spec.acls ?? [] };
       if (!isHostError(error, 'NotSupported') || (plugged && isGuarded(plugged, sources))) throw error;
       events.record(network, 'Warning', 'Failed', describeError(error));

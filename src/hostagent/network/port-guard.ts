@@ -33,7 +33,7 @@ const probe = `table netdev muster.probe {
 }
 `;
 
-// By the file of a NIC, for the guards of all drivers: its next network may take it while the former lets it go.
+// Serializes by NIC file, across all drivers: a NIC's next network may write the file while its former one removes it.
 const turns = new Turns();
 
 export function createPortGuard(commands: CommandRunner, directory: string): PortGuard {
@@ -42,10 +42,10 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
     commands.run({ program: 'nft', args: [...options, '-f', '-'], input: { kind: 'text', text } }, signal);
   const kernel = { isKnownGood: false };
 
-  /** Each with the bridge that it is a port of. */
+  /** Maps each link to the bridge that it is a port of. */
   async function listLinks(signal: AbortSignal): Promise<ReadonlyMap<string, string | undefined>> {
     const text = await commands.run({ program: 'ip', args: ['-json', 'link', 'show'] }, signal);
-    const links = JSON.parse(text) as readonly { readonly ifname?: string; readonly master?: string }[]; // iproute2's own form
+    const links = JSON.parse(text) as readonly { readonly ifname?: string; readonly master?: string }[]; // the format is defined by iproute2
     return new Map(links.map(({ ifname = '', master }) => [ifname, master]));
   }
 
@@ -73,7 +73,7 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
         const wanted = /chain rules_(\w+) /.exec(text)?.[1];
         if (text === '' || wanted === digests.get(id)) continue;
         await runNft(text, signal).catch(async (error: unknown) => {
-          // It may have gone with its instance in the meantime, and the others still need their rules.
+          // The interface may have disappeared with its instance, and the others still need their rules.
           if ((await listLinks(signal)).has(id)) throw error;
         });
       }
@@ -84,7 +84,7 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
         const links = await listLinks(signal);
         if (await isAnothers(pathOf(id), network)) return links.get(id) !== network.interface;
         if (links.has(id)) return false;
-        // Removing rules that are not there fails only where the kernel can have none.
+        // Removing rules that do not exist fails only if the kernel does not support them.
         if (kernel.isKnownGood || (await listDigests(signal)).has(id))
           await runNft(removePortRules(id), signal);
         await rm(pathOf(id), { force: true });

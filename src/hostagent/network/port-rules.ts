@@ -8,7 +8,7 @@ export interface PortAddresses {
   /** `any` if the network has no managed subnet, so that address ownership is unknown. */
   readonly ipv4: readonly string[] | 'any';
   readonly ipv6: readonly string[] | 'any';
-  /** It may send from these subnets, but not claim their addresses on the link. */
+  /** The NIC may send from these subnets, but not claim their addresses on the link. */
   readonly routes?: readonly string[];
 }
 
@@ -20,7 +20,7 @@ export function portTable(id: string): string {
 
 export type PortRates = Pick<NetworkHost, 'egressRate' | 'ingressRate' | 'priority'>;
 
-/** For an instance that may send what it likes: no rules but for how much, also where there were some. */
+/** Returns the rules for an unfiltered NIC: only rate limits and priority. Any earlier filter rules are removed. */
 export function buildOpenPort(id: string, rates: PortRates = {}): RenderedText {
   if ((rates.egressRate ?? rates.ingressRate ?? rates.priority) === undefined)
     return { text: removePortRules(id), digest: '' };
@@ -36,9 +36,9 @@ export function removePortRules(id: string): string {
 }
 
 /**
- * What an instance may send: frames with its own addresses, and nothing that only a gateway says. The rules hang on
- * the very interface, before the bridge learns anything from a frame; what no rule names does not pass, and
- * neither do frames with a VLAN tag, behind which other rules would not see.
+ * Returns the anti-spoofing rules: an instance may send only from its own addresses, and nothing that only a
+ * gateway sends. The rules hook the interface itself, before the bridge learns from a frame. The default is to
+ * drop, which includes VLAN-tagged frames, whose payload other rules would not inspect.
  */
 export function buildPortRules(id: string, addresses: PortAddresses, rates: PortRates = {}): RenderedText {
   return sign((digest) => render(id, addressLines(addresses), 'drop', rates, digest));
@@ -54,7 +54,7 @@ function addressLines(addresses: PortAddresses): readonly string[] {
   return [
     `ether saddr != ${hwaddr} drop`,
     'ether type != { arp, ip, ip6 } drop',
-    // Answers of a DHCP server go to these ports, wherever they come from.
+    // DHCP server replies go to these ports, regardless of their source port.
     'udp dport { 68, 546 } drop',
     'icmpv6 type { nd-router-advert, nd-redirect } drop',
     ...ipv4Lines(addresses),
@@ -68,7 +68,7 @@ function routeLines(subnet: string): readonly string[] {
   return [`ip6 saddr ${subnet} icmpv6 type nd-neighbor-advert drop`, `ip6 saddr ${subnet} accept`];
 }
 
-// What comes at once may be more, or TCP never gets near the rate.
+// Bursts must be allowed to exceed the rate, or TCP never gets near it.
 const burstSeconds = 0.1;
 const leastBurstBytes = 65_536;
 
@@ -104,18 +104,18 @@ ${toInstance}}
 `;
 }
 
-// Where a request for an address says that it comes from Ethernet, and from which hardware address.
+// The raw offsets in a DHCP request of its hardware type (Ethernet) and of the client's hardware address.
 const requestKind = '@th,64,24 0x010106';
 const requester = '@th,288,48';
 
 function ipv4Lines({ hwaddr, ipv4 }: PortAddresses): readonly string[] {
   const arp = `ether type arp arp saddr ether ${hwaddr}`;
-  // In another's name it could have all addresses lent, or the other's withdrawn. Accepted and not refused by what it
-  // says: it may say that in a later fragment.
+  // With a forged client address, an instance could exhaust the pool or release another's lease. Valid requests
+  // are accepted and the rest dropped, because a drop rule would miss a forged field in a later fragment.
   const asks = `udp dport 67 ${requestKind} ${requester} 0x${hwaddr.replaceAll(':', '')} accept`;
   const refused = 'udp dport 67 drop';
   if (ipv4 === 'any') return [`${arp} accept`, `ether type ip ${asks}`, refused, 'ether type ip accept'];
-  // Without an address yet, a host asks for one, and whether anybody has the one it is about to take.
+  // A host without an address sends DHCP requests and ARP probes from 0.0.0.0.
   const own = ['0.0.0.0', ...ipv4].join(', ');
   return [
     `${arp} arp saddr ip { ${own} } accept`,
@@ -125,7 +125,7 @@ function ipv4Lines({ hwaddr, ipv4 }: PortAddresses): readonly string[] {
   ];
 }
 
-// Where neighbour discovery names the address that it is about: behind type, checksum and reserved bytes.
+// The offset of the target address in neighbor discovery, after the type, the checksum and the reserved bytes.
 const target = '@th,64,128';
 
 function ipv6Lines({ linkLocal, ipv6 }: PortAddresses): readonly string[] {
@@ -155,10 +155,10 @@ interface NftList {
   readonly nftables?: readonly { readonly chain?: { readonly table?: string; readonly name?: string } }[];
 }
 
-/** Reads `nft -j list chains netdev`: the digest of the rules that each port has. */
+/** Parses `nft -j list chains netdev`, and returns the digest of each port's rules. */
 export function parsePortDigests(text: string): ReadonlyMap<string, string> {
   if (text.trim() === '') return new Map();
-  const { nftables = [] } = JSON.parse(text) as NftList; // nftables' own form
+  const { nftables = [] } = JSON.parse(text) as NftList; // the format is defined by nftables
   return new Map(
     nftables.flatMap(({ chain: { table = '', name = '' } = {} }) =>
       table.startsWith(tablePrefix) && name.startsWith(digestChainPrefix)

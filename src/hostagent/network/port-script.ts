@@ -5,15 +5,16 @@ import { readText } from '../exec/read-text.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 
 /**
- * What connects a NIC that has no bridge. It runs whenever the host's end appears, also when a container reboots while musterd
- * is away: after the rules of the port are loaded, and while that end is still down, so its last duty is to bring it up. `$1` is
- * the first process of a container, whose own end is up by then; it is empty for a machine. It may run twice.
+ * Returns the path of the script that connects a NIC without a bridge. It runs whenever the host-side interface
+ * appears, even if a container reboots while musterd is down. It runs after the port's rules are loaded, and
+ * must bring that interface up last. `$1` is the container's first process, whose own end is already up, or
+ * empty for a VM. It may run twice.
  */
 export function portScriptOf(portsDirectory: string, id: string): string {
   return join(portsDirectory, `${id}.up`);
 }
 
-/** Lines for the shell; the first that fails ends it. True where it was another before. */
+/** Writes the script from shell lines, which stop at the first failure. Returns whether the script changed. */
 export async function putPortScript(
   portsDirectory: string,
   id: string,
@@ -35,8 +36,8 @@ export function portScriptCommand(portsDirectory: string, id: string, pid?: stri
 }
 
 /**
- * Where that script may leave another, which undoes what it has done and then removes itself. It runs when the NIC is unplugged,
- * and when a container has ended: then `$1` is the path of its network namespace.
+ * Returns the path of the undo script that the port script may write, and that removes itself after running. It runs when
+ * the NIC is unplugged, and when a container exits. In that case, `$1` is the path of its network namespace.
  */
 export function portUndoOf(portsDirectory: string, id: string): string {
   return join(portsDirectory, `${id}.down`);

@@ -1,4 +1,4 @@
-/** Mark our routes in the kernel, each kind with a number of its own. iproute2 knows no routing daemon by these. */
+/** The protocol numbers that mark Muster's routes in the kernel. iproute2 assigns none of them to a routing daemon. */
 export const routeProtocols = {
   /** To a subnet behind a NIC on a bridge. */
   behindNic: '177',

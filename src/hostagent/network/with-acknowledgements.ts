@@ -14,7 +14,7 @@ export function withAcknowledgements(
   reconcile: ReconcilePolicies,
 ): ReconcilePolicies {
   return async (network, signal) => {
-    // Read first: the rules are then planned from these versions or from later ones.
+    // Read before the reconcile, so that the rules are planned from these versions or later ones.
     const pending = forwards
       .list()
       .filter(

@@ -16,12 +16,14 @@ export interface DesiredChassis {
 }
 
 const hostsController = '/run/ovn/ovn-controller.pid';
-/** Says that the settings for OVN are ours, and for which databases and credentials they were made. */
+/** Marks the OVN settings as Muster's, and records which databases and credentials they were made for. */
 const ownMark = 'muster';
 const mappingsMark = 'ovn-bridge-mappings';
 const settingMarks = ['ovn-remote', 'ovn-encap-type', 'ovn-encap-ip', 'ovn-bridge-datapath-type', ownMark];
 
-/** Makes the switch a chassis of OVN, and answers its name. One that the host has made so stays as it is. */
+/**
+ * Makes the switch an OVN chassis, and returns the chassis name. A chassis that the host has configured keeps its settings.
+ */
 export async function reconcileChassis(
   tools: OvnTools,
   vswitch: Switch,
@@ -64,7 +66,7 @@ export async function reconcileChassis(
       [...(isForeign ? [] : own), ['set', 'Open_vSwitch', '.', ...formatMarks(wanted)]],
       signal,
     );
-    // It would take databases that were founded again for stale copies of the old ones.
+    // Otherwise ovn-controller would mistake recreated databases for stale copies of the old ones.
     if (hostsPid !== undefined && !isForeign && marks.get(ownMark) !== revision) {
       const args = [
         '--timeout=10',
@@ -88,7 +90,7 @@ export async function reconcileChassis(
 }
 
 export async function removeChassis(tools: OvnTools, vswitch: Switch, signal: AbortSignal): Promise<void> {
-  // Asked, it takes its chassis out of the database, for which that has to be there: so it is not waited for long.
+  // On `exit`, ovn-controller removes its chassis from the database. That may be unreachable, so the wait is short.
   if ((await findDaemon(tools, 'controller')) !== undefined) {
     await control(tools, 'controller', ['exit'], signal).catch(() => signal.throwIfAborted());
     for (let left = 10; left > 0 && (await findDaemon(tools, 'controller')) !== undefined; left -= 1)
@@ -107,7 +109,7 @@ export async function removeChassis(tools: OvnTools, vswitch: Switch, signal: Ab
   await vswitch.change([mappings, ...(marks.has(ownMark) ? own : [])], signal);
 }
 
-/** The bridge is the host's then. Its controller removes no tunnel once it has no database to ask. */
+/** For a switch that the host runs, which owns the bridge. Its controller removes no tunnels once it has no database. */
 async function listPortRemovals(vswitch: Switch, signal: AbortSignal): Promise<readonly string[][]> {
   const made = (await vswitch.list('Port', signal)).filter(
     ({ marks }) => marks.has('ovn-chassis-id') || marks.has('ovn-localnet-port'),

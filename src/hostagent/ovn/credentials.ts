@@ -13,7 +13,7 @@ export interface TlsFiles {
   readonly digest: string;
 }
 
-/** Made here, and never sent anywhere: the controllers sign its public half. */
+/** The key is generated here and never leaves the host. The controllers sign its public half. */
 export async function ensureOwnKey(directory: string): Promise<{ keyPem: string; publicKeyPem: string }> {
   const path = join(directory, 'member.key');
   let keyPem = await readText(path);

@@ -25,11 +25,11 @@ export interface Daemon {
   readonly switchDirectory?: string;
 }
 
-/** The one that cannot be told where to listen: its socket is named after its process. */
+/** ovn-controller has no option for its control socket, which is named after its PID. */
 const controller = 'controller';
 const logBytes = 10 * 2 ** 20;
 
-/** The daemons outlive musterd, and are found again by their pid files. Answers the id of its process. */
+/** Starts or restarts a daemon as needed, and returns its PID. Daemons outlive musterd, and are found by their PID files. */
 export async function ensureDaemon(tools: OvnTools, daemon: Daemon, signal: AbortSignal): Promise<number> {
   const { commands, directory } = tools;
   const { name, args, revision, switchDirectory = directory } = daemon;
@@ -47,7 +47,7 @@ export async function ensureDaemon(tools: OvnTools, daemon: Daemon, signal: Abor
   await stopDaemon(tools, name, signal);
   await writeFileAtomic(file('started'), wanted);
   const places = [`OVS_RUNDIR=${switchDirectory}`, `OVN_RUNDIR=${directory}`];
-  // The monitor starts it again after a crash, also while musterd is away.
+  // The monitor restarts the daemon after a crash, even while musterd is down.
   const manner = ['--detach', '--monitor', '-vconsole:err', '-vsyslog:off'];
   const files = [serviceOf(tools, name).mark, `--log-file=${file('log')}`];
   if (name !== controller) files.push(`--unixctl=${file('ctl')}`);

@@ -22,12 +22,12 @@ export interface DesiredDatabase {
 
 const both: readonly OvnDatabase[] = ['northbound', 'southbound'];
 const schemaFiles = { northbound: 'ovn/ovn-nb', southbound: 'ovn/ovn-sb' };
-// OVN's own second is too short for hosts that are busy with instances.
+// OVN's default of one second is too short for hosts that are busy with instances.
 const electionMs = 3_000;
 const leaveMs = 5_000;
 const backupEveryMs = 24 * 3_600_000;
 
-/** Runs this member's servers of both databases, and northd. Answers undefined until they are part of the whole. */
+/** Runs this member's servers of both databases, and northd. Returns undefined until they have joined their Raft clusters. */
 export async function reconcileDatabases(
   tools: OvnTools,
   desired: DesiredDatabase,
@@ -97,7 +97,7 @@ async function makeFile(
   await rename(draft, file);
 }
 
-/** A copy each day, and one before the schema becomes that of a newer OVN on this host. Never the other way. */
+/** Backs up the databases daily, and before upgrading their schema to this host's newer OVN. A schema is never downgraded. */
 export async function maintainDatabases(tools: OvnTools, signal: AbortSignal): Promise<void> {
   const { commands, clock, directory } = tools;
   for (const database of both) {
@@ -105,7 +105,7 @@ export async function maintainDatabases(tools: OvnTools, signal: AbortSignal): P
     const client = (...args: string[]) =>
       commands.run({ program: 'ovsdb-client', args: ['--no-leader-only', ...args] }, signal);
     const schemaFile = await findSchema(schemaFiles[database]);
-    const { version } = JSON.parse(await readFile(schemaFile, 'utf8')) as { version: string }; // OVN's own file
+    const { version } = JSON.parse(await readFile(schemaFile, 'utf8')) as { version: string }; // the file is part of OVN
     const running = (await client('get-schema-version', socket, ovnDatabases[database].schema)).trim();
     const isNewer = version.localeCompare(running, 'en', { numeric: true }) > 0;
     const backup = join(directory, `${database}${isNewer ? `-${running}` : ''}.backup`);
@@ -121,7 +121,7 @@ export async function maintainDatabases(tools: OvnTools, signal: AbortSignal): P
   }
 }
 
-/** Takes leave where somebody listens: otherwise the others count on this server until they are told. */
+/** Leaves the Raft clusters if they are reachable. Otherwise the others count this server until it is kicked. */
 export async function removeDatabases(tools: OvnTools, signal: AbortSignal): Promise<void> {
   if (!(await isThere(directoryOf(tools)))) return;
   await stopDaemon(tools, 'northd', signal);
@@ -130,7 +130,7 @@ export async function removeDatabases(tools: OvnTools, signal: AbortSignal): Pro
       await leave(tools, database, signal).catch(() => signal.throwIfAborted());
     await stopDaemon(tools, database, signal);
   }
-  // First, so that what a removal that is cut short leaves is never taken for whole.
+  // Removed first, so that the remains of an interrupted removal are never mistaken for a complete database.
   await rm(join(directoryOf(tools), 'seat'), { force: true });
   await rm(directoryOf(tools), { recursive: true, force: true });
 }

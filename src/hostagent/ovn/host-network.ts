@@ -2,7 +2,7 @@ import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { digestChainPrefix, dropTable } from '../network/nft-table.ts';
 
-/** Lines for the shell that keep the host itself from speaking on an interface, and from listening. */
+/** Returns shell lines that keep the host itself from sending or receiving on an interface. */
 export function silenceLines(name: string): readonly string[] {
   return [
     `[ ! -d /proc/sys/net/ipv6 ] || echo 1 >/proc/sys/net/ipv6/conf/${name}/disable_ipv6`,
@@ -27,14 +27,14 @@ export interface Table {
   readonly text: string;
 }
 
-/** `salt` is what the rules depend on besides their text: they hold the numbers of interfaces, not their names. */
+/** `salt` covers what the rules depend on besides their text: loaded rules refer to interfaces by index, not by name. */
 export function buildTable(name: string, chains: readonly string[], salt = ''): Table {
   const digest = sha256Hex([...chains, salt].join('\n')).slice(0, 16);
   const all = [`chain ${digestChainPrefix}${digest} {\n}`, ...chains];
   return { name, digest, text: `${dropTable(name)}table ${name} {\n${all.join('\n')}\n}\n` };
 }
 
-/** On ingress the rules come before the host sees anything. */
+/** On ingress, the rules run before the host's stack sees a frame. */
 export function buildChain(
   chain: string,
   way: 'egress' | 'ingress',
@@ -51,13 +51,13 @@ interface Chains {
   }[];
 }
 
-/** Of each table that tells one its digest. */
+/** Returns the digest of each table that has a marker chain. */
 export async function listTables(
   commands: CommandRunner,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
   const text = await commands.run({ program: 'nft', args: ['--json', 'list', 'chains'] }, signal);
-  const { nftables } = JSON.parse(text.trim() === '' ? '{"nftables":[]}' : text) as Chains; // nftables' own form
+  const { nftables } = JSON.parse(text.trim() === '' ? '{"nftables":[]}' : text) as Chains; // the format is defined by nftables
   return new Map(
     nftables.flatMap(({ chain }) =>
       chain?.name.startsWith(digestChainPrefix) === true

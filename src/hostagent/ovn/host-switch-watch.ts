@@ -7,8 +7,8 @@ import { readText } from '../exec/read-text.ts';
 const restartMs = 2 * 60_000;
 
 /**
- * Tells a host whose Open vSwitch is restarting from a host that runs none. A second ovs-vswitchd, started in that gap, would
- * compete with the host's for the kernel's datapath from then on.
+ * Distinguishes a host whose Open vSwitch is restarting from a host that runs none. A second ovs-vswitchd,
+ * started in that gap, would compete with the host's for the kernel's datapath from then on.
  */
 export class HostSwitchWatch {
   readonly #clock: Clock;

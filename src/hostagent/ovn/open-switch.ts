@@ -28,7 +28,9 @@ export const integrationBridge = 'br-int';
 export const switchDaemons = ['vswitchd', 'switch-database'];
 export const hostsDirectory = '/run/openvswitch';
 
-/** The id of a daemon that the host's own services run. Not one of another network namespace, as test hosts see them. */
+/**
+ * Returns the PID of a daemon that the host's own services run. Ignores one in another network namespace, as on test hosts.
+ */
 export async function findHostDaemon(pidFile: string): Promise<number | undefined> {
   const pid = Number(await readText(pidFile));
   const [ours, its] = await Promise.all(
@@ -37,12 +39,12 @@ export async function findHostDaemon(pidFile: string): Promise<number | undefine
   return its !== undefined && its === ours ? pid : undefined;
 }
 
-/** Two cannot share the kernel's datapath, so the host's own is taken where it runs. */
+/** Two switches cannot share the kernel's datapath, so the host's own is used if it runs. */
 export async function findHostSwitch(tools: OvnTools, hasModule: boolean): Promise<Switch | undefined> {
   if ((await findDaemon(tools, 'vswitchd')) !== undefined) return undefined;
   const pid = await findHostDaemon(join(hostsDirectory, 'ovs-vswitchd.pid'));
   if (pid === undefined) return undefined;
-  // Debian's unit starts it also where the module is missing.
+  // Debian's unit starts the switch even if the kernel module is missing.
   const datapathType = hasModule ? 'system' : 'netdev';
   return describe(tools, { runDirectory: hostsDirectory, isHosts: true, datapathType, pid });
 }
@@ -99,13 +101,13 @@ function describe({ commands: runner }: OvnTools, facts: Omit<Switch, 'change' |
     change,
     async list(table, signal) {
       const columns = `--columns=external_ids${table === 'Open_vSwitch' ? '' : ',name'}`;
-      const { data } = JSON.parse(await change([[columns, 'list', table]], signal)) as Listing; // the tool's own form
+      const { data } = JSON.parse(await change([[columns, 'list', table]], signal)) as Listing; // the format is defined by ovs-vsctl
       return data.map(([[, marks], name = '']) => ({ name, marks: new Map(marks) }));
     },
   };
 }
 
-/** For `set`: quoted, since values hold colons and commas. */
+/** Formats external_ids for `set`. Values are quoted, because they contain colons and commas. */
 export function formatMarks(marks: Readonly<Record<string, string>>): readonly string[] {
   return Object.entries(marks).map(([key, value]) => `external_ids:${key}=${JSON.stringify(value)}`);
 }

@@ -32,7 +32,7 @@ export interface OvnAgentDeps extends AgentTools {
 interface Pass extends OvnAgentDeps {
   readonly cluster: Cluster;
   readonly member: Member;
-  /** Filled step by step, so that what was reached before a failure is told. */
+  /** Filled in step by step, so that the progress made before a failure is still reported. */
   readonly report: MemberStatusOvn;
 }
 
@@ -40,7 +40,7 @@ const settledMs = 5_000;
 const joiningMs = 500;
 const maintainEveryMs = 10 * 60_000;
 
-/** Runs this member's part of OVN while there is a network of that type, and says in the Member how it stands. */
+/** Runs this member's part of OVN while an OVN network exists, and reports its state in the Member. */
 export function createOvnAgent(deps: OvnAgentDeps): Reconcile {
   const { clock, clusters, members, memberName, networks, ovn } = deps;
   const maintenance = { dueMs: 0 };
@@ -69,7 +69,7 @@ export function createOvnAgent(deps: OvnAgentDeps): Reconcile {
       if (ovn.state.kind !== 'up') ovn.state = { kind: 'failed', message: pass.report.message };
     }
     if (describeState() !== before) deps.onChange();
-    // A look that fails says nothing against a chassis that forwards packets.
+    // These fields survive a failed reconcile, because the chassis may still be forwarding packets.
     const { chassis, datapath, tunnelAddress, uplinks, publicKey } = member.status?.ovn ?? {};
     await notify(
       deps,
@@ -80,7 +80,7 @@ export function createOvnAgent(deps: OvnAgentDeps): Reconcile {
   };
 }
 
-/** True while its databases are not part of the whole. */
+/** Returns true while this member's database servers have not joined their Raft clusters. */
 async function keep(pass: Pass, signal: AbortSignal): Promise<boolean> {
   const { cluster, member, memberName, ovn, report } = pass;
   await ovn.prepare();
@@ -100,7 +100,7 @@ async function keep(pass: Pass, signal: AbortSignal): Promise<boolean> {
     if (own === undefined || id === undefined || tls === undefined) await removeDatabases(ovn.tools, signal);
     else report.database = await reconcileDatabases(ovn.tools, { ...desired, id, own, tls }, signal);
   };
-  // Neither needs the other on this host.
+  // The databases and the chassis are independent on this host, so a failure here does not skip the chassis.
   const [served] = await Promise.allSettled([serve()]);
   const tunnelAddress = canonicalIp(member.spec.ovn?.tunnelAddress ?? address);
   const uplinks = listUplinks(pass.networks, memberName);
@@ -144,7 +144,7 @@ function listUplinks(networks: Informer<Network>, memberName: string): readonly 
   });
 }
 
-/** The certificate is the controllers' to write, and void with another key. */
+/** The controllers write the certificate. It is kept unless the key has changed, which invalidates it. */
 async function notify(
   deps: OvnAgentDeps,
   report: MemberStatusOvn | undefined,

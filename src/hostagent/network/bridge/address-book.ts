@@ -20,18 +20,18 @@ export interface Seat {
   readonly ipv6Addresses: readonly string[];
 }
 
-/** Addresses that DHCP has lent, by hardware address; also to others than instances of ours. */
+/** DHCP leases by MAC address, including those of clients that are not instances. */
 export type Leases = ReadonlyMap<string, string>;
 
 /**
- * Who has which addresses on one network of this host. Who came first keeps them, also when another reserves them
- * later. Nothing here waits, so that two who ask at the same time cannot get the same.
+ * The address assignments of one network on this host. The first holder keeps an address, even if another NIC
+ * reserves it later. All methods are synchronous, so that concurrent callers cannot get the same address.
  */
 export class AddressBook {
   readonly #seats = new Map<string, Seat>();
-  /** Of each hardware and IP address, the id of its holder. */
+  /** Maps each MAC and IP address to the ID of its holder. */
   readonly #holders = new Map<string, string>();
-  /** Ids of the hosts that are `isRefused`. */
+  /** The IDs of the hosts that have `isRefused`. */
   readonly #refused = new Set<string>();
 
   constructor(seats: Iterable<readonly [id: string, seat: Seat]>) {
@@ -42,7 +42,7 @@ export class AddressBook {
     return this.#seats.get(id);
   }
 
-  /** The id of an interface that has this host's MAC address although the cluster has refused it that. It has to give way. */
+  /** Returns the ID of a NIC that uses this host's MAC address although the cluster has refused it. That NIC must yield. */
   findUsurper({ hwaddr, isRefused }: NetworkHost): string | undefined {
     const holder = this.#holders.get(hwaddr.toLowerCase());
     return isRefused !== true && holder !== undefined && this.#refused.has(holder) ? holder : undefined;
@@ -53,7 +53,7 @@ export class AddressBook {
     else this.#refused.delete(id);
   }
 
-  /** Throws `InUse` when the host wants what is somebody else's, `NoSpace` when nothing is left to lend. */
+  /** Throws `InUse` if another NIC has a requested address, and `NoSpace` if no address is free. */
   take(spec: NetworkSpec, host: NetworkHost, leases: Leases): Seat {
     const hwaddr = host.hwaddr.toLowerCase();
     if (host.ipv6Address !== undefined) refuseForeignIpv6(spec, canonicalIp(host.ipv6Address));
@@ -99,7 +99,7 @@ export class AddressBook {
       return reserved;
     }
     if (spec.ipv4?.hasDhcp !== true) return undefined;
-    // What it has, or was lent before addresses were written down, stays: it may be running with it.
+    // The NIC keeps its assigned address, or a lease from before addresses were recorded, because it may be using it.
     const known = [this.#seats.get(host.id)?.ipv4Address, leases.get(host.hwaddr)];
     const free = known.find((address) => address !== undefined && this.#canLend(spec.ipv4, host.id, address));
     return free ?? this.#lend(spec, spec.ipv4, host.id, leases);
@@ -137,7 +137,7 @@ export function addressesOf({ hwaddr, ipv4Address, ipv6Addresses }: Seat): reado
   return [hwaddr, ...(ipv4Address === undefined ? [] : [ipv4Address]), ...ipv6Addresses];
 }
 
-/** Unless DHCPv6 hands out addresses, a NIC makes one for itself whatever is reserved for it. */
+/** Unless DHCPv6 assigns the addresses, a NIC also configures one by SLAAC, regardless of any reservation. */
 function listIpv6({ ipv6 }: NetworkSpec, hwaddr: string, reserved: string | undefined): readonly string[] {
   const isHandedOut = reserved !== undefined && ipv6?.isStateful === true;
   const found = [
@@ -147,7 +147,7 @@ function listIpv6({ ipv6 }: NetworkSpec, hwaddr: string, reserved: string | unde
   return [...new Set(found.filter((address) => address !== undefined))];
 }
 
-/** The NIC may send with what it reserves, and answer for it: nobody here holds those outside, or the link-local ones. */
+/** A NIC may use any address that it reserves, and ownership is not tracked outside the subnet or for link-local addresses. */
 function refuseForeignIpv6({ name, ipv6 }: NetworkSpec, address: string): void {
   const isLinkLocal = containsSubnet('fe80::/10', address);
   if (!isLinkLocal && (ipv6 === undefined || containsSubnet(ipv6.address, address))) return;

@@ -44,7 +44,7 @@ export interface BridgeDriverDeps {
   readonly portsDirectory: string;
 }
 
-/** A bridge of the kernel with its own subnet: nftables for address translation, dnsmasq for DHCP and DNS. */
+/** A Linux bridge with its own subnet, with nftables for NAT, and dnsmasq for DHCP and DNS. */
 export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
   const { commands, clock } = deps;
   const ports = createPortGuard(commands, deps.portsDirectory);
@@ -81,13 +81,13 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
     render: (spec) => renderBridge(spec, toolsOf(spec).directory),
     observe: (network, signal) => observe(toolsOf(network), network, signal),
     async apply(network, step, signal) {
-      // Release 0.2 left advertisements on for IPv4-only bridges, and a bridge that is as wanted is not configured again.
+      // Release 0.2 accepted router advertisements on IPv4-only bridges, and an up-to-date bridge is not configured again.
       if (step.action === 'guardPorts' && !secured.has(network.uid)) {
         await ignoreAdvertisements(commands, network.interface, signal);
         secured.add(network.uid);
       }
       const act = (): Promise<void> => apply(toolsOf(network), network, step, signal);
-      // An instance that starts and the network's own pass would write the files of one NIC at the same time.
+      // Serialized, because an instance's start and the network's reconcile could write one NIC's files at the same time.
       return step.action === 'putHost' ? turns.take(step.host.id, signal, act) : act();
     },
     async releaseNic(id, keeper, signal) {
@@ -120,7 +120,7 @@ interface BridgeTools {
   readonly policies: BridgePolicies;
   readonly ports: PortGuard;
   readonly routing: PortRoutes;
-  /** One for each network: who asks at the same time must see what the other got. */
+  /** There is one address book per network, so that concurrent callers see each other's assignments. */
   readonly openBook: () => Promise<AddressBook>;
   readonly closeBook: () => void;
 }
@@ -147,7 +147,7 @@ async function observe(
     ...Object.fromEntries(findTunnels(links, network)),
     [pieceIds.forwardIpv4]: forwardsIpv4 ? isForwarded : undefined,
     [pieceIds.forwardIpv6]: forwardsIpv6 ? isForwarded : undefined,
-    // One whose interface went away listens on nothing: it is restarted with it.
+    // A dnsmasq whose interface has disappeared listens on nothing, so it is restarted with the interface.
     [pieceIds.service]: service && (own === undefined ? 'deaf' : service),
   };
   return {
@@ -214,7 +214,7 @@ async function putPiece(
   }
 }
 
-/** Also of a network whose interface is gone: the rules are found by its name. */
+/** Works even if the network's interface is gone, because the rules are found by its name. */
 async function removePiece(
   { commands, dnsmasq }: BridgeTools,
   network: NetworkRef,
@@ -267,7 +267,7 @@ async function putHost(
   try {
     seat = book.take(spec, host, leases);
   } catch (error) {
-    // It goes on with the addresses that it has, but not with what it is no longer granted.
+    // The NIC keeps its current addresses, but loses the routes that it is no longer granted.
     if (seat !== undefined) await guard(seat, await routing.keep(id, wanted, signal));
     throw error;
   }
@@ -291,7 +291,7 @@ function namesOf({ dns, isJoined }: NetworkSpec, { name }: NetworkHost) {
   const domain = `${name?.namespace ?? ''}.${dns.domain}`;
   const qualify = (names: readonly string[]): string => names.map((one) => `${one}.${domain}`).join(' ');
   return {
-    // The names of a joined bridge are in its directory.
+    // A joined bridge gets its names from its `Directory` instead.
     name: name === undefined || isJoined === true ? undefined : qualify([name.name, ...(name.aliases ?? [])]),
     domains: [...(name === undefined ? [] : [domain]), ...(dns.search ?? [])],
   };
@@ -338,7 +338,7 @@ async function deleteNetwork(tools: BridgeTools, network: NetworkRef, signal: Ab
   }
   await tools.policies.remove(network, signal);
   tools.closeBook();
-  // The files go before the last piece: after that nobody would know that something is left.
+  // The files are removed before the last piece, because without any piece, leftovers would never be found.
   await tools.dnsmasq.stop(signal);
   await rm(tools.directory, { recursive: true, force: true });
   for (const id of [...pieces.keys()].toReversed()) await removePiece(tools, network, id, signal);

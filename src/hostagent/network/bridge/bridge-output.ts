@@ -10,9 +10,9 @@ export interface LinkSpec {
 }
 
 export interface LinkObservation extends LinkSpec {
-  /** The uid of the network that owns the interface. Absent if it is not ours. */
+  /** The UID of the network that owns the interface. Absent if Muster does not manage it. */
   readonly ownerUid?: string;
-  /** The link is up and in our bridges' interface group, which bridges of an earlier release are not. */
+  /** The link is up and in the device group of managed bridges. Bridges of an earlier release are not in that group. */
   readonly isUp: boolean;
 }
 
@@ -22,12 +22,12 @@ export function linkAlias(networkUid: string): string {
   return `${aliasPrefix}${networkUid}`;
 }
 
-/** Reads `ip -j -d addr show`. */
+/** Parses the output of `ip -j -d addr show`. */
 export function parseLinks(text: string): readonly Link[] {
-  return JSON.parse(text) as readonly Link[]; // iproute2's own form
+  return JSON.parse(text) as readonly Link[]; // the format is defined by iproute2
 }
 
-/** A bridge without a mark but with our hardware address is a creation cut off. */
+/** A bridge without an alias but with the network's MAC address is the result of an interrupted creation. */
 export function findBridge(
   links: readonly Link[],
   name: string,
@@ -59,10 +59,10 @@ interface NftList {
   readonly nftables?: readonly { readonly chain?: { readonly table?: string; readonly name?: string } }[];
 }
 
-/** Reads `nft -j list chains`: the digest in the name of the table's marker chain. */
+/** Parses `nft -j list chains`, and returns the digest in the name of the table's marker chain. */
 export function parseFirewallDigest(text: string, table: string): string | undefined {
   if (text.trim() === '') return undefined;
-  const { nftables = [] } = JSON.parse(text) as NftList; // nftables' own form
+  const { nftables = [] } = JSON.parse(text) as NftList; // the format is defined by nftables
   const chains = nftables.flatMap(({ chain }) => (chain?.table === table ? [chain.name ?? ''] : []));
   if (chains.length === 0) return undefined;
   return chains.find((name) => name.startsWith(digestChainPrefix))?.slice(digestChainPrefix.length) ?? '';

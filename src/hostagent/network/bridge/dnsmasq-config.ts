@@ -6,14 +6,14 @@ import type { Seat } from './address-book.ts';
 
 export const leasesFile = 'dnsmasq.leases';
 export const pidFile = 'dnsmasq.pid';
-/** Of each interface its addresses. */
+/** One file per NIC, with its addresses. */
 export const hostsDirectory = 'hosts';
-/** Of each interface its names. */
+/** One file per NIC, with its DNS names. */
 export const namesDirectory = 'names';
-/** Of each interface the domain in which it looks first: that of its namespace. */
+/** One file per NIC, with its search domains. The first is that of its namespace. */
 export const domainsDirectory = 'domains';
 
-/** Undefined when there is no address to serve. Nothing of the host's own set-up is read. */
+/** Returns undefined if the network has no subnet. dnsmasq reads none of the host's own configuration. */
 export function buildDnsmasqConfig(spec: NetworkSpec, directory: string): string | undefined {
   const { ipv4, ipv6, dns } = spec;
   if (ipv4 === undefined && ipv6 === undefined) return undefined;
@@ -27,23 +27,23 @@ export function buildDnsmasqConfig(spec: NetworkSpec, directory: string): string
     `dhcp-optsdir=${directory}/${domainsDirectory}`,
     `hostsdir=${directory}/${namesDirectory}`,
     'no-hosts',
-    'no-ping', // the only server of this subnet knows what it has lent; asking costs three seconds a lease
+    'no-ping', // the subnet's only DHCP server knows its leases, and a ping costs three seconds per lease
     'dhcp-authoritative',
     'dhcp-rapid-commit',
-    'dhcp-ignore-clid', // with an invented one for each request, an instance would be lent all addresses
+    'dhcp-ignore-clid', // with a new client ID in each request, an instance could lease all addresses
     'quiet-dhcp',
     'quiet-dhcp6',
     'quiet-ra',
     `domain=${dns.domain}`,
     `local=/${dns.domain}/`,
     'bogus-priv',
-    'dhcp-ignore-names', // an instance could tell another's
+    'dhcp-ignore-names', // an instance could claim another's name
     ...(ipv4?.hasDhcp === true ? ipv4Lines(ipv4) : []),
     ...(ipv6?.hasDhcp === true ? ipv6Lines(ipv6) : []),
-    // Also to who does not ask: larger frames would be lost without a word.
+    // Sent even to clients that do not request it, because larger frames would be dropped silently.
     ...(spec.mtu === 1_500 ? [] : [`dhcp-option-force=option:mtu,${spec.mtu}`]),
     ...(spec.rawDnsmasq ?? []),
-    // It listens on the addresses that there were at its start, and is restarted when this text changes.
+    // dnsmasq listens on the addresses that existed at its start. This comment makes it restart when they change.
     `# ${[spec.hwaddr, ipv4?.address, ipv4?.nodeAddress, ipv6?.address, ipv6?.nodeAddress].join(' ').trim()}`,
   ];
   return lines.map((line) => `${line}\n`).join('');
@@ -58,7 +58,7 @@ function ipv4Lines(ipv4: Ipv4Spec): readonly string[] {
     );
   }
   return [
-    // It lends nothing by itself: that could be an address which the cluster has given out on another member.
+    // Static only: a dynamic lease could be an address that the cluster has allocated on another member.
     `dhcp-range=${gateway},static,${mask},${dhcpExpirySeconds}`,
     `dhcp-option=option:router,${gateway}`,
     `dhcp-option=option:dns-server,${gateway}`,
@@ -67,7 +67,7 @@ function ipv4Lines(ipv4: Ipv4Spec): readonly string[] {
 
 function ipv6Lines({ address, isStateful }: Ipv6Spec): readonly string[] {
   const [prefix = '', bits = ''] = canonicalSubnet(address).split('/');
-  // NICs make addresses of their own only in a /64, and dnsmasq serves no larger subnet.
+  // SLAAC works only in a /64, and dnsmasq does not serve a larger subnet.
   if (Number(bits) < 64 || (bits !== '64' && isStateful !== true)) return [];
   return [
     'enable-ra',
@@ -91,7 +91,7 @@ function maskOf(cidr: string): string {
   return ipaddr.IPv4.subnetMaskFromPrefixLength(bits).toString();
 }
 
-/** What dnsmasq reads of one interface; it notices new files by itself. */
+/** Returns a NIC's dhcp-host line. dnsmasq detects new files by itself. */
 export function buildHostLine({ hwaddr, ipv4Address, ipv6Addresses }: Seat, tag?: string): string {
   const parts = [
     hwaddr,
@@ -102,7 +102,7 @@ export function buildHostLine({ hwaddr, ipv4Address, ipv6Addresses }: Seat, tag?
   return `${parts.join(',')}\n`;
 }
 
-/** The way back from `buildHostLine`; undefined for what is not of that form. */
+/** The inverse of `buildHostLine`. Returns undefined for a malformed line. */
 export function parseHostLine(line: string): Seat | undefined {
   const [hwaddr = '', ...parts] = line.trim().split(',');
   if (!/^([0-9a-f]{2}:){5}[0-9a-f]{2}$/.test(hwaddr)) return undefined;
@@ -116,7 +116,7 @@ export function buildNameLines({ ipv4Address, ipv6Addresses }: Seat, name: strin
   return addresses.map((address) => `${address} ${name}\n`).join('');
 }
 
-/** Reads the file of leases: when it ends, hardware address, address, name, client. */
+/** Parses the lease file, whose fields are the expiry, MAC address, IP address, name and client ID. */
 export function parseLeases(text: string): ReadonlyMap<string, string> {
   const lines = text.split('\n').map((line) => /^\d+ ((?:[0-9a-f]{2}:){5}[0-9a-f]{2}) ([\d.]+) /.exec(line));
   return new Map(

@@ -54,12 +54,12 @@ export interface HostEntry {
   readonly domains: readonly string[];
 }
 
-/** Addresses that the running dnsmasq still reserves for interfaces that are gone, one on each line. */
+/** Lists the addresses that the running dnsmasq still reserves for removed NICs, one per line. */
 const staleFile = 'dnsmasq.stale';
 const clusterNames = 'cluster';
 const staleMax = 1_000;
 const stopCheckMs = 5;
-const endingLimitMs = 2_000; // a process id that something else has by now must not be waited for
+const endingLimitMs = 2_000; // limits the wait if the PID has been reused
 
 export function createDnsmasqProcess(
   commands: CommandRunner,
@@ -128,7 +128,7 @@ export function createDnsmasqProcess(
     readLeases,
 
     async putNames(lines) {
-      // Not in a directory that has just gone with its network.
+      // The directory may have just been removed with its network, and must not be recreated.
       if (await isThere(join(directory, namesDirectory)))
         await putFile(pathIn(namesDirectory, clusterNames), lines);
     },
@@ -154,7 +154,7 @@ export function createDnsmasqProcess(
       const { hwaddr } = seat;
       const lent = (await readLeases()).get(hwaddr);
       if (lent !== undefined) {
-        // Where this fails, the lease runs out by itself: that is no reason for the network to fail.
+        // If this fails, the lease expires by itself, so the network does not fail.
         await commands
           .run({ program: 'dhcp_release', args: [bridge, lent, hwaddr] }, signal)
           .catch(() => signal.throwIfAborted());
@@ -164,7 +164,7 @@ export function createDnsmasqProcess(
         const [noted] = await Promise.allSettled([appendFile(stalePath, lines)]);
         for (const dir of [namesDirectory, domainsDirectory, hostsDirectory])
           await rm(pathIn(dir, id), { force: true });
-        // As on a full disk.
+        // If the addresses cannot be recorded, as on a full disk, dnsmasq is restarted now.
         if (noted.status === 'rejected') await refresh(signal);
       });
     },
@@ -195,7 +195,7 @@ async function putFile(path: string, text: string): Promise<'made' | 'replaced' 
   const before = await readText(path);
   if (before === text) return 'same';
   await mkdir(dirname(path), { recursive: true, mode: 0o755 });
-  // A draft of another name would be read as well, and never forgotten.
+  // dnsmasq ignores only names that end in "~". It would read any other temporary file, and never forget its entries.
   await writeFileAtomic(path, text, 0o644, `${path}~`);
   return before === '' ? 'made' : 'replaced';
 }
@@ -205,7 +205,7 @@ async function readPid(directory: string): Promise<number | undefined> {
   return Number.isSafeInteger(pid) && pid > 1 ? pid : undefined;
 }
 
-/** A process that ends gives up its memory first, and with that its command line; its sockets a moment later. */
+/** An exiting process releases its memory, and with it its command line, shortly before its sockets. */
 async function untilEnded(pid: number | undefined, clock: Clock, signal: AbortSignal): Promise<void> {
   if (pid === undefined) return;
   const isEnding = async (): Promise<boolean> =>

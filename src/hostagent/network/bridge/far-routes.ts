@@ -7,10 +7,10 @@ import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { FarRoute, NetworkRef } from '../driver.ts';
 import { routeProtocols } from '../route-protocols.ts';
 
-// Behind the route that an instance gets when it arrives here.
+// A lower priority than the route that an instance gets when it arrives here.
 const metric = 2_000;
 
-/** A file in the network's directory says which are set. Without it there are none, and no program has to look. */
+/** Sets the routes to subnets behind remote NICs. A file records them, so that no command runs if there are none. */
 export async function putFarRoutes(
   { commands, directory }: { readonly commands: CommandRunner; readonly directory: string },
   network: NetworkRef,
@@ -28,7 +28,7 @@ export async function putFarRoutes(
   const set = (text: string) =>
     commands.run({ program: 'ip', args: ['-force', '-batch', '-'], input: { kind: 'text', text } }, signal);
   if ((await readText(path)) === wanted) {
-    // The kernel drops them with the link's addresses.
+    // Set again, because the kernel drops them together with the link's addresses.
     if (wanted !== '') await set(wanted);
     return;
   }

@@ -18,7 +18,7 @@ export function buildFirewall(spec: NetworkSpec, digest: string): string {
       ...dropUnknownSenders(spec),
       `iifname ${name} udp dport { 53, 67, 547 } accept`,
       `iifname ${name} tcp dport 53 accept`,
-      // dnsmasq would tell its names to whoever can send to its address.
+      // dnsmasq would otherwise answer any client that can reach its address.
       ...listSubnets(spec).map(
         ([family, subnet]) =>
           `iifname != "lo" ${family} daddr ${setOf(ownAddresses(subnet))} meta l4proto { tcp, udp } th dport 53 drop`,
@@ -41,11 +41,11 @@ function forwardRules(spec: NetworkSpec): readonly string[] {
   ];
   const unrouted = listSubnets(spec).filter(([, subnet]) => subnet.isUnrouted === true);
   return [
-    // Where br_netfilter is loaded, what stays within the bridge comes by here too.
+    // If br_netfilter is loaded, traffic within the bridge also passes this hook.
     `iifname ${name} oifname ${name} accept`,
     ...dropUnknownSenders(spec),
     ...bothWays((side) => `${side}name ${setOf(directInterfaces(spec))} accept`),
-    // A forward or a proxy. It also has the kernel put fragments together before any rule looks at them.
+    // Accepts forwards and proxies. Using conntrack also makes the kernel reassemble fragments before any rule sees them.
     ...bothWays(() => 'ct status dnat accept'),
     ...(spec.isPrivate === true ? bothWays((side) => `${side}group ${bridgeGroup} reject`) : []),
     ...unrouted.flatMap(([family]) => bothWays(() => `meta protocol ${family} reject`)),
@@ -53,7 +53,7 @@ function forwardRules(spec: NetworkSpec): readonly string[] {
   ];
 }
 
-/** In a family that the network has no subnet of, NICs send with any address. That stays on their link. */
+/** In an address family without a subnet, NICs may use any source address, so that traffic must stay on the link. */
 function dropUnknownSenders({ interface: name, ipv4, ipv6 }: NetworkSpec): readonly string[] {
   return [
     ...(ipv4 === undefined ? [`iifname "${name}" meta protocol ip drop`] : []),
@@ -71,8 +71,8 @@ function natRules(spec: NetworkSpec): readonly string[] {
 }
 
 /**
- * Whoever can send a packet of the tunnel to a member is in the network. An instance of any network could: translated, what
- * it sends has the address of its member.
+ * Any sender of tunnel packets to a member can inject frames into the network. Without these rules, an instance
+ * on any network could, because after NAT its packets have its member's address.
  */
 function guardTunnel(
   tunnel: TunnelSpec | undefined,
@@ -87,7 +87,7 @@ function guardTunnel(
       ? []
       : [`${packets} ${family} saddr ${setOf(remotes)} ${family} daddr ${local} accept`];
   return {
-    // The kernel holds each GRE tunnel to its two ends by itself.
+    // The kernel itself restricts each GRE tunnel to its two endpoints.
     input: [fromInstances, ...(protocol === 'gre' ? [] : [...fromMembers, `${packets} drop`])],
     forward: remotes.length === 0 ? [] : [`${packets} ${family} daddr ${setOf(remotes)} drop`],
   };

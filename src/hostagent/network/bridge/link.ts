@@ -13,7 +13,7 @@ export function linkOf({ hwaddr, mtu, ipv4, ipv6, externalInterfaces }: NetworkS
   return { hwaddr, mtu, addresses: [ipv4, ipv6].flatMap(addressesIn), ports: externalInterfaces };
 }
 
-/** Beside an address of the member's own the gateway's stands alone, so that the host does not speak with it to others. */
+/** If the member has its own address, the gateway's gets a host prefix, so that it is not chosen as a source address. */
 function addressesIn(subnet: SubnetSpec | undefined): readonly string[] {
   if (subnet === undefined) return [];
   const { address, nodeAddress } = subnet;
@@ -23,14 +23,14 @@ function addressesIn(subnet: SubnetSpec | undefined): readonly string[] {
 }
 
 /**
- * The link as far as it is the network's to say, in one text. Ports of instances are not, nor what a person attached: of the
- * ports that there are, those count that the network has taken.
+ * Serializes the link properties that the network controls, for comparison. Only the ports that the network has
+ * added count, not those of instances or those that an operator attached.
  */
 export function describeLink({ hwaddr, mtu, addresses, ports }: LinkSpec): string {
   return [hwaddr, mtu, ...addresses.toSorted(), ...ports.toSorted()].join(' ');
 }
 
-/** By netlink: /sys may show the interfaces of another network namespace than ours. */
+/** Uses netlink, because /sys may show the interfaces of another network namespace. */
 export async function listLinks(commands: CommandRunner, signal: AbortSignal): Promise<readonly Link[]> {
   return parseLinks(
     await commands.run({ program: 'ip', args: ['-json', '-details', 'addr', 'show'] }, signal),
@@ -47,7 +47,7 @@ export function findLink(
 
 const maxMtu = 65_535;
 
-/** Makes the bridge, or makes it as wanted again. */
+/** Creates the bridge, or repairs it. */
 export async function putLink(
   commands: CommandRunner,
   network: NetworkSpec,
@@ -57,7 +57,7 @@ export async function putLink(
   if (found !== undefined && found.ownerUid !== network.uid) throw foreign(network);
   const wanted = linkOf(network);
   if (found === undefined) await widenNeighbourTable(commands, signal);
-  // With its own hardware address from the first moment: that is how a creation cut off is recognised.
+  // The MAC address is set at creation, because that is how an interrupted creation is recognized.
   const create = `link add dev ${network.interface} address ${networkHwaddr(network.uid)} type bridge`;
   const lines = [...(found === undefined ? [create] : []), ...configureLines(network, wanted, found)];
   const text = lines.map((line) => `${line}\n`).join('');
@@ -73,11 +73,11 @@ function configureLines(
   const staleAddresses = found.addresses.filter((address) => !addresses.includes(address));
   const stalePorts = found.ports.filter((port) => !ports.includes(port));
   return [
-    // The last first: the kernel takes the later ones of a subnet away with its first.
+    // In reverse order, because the kernel deletes a subnet's secondary addresses together with its primary.
     ...staleAddresses.toReversed().map((address) => `addr delete ${address} dev ${name}`),
-    // Its link-local address follows from the hardware address that it has when it comes up.
+    // The link-local address is derived from the MAC address that the bridge has when it comes up.
     ...(found.hwaddr === hwaddr ? [] : [`link set dev ${name} down`]),
-    // Linux lowers a bridge to the MTU of its smallest port, until the MTU has been changed by hand.
+    // Linux lowers a bridge's MTU to that of its smallest port, unless the MTU has been changed explicitly.
     `link set dev ${name} mtu ${mtu < maxMtu ? mtu + 1 : mtu - 1}`,
     `link set dev ${name} alias ${linkAlias(uid)} address ${hwaddr} mtu ${mtu} group ${bridgeGroup} up`,
     ...addresses.map((address) => `addr replace ${address} dev ${name}${flagsOf(address)}`),
@@ -86,7 +86,7 @@ function configureLines(
   ];
 }
 
-/** Without duplicate detection: dnsmasq cannot listen on an address that is still being checked. */
+/** Disables duplicate address detection, because dnsmasq cannot listen on a tentative address. */
 function flagsOf(address: string): string {
   if (!address.includes(':')) return '';
   return address.endsWith('/128') ? ' nodad preferred_lft 0' : ' nodad';

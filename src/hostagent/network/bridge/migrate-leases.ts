@@ -35,7 +35,7 @@ async function migrateNetwork(directory: string): Promise<void> {
     const address = leases.get(hwaddr.toLowerCase());
     if (address === undefined || taken.has(address) || rest.some((part) => isIPv4(part))) continue;
     taken.add(address);
-    // A dnsmasq that is still running ignores only drafts that end in "~".
+    // A dnsmasq that is still running ignores only temporary files that end in "~".
     await writeFileAtomic(path, `${[hwaddr, address, ...rest].join(',')}\n`, 0o644, `${path}~`);
   }
 }

@@ -3,7 +3,7 @@ import type { CommandRunner } from '../../exec/command.ts';
 const minEntries = 65_536;
 const limits = ['ipv4', 'ipv6'].map((family) => `/proc/sys/net/${family}/neigh/default/gc_thresh3`);
 
-// Only in the host's first network namespace are there such files, and some hosts let nobody write them.
+// These files exist only in the host's initial network namespace, and are read-only on some hosts.
 const script = `
 least=$1
 shift
@@ -14,9 +14,9 @@ done 2>/dev/null
 `;
 
 /**
- * The kernel has one table for the neighbours of all network namespaces, by default with 1,024 places. Some hundred
- * instances fill it, or one that looks for many addresses. Then the host itself finds nobody either: not even the other
- * members. A limit that is higher stays.
+ * Raises the size limit of the kernel's neighbor table, which all network namespaces share and which has 1,024
+ * entries by default. A few hundred instances, or one that scans many addresses, can fill it. The host then
+ * cannot reach any neighbor, including the other members. A higher limit is kept.
  */
 export async function widenNeighbourTable(
   commands: CommandRunner,

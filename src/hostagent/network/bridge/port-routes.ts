@@ -20,14 +20,17 @@ interface RoutedPort {
 
 interface Routed {
   readonly routes: readonly string[];
-  /** Why it has not got all that it wanted. */
+  /** Why the NIC did not get all the routes that it requested. */
   readonly refusal?: HostError | undefined;
 }
 
 const protocol = routeProtocols.behindNic;
 const suffix = '.routes';
 
-/** The subnets that this host routes to instances. Who came first keeps one, also over a reboot: each port has a file of its own. */
+/**
+ * The subnets that this host routes to instances. The first holder keeps a subnet, even across reboots: each
+ * port has a file.
+ */
 export class PortRoutes {
   readonly #commands: CommandRunner;
   readonly #directory: string;
@@ -48,7 +51,7 @@ export class PortRoutes {
     if ((await this.#read(id + suffix)).length > 0) await this.#inTurn(() => this.#hold(id, [], signal));
   }
 
-  /** Gives up those that are not among `wanted`, and answers the others. */
+  /** Releases the port's routes that are not in `wanted`, and returns the rest. */
   keep(id: string, wanted: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
     return this.#inTurn(async () => {
       const kept = (await this.#read(id + suffix)).filter((subnet) => wanted.includes(subnet));
@@ -87,7 +90,7 @@ export class PortRoutes {
     return { routes, refusal };
   }
 
-  /** Written down before they are set and forgotten after they are gone, so that none stays behind. */
+  /** Routes are recorded before they are added and dropped after they are removed, so that none is left behind. */
   async #hold(id: string, subnets: readonly string[], signal: AbortSignal): Promise<void> {
     const held = await this.#read(id + suffix);
     if (held.join() === subnets.join()) return;
@@ -100,14 +103,14 @@ export class PortRoutes {
     await (subnets.length === 0 ? rm(path) : writeFileAtomic(path, subnets.join('\n'), 0o600));
   }
 
-  /** By other ports, and by the host itself. Its default route is no subnet, and overlaps nothing. */
+  /** Returns the subnets that other ports or the host itself route. The default route overlaps nothing. */
   async #listTaken(id: string, signal: AbortSignal): Promise<readonly string[]> {
     const files = (await listDirectory(this.#directory)).filter(
       (file) => file.endsWith(suffix) && file !== id + suffix,
     );
     const ofPorts = await Promise.all(files.map((file) => this.#read(file)));
     const text = await this.#ip(['-json', '-Numeric', 'route', 'show', 'table', 'all'], signal);
-    const known = JSON.parse(text) as readonly { readonly dst?: string; readonly protocol?: string }[]; // iproute2's own form
+    const known = JSON.parse(text) as readonly { readonly dst?: string; readonly protocol?: string }[]; // the format is defined by iproute2
     return [
       ...ofPorts.flat(),
       ...known

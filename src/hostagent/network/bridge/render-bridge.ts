@@ -15,10 +15,10 @@ export const pieceIds = {
   service: 'service',
 } as const;
 
-/** What each family that is forwarded has for a text. */
+/** The text and digest of the forwarding piece of an address family. */
 export const isForwarded = 'on';
 
-/** The service listens on the interface, and forwarding and tunnels come after the rules that guard them. */
+/** The order matters: the service listens on the interface, and forwarding and tunnels follow the rules that guard them. */
 export function renderBridge(spec: NetworkSpec, directory: string): readonly Piece[] {
   const link = describeLink(linkOf(spec));
   const sign = (id: string, build: typeof buildFirewall): Piece => {

@@ -8,9 +8,9 @@ export function trunkTable(networkInterface: string): string {
 }
 
 /**
- * Every member is the gateway and DHCP server of its own instances, under one address. So on the ports that lead to other
- * members the host neither hears nor says anything in those roles. The bridge still passes such frames on, and learns from them
- * where an instance has gone.
+ * Every member is the gateway and DHCP server of its own instances, under one shared address. So on the ports
+ * that lead to other members, the host neither receives nor sends in those roles. The bridge still forwards such
+ * frames, and learns from them where an instance has moved.
  */
 export function buildTrunkRules(spec: NetworkSpec, digest: string): string {
   const trunks = spec.tunnel === undefined ? spec.externalInterfaces : [`${tunnelPrefix(spec)}*`];
@@ -32,7 +32,7 @@ export function buildTrunkRules(spec: NetworkSpec, digest: string): string {
     trunks.flatMap((trunk) =>
       matches.flatMap((match) => (match ? [`${side} "${trunk}" ${match} drop`] : [])),
     );
-  // In a full mesh each member hears every other by itself.
+  // In a full mesh, each member receives directly from every other, so frames are not relayed between tunnels.
   const looped = spec.tunnel?.protocol === 'gre' ? trunks.map((trunk) => `oifname "${trunk}"`) : [];
   return replaceTable(`bridge ${trunkTable(spec.interface)}`, {
     [digestChainPrefix + digest]: [],

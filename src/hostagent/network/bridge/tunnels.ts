@@ -4,20 +4,20 @@ import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { NetworkRef, NetworkSpec, Piece, TunnelSpec } from '../driver.ts';
 import type { Link } from '../list-links.ts';
 
-/** Begins the id of a piece that is a tunnel; the name of its interface follows. */
+/** The ID prefix of tunnel pieces. The interface name follows it. */
 export const tunnelPiece = 'tunnel/';
 
 const markPrefix = 'muster-tunnel:';
 const anybody = '00:00:00:00:00:00';
 
-/** The names of a network's tunnels begin with this, so that rules can name them all. */
+/** The common prefix of a network's tunnel names, so that one rule can match them all. */
 export function tunnelPrefix(network: Pick<NetworkRef, 'interface'>): string {
   return `mt${sha256Hex(network.interface).slice(0, 7)}`;
 }
 
 /**
- * Each as the lines for `ip` that make it, and behind an empty line those for `bridge`. VXLAN is one interface that sends to
- * all what it has not learnt the place of; GRE is one for each other member.
+ * Each piece's text is the `ip` batch that creates the tunnel, an empty line, and the `bridge` batch. VXLAN uses
+ * one interface, which floods unknown destinations to all members. GRE uses one interface per other member.
  */
 export function renderTunnels(network: NetworkSpec): readonly Piece[] {
   const { tunnel } = network;
@@ -27,7 +27,7 @@ export function renderTunnels(network: NetworkSpec): readonly Piece[] {
     const name = tunnelPrefix(network) + ending;
     const text = [
       `link add dev ${name} mtu ${network.mtu} type ${kind}`,
-      // It carries frames, and has nothing to say itself.
+      // The tunnel only carries frames, and needs no address of its own.
       `link set dev ${name} addrgenmode none master ${network.interface}`,
       '',
       ...floods.map((remote) => `fdb append ${anybody} dev ${name} dst ${remote}`),
@@ -41,11 +41,11 @@ export function renderTunnels(network: NetworkSpec): readonly Piece[] {
 
 function greKind({ id, local }: TunnelSpec, remote: string): string {
   const ends = `key ${id} local ${local} remote ${remote}`;
-  // The option that limits nesting would take eight bytes of each packet.
+  // The encapsulation limit option would take eight bytes of each packet.
   return local.includes(':') ? `ip6gretap ${ends} encaplimit none` : `gretap ${ends}`;
 }
 
-/** The digest of each, by the id of its piece. One that is half made, down or off its bridge has none that is wanted. */
+/** Returns each tunnel's digest by piece ID. A tunnel that is incomplete, down or off its bridge matches no wanted digest. */
 export function findTunnels(links: readonly Link[], network: NetworkRef): ReadonlyMap<string, string> {
   const own = links.filter(({ ifname }) => ifname.startsWith(tunnelPrefix(network)));
   return new Map(
@@ -56,7 +56,7 @@ export function findTunnels(links: readonly Link[], network: NetworkRef): Readon
   );
 }
 
-/** Made again at each change: that takes milliseconds, and what it had learnt of a member that is gone goes with it. */
+/** Recreates the tunnel on each change. That takes milliseconds, and drops the entries learned from a removed member. */
 export async function putTunnel(commands: CommandRunner, piece: Piece, signal: AbortSignal): Promise<void> {
   const name = piece.id.slice(tunnelPiece.length);
   const [links = '', floods = ''] = `${piece.text}\n`.split('\n\n');

@@ -9,7 +9,7 @@ type Subject = Pick<NetworkSpec, 'interface'> & {
 const dhcpPorts = { ipv4: 67, ipv6: 547 } as const;
 const dnsPort = 53;
 
-/** What the firewalls of others drop of a bridge's traffic, and what would help; undefined when nothing. */
+/** Describes which of a bridge's traffic other firewalls drop, and how to fix that. Returns undefined if they drop none. */
 export function describeObstacles(tables: readonly Table[], network: Subject): string | undefined {
   const said = tables.flatMap((table) => {
     const dropped = table.families
@@ -45,7 +45,7 @@ function advise(
     const remedy = `run: firewall-cmd --permanent --zone=trusted --change-interface=${link}; firewall-cmd --reload`;
     return { owner: 'firewalld', remedy };
   }
-  // Its chains stay, empty, when it is turned off.
+  // ufw's chains remain, empty, when it is disabled.
   if ([...chains].some(([name, { rules }]) => /^ufw6?-before-input$/.test(name) && rules.length > 0)) {
     const forward = ['in', 'out'].map((way) => `ufw route allow ${way} on ${link}`);
     return { owner: 'ufw', remedy: run([`ufw allow in on ${link}`], forward) };

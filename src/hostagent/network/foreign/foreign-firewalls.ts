@@ -6,17 +6,17 @@ import { parseForeignTables, parseNftTable } from './parse-nft.ts';
 import type { Table } from './ruleset.ts';
 import { describeObstacles } from './describe-obstacles.ts';
 
-/** Undefined when no firewall of others is in the way of that bridge, as far as can be told. */
+/** Returns undefined if no other firewall is found to block the bridge. */
 export type FindObstacles = (network: NetworkSpec, signal: AbortSignal) => Promise<string | undefined>;
 
-// A little less than the time between two looks at a network. Instances that come and go cost no reading.
+// The cache time: slightly less than a network's resync interval, so that instance changes do not cause more reads.
 const freshMs = 55_000;
 const legacy = [
   ['ip', 'ipv4'],
   ['ip6', 'ipv6'],
 ] as const;
 
-/** Only reads: the rules of others are never changed. */
+/** Only reads: the rules of other firewalls are never changed. */
 export function createObstacleFinder(commands: CommandRunner, clock: Clock): FindObstacles {
   let last: { readonly atMs: number; readonly tables: readonly Table[] } | undefined;
   return async (network, signal) => {
@@ -27,7 +27,7 @@ export function createObstacleFinder(commands: CommandRunner, clock: Clock): Fin
 }
 
 async function readTables(commands: CommandRunner, signal: AbortSignal): Promise<readonly Table[]> {
-  // It is advice: a table that has just gone, is too large or cannot be told in JSON fails no network.
+  // The result is only advice, so a table that has just disappeared, is too large or has no JSON form is skipped.
   async function read<T>(
     parse: (text: string) => T,
     program: string,
@@ -45,7 +45,7 @@ async function readTables(commands: CommandRunner, signal: AbortSignal): Promise
     const args = ['--json', '--terse', 'list', 'table', one.family, one.name];
     tables.push(...(await read((text) => parseNftTable(one, text), 'nft', ...args)));
   }
-  // Asking for a table would make it.
+  // Checks which legacy tables exist first, because listing a table would create it.
   const [inUse = ''] = await read(String, 'sh', '-c', 'grep -slx filter /proc/net/ip*_tables_names || true');
   for (const [prefix, family] of legacy.filter(([name]) => inUse.includes(`/${name}_tables`))) {
     const program = `${prefix}tables-legacy`;

@@ -15,7 +15,7 @@ const verdicts: ReadonlyMap<string, Verdict> = new Map([
   ['RETURN', 'return'],
 ]);
 
-/** Reads `iptables-legacy-save -t filter`, whose rules nft does not see. */
+/** Parses `iptables-legacy-save -t filter`, whose rules nft does not see. */
 export function parseIptables(iptables: string, family: 'ipv4' | 'ipv6', text: string): Table {
   const chains = new Map<string, Chain>();
   for (const line of text.split('\n')) {

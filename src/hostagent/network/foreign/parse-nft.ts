@@ -22,7 +22,7 @@ const families: ReadonlyMap<string, Table['families']> = new Map([
   ['ip6', ['ipv6']],
 ]);
 
-/** Reads `nft -j list chains`: tables that are not ours, and are asked about what instances send. */
+/** Parses `nft -j list chains`, and returns the tables of other firewalls that filter input or forwarded traffic. */
 export function parseForeignTables(text: string): readonly TableName[] {
   const names = listObjects(text, 'chain')
     .filter(({ hook, type }) => (hook === 'input' || hook === 'forward') && type === 'filter')
@@ -31,7 +31,7 @@ export function parseForeignTables(text: string): readonly TableName[] {
   return [...new Map(names.map((one) => [`${one.family} ${one.name}`, one])).values()];
 }
 
-/** Reads `nft -j list table`. */
+/** Parses `nft -j list table`. */
 export function parseNftTable({ family, name }: TableName, text: string): Table {
   const chains = new Map<string, Chain>(
     listObjects(text, 'chain').map(({ name: chain, hook, policy }) => [
@@ -77,7 +77,7 @@ function isOpaque({ limit, xt }: Json): boolean {
 
 function matches({ op, left, right }: Json, packet: Packet): boolean | undefined {
   const value = valueOf(left, packet);
-  // What a named set holds is not read.
+  // The contents of named sets are not read.
   if (value === undefined || (typeof right === 'string' && right.startsWith('@'))) return undefined;
   return op === '!=' ? !isAmong(value, right) : (op === '==' || op === 'in') && isAmong(value, right);
 }

@@ -8,7 +8,7 @@ export interface Packet {
 
 export type Verdict = 'accept' | 'drop' | 'return' | { readonly chain: string; readonly isGoto: boolean };
 
-/** Undefined where it does not match, and where it decides nothing. */
+/** Returns undefined if the rule does not match, or has no verdict. */
 export type Rule = (packet: Packet) => Verdict | undefined;
 
 export interface Chain {
@@ -27,12 +27,14 @@ export interface Table {
   readonly chains: ReadonlyMap<string, Chain>;
 }
 
-/** Stands for the way out, whatever that is called on this host. */
+/** A placeholder for the outgoing interface, whatever its name is on this host. */
 export const elsewhere = ' ';
 
-/** The base chain that drops it. What one accepts another may drop still, which is why our own rules do not help. */
+/**
+ * Returns the base chain that drops the packet. An accept in one chain does not bind another, so Muster's rules cannot help.
+ */
 export function findDropping({ chains }: Table, packet: Packet): string | undefined {
-  // Each chain once: a packet is the same at each visit, and jumps can branch without end.
+  // Each chain is evaluated once, because the packet does not change, and jumps can branch without limit.
   const known = new Map<string, 'accept' | 'drop' | undefined>();
   function walk(name: string): 'accept' | 'drop' | undefined {
     if (known.has(name)) return known.get(name);
@@ -51,7 +53,10 @@ export function findDropping({ chains }: Table, packet: Packet): string | undefi
   return [...chains].find(drops)?.[0];
 }
 
-/** Of a rule that may or may not match. It is passed over, unless it spares the packet the rest of a chain that drops odd ones. */
+/**
+ * Skips a rule that may or may not match, unless it is a `return`, which exempts the packet from a chain that
+ * drops odd ones.
+ */
 export function ifSure(isSure: boolean, verdict: Verdict): Verdict | undefined {
   return isSure || verdict === 'return' ? verdict : undefined;
 }

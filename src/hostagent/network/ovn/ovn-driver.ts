@@ -23,7 +23,7 @@ export interface OvnDriverDeps {
   readonly portsDirectory: string;
 }
 
-/** The network itself is in OVN's databases. A host has only ports of it, on the chassis that all such networks share. */
+/** The network itself is in OVN's databases. A host has only its ports, on the chassis that all OVN networks share. */
 export function createOvnDriver(deps: OvnDriverDeps): NetworkDriver {
   const { ovn } = deps;
   const ports = new OvnPorts(deps);
@@ -76,14 +76,14 @@ interface AddedPort {
   readonly end: string;
   readonly logicalPort: string;
   readonly mtu: number;
-  /** Of its rules. */
+  /** The digest of the port's rules. */
   readonly digest: string;
 }
 
 class OvnPorts {
   readonly #deps: OvnDriverDeps;
   readonly #guard;
-  /** The logical port of each that this process has given to the switch: most passes then start no command for it. */
+  /** The ports that this process has added to the switch, so that most reconciles run no command for them. */
   readonly #added = new Map<string, AddedPort>();
 
   constructor(deps: OvnDriverDeps) {
@@ -115,7 +115,7 @@ class OvnPorts {
     this.#added.set(id, port);
   }
 
-  /** After somebody has flushed the host's rules, or the switch has made its interfaces again. */
+  /** Restores the ports after the host's rules were flushed, or the switch has recreated its interfaces. */
   async repair(ids: readonly string[], signal: AbortSignal): Promise<void> {
     if (ids.length === 0) return;
     const { ovn, portsDirectory } = this.#deps;
@@ -133,13 +133,13 @@ class OvnPorts {
         await loadRules(commands, await readText(join(portsDirectory, id)), signal);
         await commands.run(portScriptCommand(portsDirectory, id), signal);
       } catch (error) {
-        // It may have gone with its instance in the meantime.
+        // The interface may have disappeared with its instance in the meantime.
         if ((await listLinks(commands, signal)).has(id)) throw error;
       }
     }
   }
 
-  /** Waits, without a word, while the instance's interface is there. */
+  /** Does nothing while the instance's interface still exists. */
   async remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<void> {
     const { ovn, portsDirectory } = this.#deps;
     const vswitch = (await isThere(ovn.tools.directory)) ? await this.#openSwitch(signal) : undefined;
@@ -148,7 +148,7 @@ class OvnPorts {
       [['--if-exists', 'get', 'Interface', end, 'external_ids:iface-id']],
       signal,
     );
-    // A NIC that has gone over to another network keeps its name, and all that is called after it.
+    // A NIC that has moved to another network keeps its name, and so do its port and files.
     const isOthers = (found ?? '').trim() !== '' && found?.includes(logicalPortName(network, id)) !== true;
     if (!isOthers) {
       const isSpliced = (await readText(join(portsDirectory, id))).includes(receivingChain);
@@ -161,7 +161,7 @@ class OvnPorts {
     await rm(join(this.directoryOf(network), id), { force: true });
   }
 
-  /** The switch takes an interface whenever one of that name appears. */
+  /** The switch attaches an interface with this name whenever one appears. */
   async #add(id: string, { end, logicalPort, mtu }: AddedPort, signal: AbortSignal): Promise<void> {
     const own = end === id ? [] : ['type=internal', `mtu_request=${mtu}`];
     const settings = [...own, ...formatMarks({ 'iface-id': logicalPort })];

@@ -6,8 +6,8 @@ import { limitLines, portTable } from '../port-rules.ts';
 const families = ['ip', 'ip6'];
 
 /**
- * What OVN lets through whatever its port security and its ACLs say: the words of a router or a DHCP server, and in some
- * releases anything that comes from the port of DNS. That gets in only from where the instance has just sent a question.
+ * Blocks traffic that OVN allows regardless of port security and ACLs: router and DHCP server messages and, in some
+ * releases, anything from UDP port 53. Such packets are accepted only from a server that the instance has just queried.
  */
 const guardLines = {
   sets: families.map(
@@ -22,17 +22,19 @@ const guardLines = {
   received: families.map((ip) => `udp sport 53 ${ip} saddr . udp dport != @asked_${ip} drop`),
 };
 
-/** The NIC's port of the switch. In userspace that is an interface of the switch's own (ADR 136). */
+/**
+ * Returns the NIC's port on the switch. With the userspace datapath, that is an internal interface of the switch (ADR 136).
+ */
 export function switchEndOf(id: string, { datapathType }: Pick<Switch, 'datapathType'>): string {
   return datapathType === 'system' ? id : `mo${id.slice(2)}`;
 }
 
-/** Tells the rules of a NIC on OVN from those that it has on another network. */
+/** Distinguishes the rules of a NIC on OVN from those that it has on another network. */
 export const receivingChain = 'from_ovn';
 
 /**
- * What the instance may send is OVN's to say; how much is said here, as on a bridge. Where the NIC is not itself the port,
- * every frame is handed from one to the other before the host sees it.
+ * OVN filters what the instance may send, and these rules limit its rate, as on a bridge. If the NIC is not
+ * itself the switch port, every frame is forwarded between the two before the host's stack sees it.
  */
 export function buildSplice(
   { id, egressRate, ingressRate, isBarred, isUnfiltered }: NetworkHost,

@@ -34,7 +34,7 @@ const unserved: Readonly<Record<ParentType, readonly Field[]>> = {
   routed: [...ofBridges, 'vlan'],
 };
 
-/** Undefined on a network without a parent. */
+/** Returns undefined on a network without a parent. */
 export function describeNic(desired: DesiredNic, network: Network): ParentNic | undefined {
   const { spec } = network;
   const { type, unfilteredInstances = [] } = spec;
@@ -57,7 +57,7 @@ export function describeNic(desired: DesiredNic, network: Network): ParentNic | 
   };
 }
 
-/** What the definition of an instance has of all that. Empty for a NIC on another network. */
+/** Returns the parent-related fields of a NIC in the instance's definition. Empty for a NIC on another type of network. */
 export function wireToParent(
   { nic, ipv4Address, ipv6Address }: NetworkHost,
   parent: string | undefined,
@@ -106,7 +106,7 @@ function describeUnroutable(nic: InstanceDeviceNic): string | undefined {
   return undefined;
 }
 
-/** A tag leads into another segment, and a routed address takes from the member what it has sent elsewhere. */
+/** VLANs and routed addresses need a grant: a tag leads into another segment, and a route diverts the member's own traffic. */
 function describeDenied(
   { instance, nic, denied }: DesiredNic,
   type: ParentType,

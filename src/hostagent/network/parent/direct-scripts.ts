@@ -1,11 +1,11 @@
 import { begin, requireParent, stack, type Lines, type Wiring } from './script-parts.ts';
 
-/** Sets `$found` to what the interface is called in the container now: root there may have renamed it. */
+/** Sets `$found` to the interface's current name in the container, whose root may have renamed it. */
 const findInside: Lines = [
   `found=\${net:+$(nsenter "--net=$net" ip -o link show | awk -v at="$index:" -v id="$id" '{ sub(/(@.*|:)$/, "", $2) } $1 == at || $2 == id { print $2; exit }')}`,
 ];
 
-/** The interface is in the container under the name `$id`. */
+/** Configures the interface, which must be in the container under the name `$id`. */
 function finish({ nic: { mtu, queueLength } }: Wiring, hwaddr?: string): Lines {
   const settings = [
     ...(hwaddr === undefined ? [] : [`address ${hwaddr}`]),
@@ -19,7 +19,7 @@ function finish({ nic: { mtu, queueLength } }: Wiring, hwaddr?: string): Lines {
   ];
 }
 
-/** An interface that is made for the container, and deleted after it. */
+/** Wires an interface that is created for the container, and deleted when it stops. */
 export function wireStacked(wiring: Wiring, kind: 'ipvlan' | 'macvlan' | 'vlan'): Lines {
   const lower = stack(kind === 'vlan' ? { ...wiring, nic: { ...wiring.nic, vlan: undefined } } : wiring);
   const mode = { ipvlan: 'mode l2 bridge', macvlan: 'mode bridge', vlan: `id ${wiring.nic.vlan ?? 0}` }[kind];
@@ -36,8 +36,8 @@ export function wireStacked(wiring: Wiring, kind: 'ipvlan' | 'macvlan' | 'vlan')
 }
 
 /**
- * The parent itself. All that it is called and set to is the container's to change, and the kernel hands it back under any name
- * when it could not be taken out in time: hardware is known again by its place in /sys.
+ * Moves the parent itself into the container, which can change its name and all its settings. If it is not taken
+ * out in time, the kernel returns it under an arbitrary name, so the hardware is recognized by its path in /sys.
  */
 export function wirePhysical(wiring: Wiring): Lines {
   const undo = [
@@ -47,7 +47,7 @@ export function wirePhysical(wiring: Wiring): Lines {
     'if [ -z "$device" ]; then ! ip link show dev "$id" >/dev/null 2>&1 || back=$id',
     'else',
     '  for one in "$device"/net/*; do [ "$(cat "$one/dev_port" 2>/dev/null)" != "$port" ] || back=${one##*/}; done',
-    // What was taken out is something that the container has made in its place.
+    // Otherwise the interface that was taken out is a decoy that the container created in its place.
     '  [ "$back" = "$id" ] || ip link delete dev "$id" 2>/dev/null || true',
     '  [ -n "$back" ] || [ ! -d "$device" ] || { echo "$parent has not come back from the container yet" >&2; exit 1; }',
     'fi',

@@ -6,7 +6,7 @@ const protocol = routeProtocols.routedNic;
 const gateways = { ipv4: '169.254.0.1', ipv6: 'fe80::1' } as const;
 const answerSeconds = 0.3;
 
-/** A bridge takes the smallest address and size of its ports for its own: this port changes neither. */
+/** A bridge adopts the lowest MAC address and MTU of its ports, so this port is set up to change neither. */
 export function wireToBridge(wiring: Wiring): Lines {
   const { vlan, taggedVlans = [], isIsolated } = wiring.nic;
   const hasVlans = vlan !== undefined || taggedVlans.length > 0;
@@ -30,13 +30,13 @@ export function wireToBridge(wiring: Wiring): Lines {
   ];
 }
 
-/** The macvlan of a NIC that has an end on the host, and the table that joins the two. */
+/** Returns the names of the macvlan of a NIC with a host-side interface, and of the table that joins the two. */
 export function relayOf(id: string): { readonly link: string; readonly table: string } {
   const link = `mm${id.slice(2)}`;
   return { link, table: `muster.${link}` };
 }
 
-/** The macvlan stays on the host, where the instance cannot change it, and gets what has passed the rules of the port. */
+/** The macvlan stays on the host, where the instance cannot change it, and receives only frames that pass the port's rules. */
 export function wireToMacvlan(wiring: Wiring): Lines {
   const { id, hwaddr } = wiring.host;
   const { link, table } = relayOf(id);
@@ -63,7 +63,7 @@ export function wireToMacvlan(wiring: Wiring): Lines {
   ];
 }
 
-/** The member is the NIC's gateway, and answers for its addresses on the parent. Routes go with the host's end. */
+/** The member is the NIC's gateway, and proxies ARP and NDP for it on the parent. The routes disappear with the interface. */
 export function wireRouted(wiring: Wiring): Lines {
   const { host, parent } = wiring;
   const own = [host.ipv4Address, host.ipv6Address].filter((address) => address !== undefined);
@@ -82,7 +82,7 @@ export function wireRouted(wiring: Wiring): Lines {
     ...probe(proxied),
     'note',
     '[ ! -d "/proc/sys/net/ipv6/conf/$id" ] || echo 0 >"/proc/sys/net/ipv6/conf/$id/accept_ra"',
-    // Private networks keep out what comes from that group.
+    // Private networks reject traffic from this group.
     `ip link set dev "$id" group ${bridgeGroup} up`,
     ...own.flatMap((address) => route(address, host.routes ?? [])),
     ...proxied.flatMap((address) => [
@@ -92,7 +92,7 @@ export function wireRouted(wiring: Wiring): Lines {
   ];
 }
 
-/** The kernel asks, as before a first packet. */
+/** Detects duplicate addresses, by making the kernel resolve each one as it would before a first packet. */
 function probe(addresses: Lines): Lines {
   if (addresses.length === 0) return [];
   return [
@@ -123,7 +123,7 @@ function route(address: string, routes: Lines): Lines {
       ]),
     'if [ -n "$pid" ]; then',
     `  inside ip addr replace ${address}/${bits} dev "$name"${flag}`,
-    // Another of its NICs may be its way out.
+    // Another NIC may already provide the default route.
     `  [ -n "$(inside ip ${family} route show default)" ] || inside ip ${family} route add default via ${gateway} dev "$name" onlink`,
     'fi',
   ];

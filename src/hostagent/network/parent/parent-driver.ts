@@ -27,13 +27,13 @@ export interface ParentDriverDeps {
 
 const pieceIds = {
   owner: 'owner',
-  /** Followed by its name. */
+  /** Followed by the parent's name. */
   parent: `${hostPiece}parent/`,
 } as const;
 const isThere = 'there';
 const isBridge = 'bridge';
 
-/** Such a network is next to nothing on the host: it is its NICs that are put on the parent, each by a script of its own. */
+/** These networks have almost no state on the host. Each NIC is attached to the parent by its own script. */
 export function createParentDrivers(deps: ParentDriverDeps): Partial<Record<ParentType, NetworkDriver>> {
   return Object.fromEntries(parentTypes.map((type) => [type, createParentDriver(type, deps)]));
 }
@@ -44,7 +44,7 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
   const ownerOf = (network: NetworkRef): string => join(directoryOf(network), 'owner');
   const nics = new ParentNics(type, deps);
 
-  /** As last seen. A family is turned on for the first NIC that has it, and stays on. */
+  /** The last observed forwarding state. A family is enabled for the first NIC that uses it, and stays enabled. */
   const forwards = { ipv4: false, ipv6: false };
 
   async function forwardFor(host: NetworkHost, signal: AbortSignal): Promise<void> {
@@ -57,7 +57,7 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
 
   async function observe(network: NetworkRef, signal: AbortSignal): Promise<NetworkObservation> {
     const ownerUid = await readText(ownerOf(network));
-    // Before the links: a parent is noted before it is lent, and forgotten after it is back.
+    // Read before the links, because a parent is recorded before it enters a container, and dropped after it is back.
     const lent = await nics.listLent(network);
     const links = await listLinks(commands, signal);
     const pieces = new Map<string, string>(ownerUid === '' ? [] : [[pieceIds.owner, ownerUid]]);

@@ -30,7 +30,7 @@ interface Deps {
   readonly portsDirectory: string;
 }
 
-/** The NICs of the networks of one type: their rules and scripts, and what those have left on the host. */
+/** Manages the NICs of one network type: their rules, their scripts, and whatever those leave on the host. */
 export class ParentNics {
   readonly #type: ParentType;
   readonly #deps: Deps;
@@ -46,14 +46,14 @@ export class ParentNics {
     return listDirectory(this.#directoryOf(network));
   }
 
-  /** Parents that are in containers. */
+  /** Returns the parent interfaces that are currently inside containers. */
   async listLent(network: NetworkRef): Promise<readonly string[]> {
     if (this.#type !== 'physical') return [];
     const undos = await Promise.all((await this.list(network)).map((id) => this.#readUndo(id)));
     return undos.flatMap((undo) => valueIn(undo, 'parent') ?? []);
   }
 
-  /** Writes files and no more: a NIC that cannot be had fails its own instance, when it is plugged. */
+  /** Only writes files. A NIC that cannot be attached fails only its own instance, when its script runs. */
   async put(network: NetworkSpec, host: NetworkHost, signal: AbortSignal): Promise<void> {
     const { portsDirectory } = this.#deps;
     const { id, nic } = host;
@@ -68,7 +68,7 @@ export class ParentNics {
     await putPortScript(portsDirectory, id, [markOf(network), ...(refusal ?? wire(this.#type, wiring))]);
   }
 
-  /** Takes back what instances that have ended still hold, and gives those that run what the host has lost. */
+  /** Reclaims what exited instances still hold, and restores what the host has lost for running ones. */
   async repair(network: NetworkRef, ids: readonly string[], signal: AbortSignal): Promise<void> {
     const { commands, portsDirectory } = this.#deps;
     await this.#guard.enforce(ids, signal);
@@ -96,7 +96,7 @@ export class ParentNics {
       .catch(ignoreFailure);
   }
 
-  /** Waits, without a word, while an instance has it. */
+  /** Does nothing while an instance still uses the NIC. */
   async remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<void> {
     const script = portScriptOf(this.#deps.portsDirectory, id);
     if ((await isAnothers(script, network)) || (await this.#clear(network, id, signal)))
@@ -114,7 +114,7 @@ export class ParentNics {
     return true;
   }
 
-  /** False while a parent has not come back: that is tried again, and keeps no other NIC waiting. */
+  /** Returns false while a parent has not come back. That is retried, and does not block other NICs. */
   async #undo(id: string, signal: AbortSignal): Promise<boolean> {
     const { commands, portsDirectory } = this.#deps;
     const { program, args } = portUndoCommand(portsDirectory, id);
@@ -146,7 +146,7 @@ function wire(type: ParentType, wiring: Wiring): Lines {
   }
 }
 
-/** Nobody here knows whose addresses are whose on a parent, unless the NIC names its own. */
+/** Address ownership on a parent is unknown, so a NIC's IP addresses are restricted only if it specifies them. */
 function buildRules(type: ParentType, host: NetworkHost): RenderedText {
   const { id, hwaddr, ipv4Address, ipv6Address, routes = [], nic } = host;
   const link = { hwaddr, linkLocal: linkLocalAddress(hwaddr) };
@@ -157,14 +157,14 @@ function buildRules(type: ParentType, host: NetworkHost): RenderedText {
   return buildPortRules(id, { ...link, ipv4: own(ipv4Address), ipv6: own(ipv6Address), routes }, host);
 }
 
-/** A container's NIC for as long as its first process is there, a machine's for as long as its tap is. */
+/** A container's NIC is in use while its first process exists, and a VM's while its tap exists. */
 async function isInUse(undo: string, hasHostEnd: boolean): Promise<boolean> {
   const pid = valueIn(undo, 'pid');
   if (pid === undefined) return hasHostEnd;
   return (await readlink(`/proc/${pid}/ns/net`).catch(() => '')) === valueIn(undo, 'space');
 }
 
-/** Those that it would delete are those that it has made. */
+/** Derives the proxy entries that the script has added from those that its undo script would delete. */
 function listProxies(undo: string): readonly string[] {
   const parent = valueIn(undo, 'parent') ?? '';
   return [...undo.matchAll(/^ip neigh delete proxy (\S+)/gm)].map(
@@ -176,7 +176,7 @@ function valueIn(undo: string, variable: string): string | undefined {
   return new RegExp(`^${variable}="(.+)"$`, 'm').exec(undo)?.[1];
 }
 
-/** It costs that NIC alone, and is tried again with the next pass. */
+/** A failure affects only that NIC, and is retried in the next reconcile. */
 function ignoreFailure(error: unknown): void {
   if (!isHostError(error, 'CommandFailed')) throw error;
 }

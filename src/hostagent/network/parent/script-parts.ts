@@ -15,13 +15,13 @@ export interface Wiring {
   readonly undoPath: string;
 }
 
-/** Second argument of a script that undoes: the instance may have been started again since anybody looked. */
+/** An undo script's second argument: undo only if the instance has exited, as it may have restarted since the last check. */
 export const ifEnded = 'if-ended';
 
 /**
- * What every script begins with. It has `$id`, `$parent`, `$name` and `$pid`, and `inside` runs a command in the container's network.
- * `note` writes the script that undoes it: with the values that `remembered` have then, so that a later change of the network does
- * not reach it. It is called before anything is done. What a boot of the host before this one has done is gone by itself.
+ * Returns the prologue of every script. It defines `$id`, `$parent`, `$name` and `$pid`, and `inside`, which runs a command
+ * in the container's network namespace. `note` writes the undo script with the current values of `remembered`, so that a
+ * later change of the network does not affect it. Call `note` before any change. Changes from before a reboot need no undo.
  */
 export function begin({ host, nic, parent, undoPath }: Wiring, undo: Lines, remembered: Lines = []): Lines {
   const kept = ['id', 'parent', 'pid', 'space', 'boot', 'undo', ...remembered];
@@ -47,7 +47,7 @@ export function begin({ host, nic, parent, undoPath }: Wiring, undo: Lines, reme
     'UNDO',
     '  } >"$undo~" && mv "$undo~" "$undo"',
     '}',
-    // Without a pid, on a container's NIC, it is run to fix what is there.
+    // If the script runs for a container's NIC without a PID, it is repairing an existing attachment.
     'if [ -e "$undo" ]; then',
     `  [ -n "$pid" ] || eval "$(grep -E '^(pid|space)=' "$undo")"`,
     '  sh "$undo"',
@@ -60,12 +60,15 @@ export const requireParent: Lines = [
   'mtu=${link#* mtu }; mtu=${mtu%% *}',
 ];
 
-/** Of the interface on the parent that NICs of one VLAN share. The kernel allows only one. */
+/** Returns the name of the VLAN interface that all NICs of one VLAN share. The kernel allows only one per parent and VLAN. */
 function vlanNameOf(parent: string, vlan: number): string {
   return `ml${sha256Hex(`${parent}\n${vlan}`).slice(0, 12)}`;
 }
 
-/** Sets `$lower` to what a NIC is stacked on. A VLAN interface that the host has is used; ours goes with its last NIC. */
+/**
+ * Sets `$lower` to the NIC's lower interface. An existing VLAN interface is reused; Muster's own is deleted with
+ * its last NIC.
+ */
 export function stack({ nic: { vlan }, parent, undoPath }: Wiring): {
   readonly up: Lines;
   readonly undo: Lines;
@@ -95,7 +98,7 @@ export function stack({ nic: { vlan }, parent, undoPath }: Wiring): {
   };
 }
 
-/** The host is not to speak or answer on an interface that only carries the frames of instances. A larger MTU may undo it. */
+/** Keeps the host from sending or replying on an interface that only carries instances' frames. A larger MTU may undo this. */
 export function silence(link: string): Lines {
   return [
     `[ ! -d "/proc/sys/net/ipv6/conf/${link}" ] || echo 1 >"/proc/sys/net/ipv6/conf/${link}/disable_ipv6"`,
@@ -104,7 +107,7 @@ export function silence(link: string): Lines {
   ];
 }
 
-/** A NIC that names no size gets the parent's. A machine is told only one that the NIC or the network names. */
+/** A NIC without an MTU inherits the parent's. A VM learns the MTU only if the NIC or the network sets one. */
 export function inheritMtu({ nic }: Wiring): Lines {
   return nic.mtu === undefined ? ['[ -z "$1" ] || inside ip link set dev "$name" mtu "$mtu"'] : [];
 }

@@ -1,7 +1,7 @@
 import type { SimNetwork, SimStore } from '../../sim/sim-state.ts';
 import type { NetworkDriver, NetworkObservation, NetworkStep } from '../driver.ts';
 
-/** Bridges on paper: what is rendered is the real thing, what is applied is remembered. */
+/** Simulated bridges: the rendering is real, and applied steps are only recorded. */
 export function createSimNetworkDriver(store: SimStore, render: NetworkDriver['render']): NetworkDriver {
   return {
     type: 'bridge',

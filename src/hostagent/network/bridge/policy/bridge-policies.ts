@@ -36,8 +36,8 @@ interface Memory {
 }
 
 /**
- * The ACLs and forwards of one bridge. A file is there as long as rules may be: a bridge without it costs no program. It
- * says whose each NIC is, so that one stays guarded while it has its interface, whatever the API or this process knows.
+ * The ACLs and forwards of one bridge. A file exists as long as rules may be loaded, so a bridge without it runs no command.
+ * The file records each NIC's owner, so that a NIC stays guarded while its interface exists, even if the API has lost it.
  */
 export class BridgePolicies {
   readonly #commands: CommandRunner;
@@ -66,12 +66,12 @@ export class BridgePolicies {
     this.#nics.delete(id);
   }
 
-  /** Undefined until the NICs of an earlier process have been read. */
+  /** Returns undefined until the NICs that an earlier process recorded have been read. */
   listOwners(): readonly NicOwner[] | undefined {
     return this.#isRecalled ? [...this.#nics.values()] : undefined;
   }
 
-  /** Asks for the plan when it is its turn: a later call never puts older rules. */
+  /** The plan is computed under the lock, so that a later call never loads older rules. */
   put(
     network: NetworkSpec,
     book: Pick<AddressBook, 'get'>,
@@ -89,7 +89,7 @@ export class BridgePolicies {
     });
   }
 
-  /** For the NICs of now. Before the first `put` the network's pass is still to come. */
+  /** Repeats the last `put` for the current NICs. Before the first `put`, the network's reconcile is still to come. */
   async putAgain(signal: AbortSignal): Promise<void> {
     await this.#last?.(signal);
   }
@@ -136,9 +136,9 @@ export class BridgePolicies {
       cards: Object.fromEntries([...this.#nics].filter(([id]) => seated.has(id))),
       flows,
     } satisfies Memory);
-    // The first has to be there before any rule is. Later a full disk must not keep a rule from coming into force.
+    // The file must exist before any rule does. Later it is written afterwards, so that a full disk cannot block a rule.
     if (this.#written === '') await this.#write(text);
-    // Also where that fails: then the rules let nothing pass, which is better than everything.
+    // The rules are loaded even if this fails. They then drop all traffic, which is safer than allowing it.
     const [shown] = await Promise.allSettled(
       acls.groups.length === 0 ? [] : [showBridged(this.#commands, network.interface, signal)],
     );
@@ -201,6 +201,6 @@ export class BridgePolicies {
 }
 
 function parseMemory(text: string): Partial<Memory> {
-  // If there is none, or it is damaged, the network's next pass tells of all NICs that the API knows.
-  return (parseJson(text) as Memory | undefined) ?? {}; // written above
+  // If the file is missing or corrupt, the network's next reconcile notes all NICs that the API knows.
+  return (parseJson(text) as Memory | undefined) ?? {}; // this module wrote the file
 }

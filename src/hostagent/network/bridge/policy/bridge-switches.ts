@@ -2,11 +2,11 @@ import type { Command, CommandRunner } from '../../../exec/command.ts';
 import { HostError, isHostError } from '../../../exec/host-error.ts';
 import { loadModule } from '../../../exec/load-module.ts';
 
-// Once loaded, the module filters all bridges of the host unless told otherwise, also those of others.
+// Once loaded, br_netfilter filters all bridges of the host by default, including those that Muster does not manage.
 const spareOthersScript =
   'for switch in /proc/sys/net/bridge/bridge-nf-call-*; do echo 0 >"$switch" || exit; done';
 
-/** Has br_netfilter show what stays within this bridge to the rules of the inet family. */
+/** Makes br_netfilter pass the traffic within this bridge to the rules of the inet family. */
 export async function showBridged(
   commands: CommandRunner,
   bridge: string,
@@ -32,8 +32,8 @@ function setFiltering(bridge: string, value: '0' | '1'): Command {
 }
 
 /**
- * br_netfilter keeps a connection from an instance to a forward within the bridge, which by itself sends nothing back to the
- * port that it came from. Ports that are not there get it when their instance is ready again.
+ * Enables hairpin mode. br_netfilter keeps a connection from an instance to a forward within the bridge, which by default
+ * sends nothing back out of the incoming port. A port that does not exist now gets it when its instance is ready again.
  */
 export async function allowHairpins(
   commands: CommandRunner,
@@ -60,7 +60,7 @@ export async function forgetNeighbors(
 ): Promise<void> {
   if (addresses.length === 0) return;
   const text = addresses.map((address) => `neigh del ${address} dev ${bridge}\n`).join('');
-  // It also fails when there is no entry.
+  // The command also fails if there is no entry.
   await ignoreFailure(
     commands.run({ program: 'ip', args: ['-force', '-batch', '-'], input: { kind: 'text', text } }, signal),
   );
@@ -73,8 +73,8 @@ export interface Flow {
 }
 
 /**
- * The kernel translates a connection as it did at first, and one of UDP never ends while its client sends. TCP may go on to
- * a target that has left, unless the address is not served any more.
+ * Deletes stale conntrack entries. The kernel keeps a connection's first translation, and a UDP flow lasts while its client
+ * sends. TCP connections to a removed target may continue, unless the listen address is no longer served.
  */
 export async function forgetFlows(
   commands: CommandRunner,
@@ -85,7 +85,7 @@ export async function forgetFlows(
   const kept = new Set(now.flows.map(({ listen, target }) => `${listen} ${target}`));
   const served = new Set(before.map(({ listen }) => listen));
   const gone = before.filter(({ listen, target }) => !kept.has(`${listen} ${target}`));
-  // What came before the forward did was not translated at all.
+  // Flows that began before the forward existed were not translated at all.
   const untranslated = [...new Set(now.flows.map(({ listen }) => listen))].filter((one) => !served.has(one));
   for (const { listen, target } of [...gone, ...untranslated.map((one) => ({ listen: one, target: one }))]) {
     const which = [
@@ -95,7 +95,7 @@ export async function forgetFlows(
       target,
       ...(now.listens.has(listen) ? ['-p', 'udp'] : []),
     ];
-    // It also fails when there is nothing to delete.
+    // The command also fails if there is nothing to delete.
     await ignoreFailure(commands.run({ program: 'conntrack', args: ['-D', ...which] }, signal));
   }
 }

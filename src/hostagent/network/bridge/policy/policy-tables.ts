@@ -10,7 +10,7 @@ import { renderTiers } from './render-tiers.ts';
 
 type TableFamily = 'bridge' | 'inet';
 
-/** One without chains is not wanted. */
+/** A table without chains is deleted. */
 interface Table {
   readonly chains: Chains;
   readonly sets: ReadonlyMap<string, string>;
@@ -18,7 +18,7 @@ interface Table {
 
 export type PolicyTables = Readonly<Record<TableFamily, Table>>;
 
-/** What the host has in the two tables, each as `FAMILY chain NAME` or `FAMILY set NAME`. */
+/** The current contents of the two tables, each as `FAMILY chain NAME` or `FAMILY set NAME`. */
 export type TableContents = ReadonlySet<string>;
 
 export const noTables: PolicyTables = {
@@ -26,7 +26,7 @@ export const noTables: PolicyTables = {
   inet: { chains: {}, sets: new Map() },
 };
 
-/** No network has an underscore in its name. */
+/** The suffix is unambiguous, because no network has an underscore in its name. */
 function policyTable(networkInterface: string): string {
   return `${firewallTable(networkInterface)}_policy`;
 }
@@ -68,8 +68,8 @@ export function parseContents(text: string, networkInterface: string): TableCont
 }
 
 /**
- * One transaction; empty where there is nothing to do. The tables are emptied, not replaced: a packet could pass the new
- * chain of a hook just before the change and the old one just after it, and find both without rules.
+ * Returns one transaction, or an empty string if nothing changes. The tables are flushed, not replaced: a packet could pass
+ * a hook's new chain just before the change and the old one just after it, and find both without rules.
  */
 export function buildScript(networkInterface: string, tables: PolicyTables, present: TableContents): string {
   const lines = (['inet', 'bridge'] as const).flatMap((family) => {

@@ -12,7 +12,7 @@ interface Guarded extends LocalNic {
 
 type Bridge = Pick<NetworkSpec, 'interface' | 'ipv4' | 'ipv6'>;
 
-/** A frame between two ports has this in the highest byte of its mark until it is judged, and its group in the others. */
+/** Until a frame between two ports is filtered, its mark has this in the highest byte, and its group in the other bytes. */
 const unjudged = 0x6d_00_00_00;
 const isUnjudged = `meta mark & 0xff000000 == ${unjudged}`;
 const discovery =
@@ -26,8 +26,8 @@ const leaseRequests = ['ip daddr 255.255.255.255 udp dport 67', 'ip6 daddr ff02:
 const answers = ['ct state related', 'ct state established ct direction reply'];
 
 /**
- * Only the bridge family knows a frame's ports, and only inet knows connections everywhere. So the one marks each frame with
- * the group of the port that it leaves by, and br_netfilter shows it to the other: see ADR 141.
+ * Only the bridge family knows a frame's ports, and only inet has connection tracking on every kernel. So the bridge family
+ * marks each frame with the group of its output port, and br_netfilter passes it to inet: see ADR 141.
  */
 export function renderAclHooks(
   bridge: Bridge,
@@ -49,7 +49,8 @@ function listGuarded(nics: readonly LocalNic[], groups: readonly NicGroup[], dir
   const byId = new Map(nics.map((nic) => [nic.id, nic]));
   return groups.flatMap((group): readonly Guarded[] => {
     if (group[direction].length === 0) return [];
-    // By its name, so that a frame that is on its way during an update is not taken for another group's.
+    // The mark derives from the group's name, so that a frame in flight during an update is not mistaken for
+    // another group's.
     let mark = unjudged + Number.parseInt(group.name.slice(0, 6), 16);
     while (marks.has(mark)) mark = unjudged + ((mark + 1) % 0x1_00_00_00);
     marks.add(mark);
@@ -67,7 +68,7 @@ function renderPorts(receivers: readonly Guarded[], senders: readonly Guarded[])
       hook('filter', 'prerouting', -150),
       ...ruleFor(ids(senders), (set) => `iifname ${set} goto sent`),
     ],
-    // Also one that is unfiltered: it is by its MAC address that its rules are found.
+    // Even an unfiltered NIC must use its own MAC address, because its rules are looked up by that address.
     sent: [
       ...ruleFor(
         hwaddrs(senders),
@@ -88,7 +89,7 @@ function renderPorts(receivers: readonly Guarded[], senders: readonly Guarded[])
         (map) => `meta mark set oifname map ${map}`,
       ),
       'ether daddr & 01:00:00:00:00:00 == 01:00:00:00:00:00 accept',
-      // What is flooded in search of another NIC must not be rejected in that one's name.
+      // A flooded frame for another NIC is dropped, because rejecting it would send a reply in that NIC's name.
       ...ruleFor(hwaddrs(receivers), (set) => `oifname . ether daddr ${set} accept`),
       'drop',
     ],
@@ -96,9 +97,9 @@ function renderPorts(receivers: readonly Guarded[], senders: readonly Guarded[])
       hook('filter', 'output', -150),
       ...ruleFor(ids(receivers), (set) => `oifname ${set} goto routed`),
     ],
-    // The host judges what it sends by the address: so that has to be the NIC's.
+    // The host filters what it sends by the destination address, so that address must belong to the NIC.
     routed: [...renderRouted(receivers), 'drop'],
-    // Nobody has judged it, as when br_netfilter was switched off.
+    // Drops frames that were never filtered, as when br_netfilter has been disabled.
     postrouting: [hook('filter', 'postrouting', -150), `${isUnjudged} drop`],
   };
 }
@@ -127,11 +128,11 @@ function renderEntries({ interface: name, ipv4, ipv6 }: Bridge, senders: readonl
   const subnets = [ipv4?.address, ipv6?.address].filter((one) => one !== undefined).map(canonicalSubnet);
   const own = 'fib daddr . iif type local';
   return {
-    // Early, before anybody else looks at the mark.
+    // Early, before other rules read the mark.
     forward: [
       hook('filter', 'forward', -290),
       `${from} ${to} goto within`,
-      // Who is outside could otherwise pass for any instance.
+      // Otherwise an outside sender could impersonate any instance.
       ...subnets.map((subnet) => `iifname != "${name}" ${to} ${familyOf(subnet)} saddr ${subnet} drop`),
       ...pass('accept', ...answers),
       `${from} jump by_sender`,
@@ -152,7 +153,7 @@ function renderEntries({ interface: name, ipv4, ipv6 }: Bridge, senders: readonl
     ],
     output: [
       hook('filter', 'output', -10),
-      // Here the interface is still that of the address before its translation.
+      // In this hook, the output interface is still that of the address before DNAT.
       `${to} goto from_host`,
       'ct status dnat goto from_host',
     ],
@@ -165,8 +166,8 @@ function renderEntries({ interface: name, ipv4, ipv6 }: Bridge, senders: readonl
 }
 
 /**
- * The member that forwards a connection to another's NIC gives it its own address. So it judges it too, while it still
- * knows the client, and the NIC's member takes its word.
+ * A member that forwards a connection to a NIC on another member masquerades it. So that member applies the ACLs
+ * while it still knows the client's address, and the NIC's member trusts the result.
  */
 function renderReceivers(
   nics: readonly LocalNic[],

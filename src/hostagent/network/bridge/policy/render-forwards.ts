@@ -4,7 +4,7 @@ import type { NetworkSpec } from '../../driver.ts';
 import type { NetworkPolicies } from '../../policies.ts';
 import { familyOf, hook, matchPorts, ruleFor, type Chains } from '../../nft-words.ts';
 
-/** A target sees its client's address, unless the answer would then not come back by this member. */
+/** A target sees its client's address, unless the reply would then bypass this member. */
 export function renderForwards(
   { ipv4, ipv6 }: Pick<NetworkSpec, 'ipv4' | 'ipv6'>,
   { farNics, forwards }: NetworkPolicies,

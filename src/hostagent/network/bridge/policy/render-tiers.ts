@@ -17,7 +17,7 @@ export interface RenderedTiers {
 const verdicts = { Allow: 'return', Drop: 'drop', Reject: 'goto refuse' } as const;
 const longestLogPrefix = 125;
 
-/** The chain that returns if the NICs of the group may have the packet. */
+/** The name of the chain that returns if the group's NICs may send or receive the packet. */
 export function groupChain(group: string, direction: Direction): string {
   return `${direction}_${group}`;
 }
@@ -40,7 +40,7 @@ export function renderTiers(
   }
   const chains: Record<string, readonly string[]> = {
     refuse: [
-      // After a move it may be of a connection that is allowed, and was begun by the other side: a reset would end it.
+      // After a move, this may belong to an allowed connection that the other side opened. A reset would end it.
       'tcp flags & (syn | ack) != syn ct state new drop',
       'ct state invalid drop',
       // Within a bridge the kernel sends a reset straight back, without undoing a translation.
@@ -80,7 +80,7 @@ function renderRule(
     .replaceAll(/[^\w ./-]/g, '')
     .slice(0, longestLogPrefix);
   const log = `ct state new limit rate 10/second log prefix "${prefix}: "`;
-  // Without peers and services a rule is for all packets, whatever they say of their protocol.
+  // A rule without peers and services matches all packets, regardless of their protocol.
   return (peers === undefined && services === undefined ? [''] : matches).flatMap((match) =>
     [...(isLogged ? [log] : []), verdicts[action]].map((deed) => `${match} ${deed}`.trim()),
   );
