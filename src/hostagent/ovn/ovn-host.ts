@@ -37,13 +37,13 @@ export interface DesiredHost extends Omit<DesiredChassis, 'mappings'> {
   readonly uplinks: readonly Uplink[];
 }
 
-/** What the networks of type ovn on this host can count on. */
+/** The chassis state that this host's OVN networks depend on. */
 export type ChassisState =
   | { readonly kind: 'waiting' | 'failed'; readonly message: string }
-  /** `revision` changes when their ports may have lost something. */
+  /** `revision` changes when the networks' ports may need repair. */
   | { readonly kind: 'up'; readonly vswitch: Switch; readonly largestMtu: number; readonly revision: string };
 
-/** This host as a chassis of OVN. Its agent alone changes it; the driver of the networks reads `state`. */
+/** This host as an OVN chassis. Only the OVN agent changes it; the network driver reads `state`. */
 export class OvnHost {
   readonly tools: OvnTools;
   state: ChassisState = { kind: 'waiting', message: 'waiting for OVN to start' };
@@ -61,7 +61,7 @@ export class OvnHost {
     );
   }
 
-  /** Throws where programs are missing. */
+  /** Throws if a required program is missing. */
   async prepare(): Promise<void> {
     for (const program of ['ovs-vswitchd', 'ovn-controller']) {
       if ((await findProgram(program)) !== undefined) continue;
@@ -92,7 +92,7 @@ export class OvnHost {
     }
     const guard = buildTunnelGuard(desired.tunnelAddresses);
     if (tables.get(guard.name) !== guard.digest) await loadRules(commands, guard.text, signal);
-    // Whoever flushes the host's rules takes those of the ports too.
+    // If the guard table is gone, the host's ruleset was flushed, and the ports' rules with it.
     if (!tables.has(guard.name)) this.#guardsLoaded += 1;
     const isUserspace = vswitch.datapathType === 'netdev';
     if (isUserspace && tables.get(detourTable) !== buildDetour({ address, underlay }, links, vswitch).digest)
@@ -119,7 +119,10 @@ export class OvnHost {
     };
   }
 
-  /** Starts one where none runs. Throws `Busy` while the host's own is restarting, unless the switch is needed only for a moment. */
+  /**
+   * Starts a switch if none runs. Throws `Busy` while the host's own is restarting, unless the switch is needed
+   * only briefly.
+   */
   openSwitch(signal: AbortSignal, { isTemporary = false } = {}): Promise<Switch> {
     const open = async (): Promise<Switch> => {
       const hasModule = await this.#hasModule();
@@ -139,13 +142,13 @@ export class OvnHost {
     return this.#turns.take('switch', signal, open);
   }
 
-  /** The directory goes last: while it is there, something else may be. */
+  /** The directory is removed last, because its presence signals that there may be something left to remove. */
   async remove(signal: AbortSignal): Promise<void> {
     const { tools } = this;
     const { commands, directory } = tools;
     this.state = { kind: 'waiting', message: 'waiting for OVN to start' };
     if (!(await isThere(directory))) return;
-    // Its interfaces outlast a switch, which therefore has to run to remove them.
+    // The switch's interfaces outlive its daemons, so it must run to remove them.
     if ((await findProgram('ovs-vswitchd')) !== undefined) {
       const vswitch = await this.openSwitch(signal, { isTemporary: true });
       await removeChassis(tools, vswitch, signal);

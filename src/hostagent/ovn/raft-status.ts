@@ -7,7 +7,7 @@ export interface RaftStatus {
   readonly servers: readonly string[];
 }
 
-/** Reads what `cluster/status` answers. */
+/** Parses the output of `cluster/status`. */
 export function parseRaftStatus(text: string): RaftStatus {
   const field = (name: string): string | undefined => new RegExp(`^${name}: (.*)$`, 'm').exec(text)?.[1];
   const isMember = field('Status') === 'cluster member';

@@ -8,7 +8,7 @@ import type { OvnTools } from './daemons.ts';
 import { buildChain, buildTable, runLines, silenceLines, type Table } from './host-network.ts';
 import type { Switch } from './open-switch.ts';
 
-// The names of networks hold no underscore, so none of them can be in the way.
+// Network names contain no underscore, so these names cannot collide with one.
 export const guardTable = 'inet muster_ovn';
 export const detourTable = 'netdev muster_ovn';
 export const tunnelBridge = 'muster_tunnels';
@@ -16,7 +16,7 @@ const wire = 'muster_wire';
 const inner = { address: '169.254.60.82', hwaddr: '02:00:00:00:60:81' };
 const wireAddress = '169.254.60.81';
 
-/** Tunnels trust their sender's address, and whatever a host translates on its way out has the host's. */
+/** Tunnels trust the sender's address, and traffic that a host masquerades has the host's address, so it must be kept out. */
 export function buildTunnelGuard(tunnelAddresses: readonly string[]): Table {
   const chain = (name: string, priority: string, side: 'daddr' | 'saddr', match: string): string => {
     const rules = families.flatMap((family) =>
@@ -29,7 +29,7 @@ export function buildTunnelGuard(tunnelAddresses: readonly string[]): Table {
   };
   return buildTable(guardTable, [
     chain('forward', 'filter - 10', 'daddr', `iifname != "${wire}"`),
-    // The kernel takes a tunnel's packets at any address of a member, such as the cluster's virtual one.
+    // The kernel accepts tunnel packets at any address of a member, including the cluster's virtual address.
     chain('postrouting', 'srcnat + 10', 'saddr', 'ct status snat'),
   ]);
 }
@@ -41,8 +41,9 @@ export interface Detour {
 }
 
 /**
- * In userspace Open vSwitch ends tunnels only on a bridge of its own that has their address. Instead of moving the host's
- * interface there, the bridge gets a silent copy of its address, and the host passes on the tunnels' packets alone (ADR 136).
+ * With the userspace datapath, Open vSwitch terminates tunnels only on one of its own bridges that has the
+ * tunnel address. Instead of moving the host's interface there, the bridge gets a passive copy of the address,
+ * and the host forwards only the tunnel packets to it (ADR 136).
  */
 export async function makeDetour(
   tools: OvnTools,
@@ -78,7 +79,7 @@ export async function makeDetour(
     ],
     signal,
   );
-  // What comes out of the wire has an address of this host, which the kernel has to be told to take.
+  // Packets from the wire have a source address of this host, which the kernel accepts only with accept_local.
   const settings = Object.entries({ accept_local: 1, forwarding: 1, rp_filter: 2, send_redirects: 0 });
   await runLines(
     commands,
@@ -87,7 +88,7 @@ export async function makeDetour(
       ...settings.map(([name, value]) => `echo ${value} >/proc/sys/net/ipv4/conf/${wire}/${name}`),
       `ip -4 addr flush dev ${tunnelBridge}`,
       `ip addr add ${inner.address}/30 dev ${tunnelBridge} scope link noprefixroute`,
-      // Since 24.03 OVN takes a tunnel's packet only at the address that it has announced.
+      // Since 24.03, OVN accepts tunnel packets only at the address that it has announced.
       `ip addr add ${address}/32 dev ${tunnelBridge} scope link noprefixroute`,
       `ip addr replace ${wireAddress}/32 dev ${wire} scope link`,
       `ip link set dev ${tunnelBridge} arp off up`,
@@ -99,7 +100,7 @@ export async function makeDetour(
   await loadRules(commands, buildDetour(detour, await listLinks(commands, signal), vswitch).text, signal);
 }
 
-/** It is refused until the switch has heard of the bridge's address. */
+/** Retries, because the switch rejects the route until it has seen the bridge's address. */
 async function addRoute(tools: OvnTools, vswitch: Switch, signal: AbortSignal): Promise<void> {
   const socket = join(
     vswitch.runDirectory,
@@ -124,7 +125,10 @@ async function addRoute(tools: OvnTools, vswitch: Switch, signal: AbortSignal): 
   }
 }
 
-/** Loaded last, and signed with the switch's process, which forgets its route: where it is there, all of the detour is. */
+/**
+ * This table is loaded last, so its presence proves that the detour is complete. Its digest includes the
+ * switch's PID, because a restarted switch loses its route.
+ */
 export function buildDetour(
   { address, underlay }: Detour,
   links: ReadonlyMap<string, Link>,

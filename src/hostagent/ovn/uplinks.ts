@@ -30,7 +30,10 @@ export interface UplinkReport {
 
 const parentMark = 'muster-parent';
 
-/** Each uplink has a bridge of the switch, whose own interface leads to the parent. One that fails costs no other. */
+/**
+ * Each uplink gets a bridge on the switch, whose internal port leads to the parent. A failed uplink does not
+ * affect the others.
+ */
 export async function reconcileUplinks(
   deps: UplinkDeps,
   wanted: readonly Uplink[],
@@ -72,7 +75,7 @@ async function connect(deps: UplinkDeps, bridge: string, parent: Link, signal: A
     ? own?.master === parent.ifname
     : tables.get(tableOf(bridge)) === splice(bridge, own, parent).digest;
   if (isJoined && own?.mtu === parent.mtu && own.flags.includes('UP')) return;
-  // A bridge of the kernel without an address of its own takes the lowest of its ports.
+  // A high MAC address, because a Linux bridge without an explicit one adopts the lowest of its ports.
   const hwaddr = `fe:${(bridge.slice(2, 12).match(/../g) ?? []).join(':')}`;
   await vswitch.change(
     [
@@ -124,7 +127,7 @@ async function takePort(
     await commands.run({ program: 'ip', args: ['link', 'set', 'dev', parent.ifname, 'up'] }, signal);
 }
 
-/** All that arrives there goes to OVN, and the host would hear nothing any more. */
+/** Throws if the host uses the interface, because all its incoming traffic would go to OVN instead of the host. */
 function refuseUsed({ ifname, master, addr_info: addresses = [] }: Link): void {
   const use = addresses.some(({ scope }) => scope === 'global')
     ? 'has an address'

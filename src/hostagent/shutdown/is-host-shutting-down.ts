@@ -14,7 +14,7 @@ const limitMs = 60_000;
 const maxAttempts = 4;
 const retryMs = 500;
 
-// systemctl exits with a failure for every state but "running". "offline" is its answer on a host without systemd.
+// systemctl exits with a failure for every state but "running". It prints "offline" on a host without systemd.
 const query: Command = {
   program: 'sh',
   args: ['-c', 'command -v systemctl >/dev/null || exec echo offline; systemctl is-system-running || :'],

@@ -5,7 +5,7 @@ import { isJsonObject } from '../../base/json-object.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import { defaultStopOrder, type StopOrder } from '../instance/stop-instances.ts';
 
-/** By the instances' names on this host. */
+/** Keyed by the instances' names on this host. */
 export type StopOrders = ReadonlyMap<string, StopOrder>;
 
 const fileName = 'stop-orders.json';

@@ -13,7 +13,7 @@ import { ZoneServer } from '../zone/zone-server.ts';
 import { openSimStore } from './sim-state.ts';
 import { BgpSpeaker } from '../bgp/bgp-speaker.ts';
 
-/** A host without instances, networks or disks of its own, for tests of scale: many fit on one machine. */
+/** Creates a host with simulated instances, networks and disks, so that scale tests can run many on one real host. */
 export async function createSimHost({ commands, clock, dataDir }: HostDeps): Promise<Host> {
   const places = await makePlaces(dataDir);
   const imageStore = createImageStore({ commands, directory: places.images });

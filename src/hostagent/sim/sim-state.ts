@@ -59,7 +59,7 @@ export function openSimStore(file: string): SimStore {
     host,
     async change(change) {
       const result = change(host);
-      // One after the other: an older copy must not replace a newer one.
+      // Saves are serialized, so that an older state never replaces a newer one.
       queue.last = queue.last.then(() => save(file, host));
       await queue.last;
       return result;
@@ -67,7 +67,7 @@ export function openSimStore(file: string): SimStore {
   };
 }
 
-/** Whole or not at all, but not through to the disk: what is lost with the power was never there. */
+/** Atomic, but not synced: a simulated host need not survive a power failure. */
 async function save(file: string, host: SimHost): Promise<void> {
   await writeFile(`${file}.new`, formatSimHost(host));
   await rename(`${file}.new`, file);
@@ -85,9 +85,9 @@ function readSimHost(file: string): SimHost {
 
 function readSimFile(file: string): SimFile {
   try {
-    return JSON.parse(readFileSync(file, 'utf8')) as SimFile; // written below
+    return JSON.parse(readFileSync(file, 'utf8')) as SimFile; // this module wrote the file
   } catch {
-    // A new host; a simulated one that cannot be read is as good as new.
+    // A missing or unreadable file starts a new simulated host.
     return { pools: {}, networks: {}, instances: {}, nextPid: 1_000 };
   }
 }

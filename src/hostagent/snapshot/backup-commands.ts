@@ -27,19 +27,19 @@ interface BackupCommandsDeps extends Pick<AgentTools, 'clock' | 'events'> {
   readonly instances: Pick<InstanceDriver, 'observe' | 'open'>;
   readonly placed: Pick<Informer<Instance>, 'get'>;
   readonly profiles: Pick<Informer<Profile>, 'get'>;
-  /** By the instance's name on this host. */
+  /** Keyed by the instance's name on this host. */
   readonly pending: RecordStore<PendingCommand>;
-  /** Has `recover` called for that name. */
+  /** Schedules a call of `recover` for that name. */
   readonly retry: (name: string) => void;
 }
 
 const defaultTimeoutSeconds = 60;
-// After a cancellation, which may be the shutdown of musterd.
+// The time that "after" gets following a cancellation, which may be the shutdown of musterd.
 const graceMs = 5_000;
 const retryMs = 1_000;
 const mostOutputChars = 300;
 
-/** Runs the commands of `spec.backup`. Instances are called by their names on this host. */
+/** Runs the commands of `spec.backup`. Instances are identified by their names on this host. */
 export class BackupCommands {
   readonly #deps: BackupCommandsDeps;
   readonly #turns = new Turns();

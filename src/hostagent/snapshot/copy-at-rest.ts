@@ -16,14 +16,17 @@ interface CopyAtRestDeps extends Pick<AgentTools, 'clock' | 'events'>, HeldVolum
 
 interface Taking {
   readonly stored: Snapshot;
-  /** As `StartGate` calls it; undefined where the snapshot is to hold something else. */
+  /** The disk's name in `StartGate`. Undefined if the snapshot's content comes from elsewhere. */
   readonly disk: string | undefined;
   readonly doing: string;
 }
 
 type Copy = () => Promise<void>;
 
-/** So that its files are all of one moment. Who is asked for something meanwhile must not be away for long. */
+/**
+ * Pauses the disk's writers during the copy, so that it is consistent. The pause is limited, to keep the
+ * instances available.
+ */
 export async function copyAtRest(
   deps: CopyAtRestDeps,
   { stored, disk, doing }: Taking,

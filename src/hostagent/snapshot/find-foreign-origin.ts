@@ -19,7 +19,7 @@ export interface ForeignDeps extends HeldVolumeDeps, SnapshotOriginDeps {
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
 }
 
-/** What a snapshot is to hold of another namespace, or of the same namespace in a linked cluster; undefined where it is not such a one. */
+/** Returns the source of a snapshot that is copied from another namespace or a linked cluster, or undefined for any other. */
 export async function findForeignOrigin(
   deps: ForeignDeps,
   snapshot: Snapshot,

@@ -12,11 +12,11 @@ export interface SnapshotOriginDeps extends Pick<AgentTools, 'clusterApi' | 'mem
 }
 
 type SnapshotOrigin =
-  /** `digest`: of the image that the disk was once made from. */
+  /** `digest` is that of the image that the disk was originally created from. */
   | { readonly from: DiskOrigin; readonly digest: string | undefined }
   | { readonly reason: 'SnapshotNotFound' | 'SnapshotNotReady'; readonly message: string };
 
-/** Where a new disk gets the files of a snapshot, which has to be of that kind: from a pool here, or from another member. */
+/** Finds the snapshot that a new disk is created from, in a local pool or on another member. Its source must be of `kind`. */
 export async function findSnapshotOrigin(
   { clusterApi, memberName, openRemoteSource }: SnapshotOriginDeps,
   { namespace, name, kind }: SnapshotOf & { readonly namespace: string },

@@ -5,16 +5,16 @@ import { uidOf } from '../agent-tools.ts';
 import { instanceHostName, storageVolumeName, volumeName } from '../instance/names.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
 
-// Both names are one on the disk, with "@" between them, and ".new-" before them until it is whole.
+// On disk, the volume and snapshot names form one file name, joined by "@", with the prefix ".new-" until it is complete.
 const mostBytes = 255 - '.new-@'.length;
 
-/** What a snapshot is called on its host; undefined before anybody has said of which very object it is. */
+/** Returns a snapshot's name on its host, or undefined until the UID of its source has been recorded. */
 export function locateSnapshot(snapshot: Snapshot): SnapshotRef | undefined {
   const source = findSource(snapshot);
   if (source === undefined) return undefined;
   const { namespace = 'default' } = snapshot.metadata;
   const { name, uid } = snapshot.spec.renamedFrom ?? { name: snapshot.metadata.name, uid: uidOf(snapshot) };
-  // A later one of the same name holds something else.
+  // Includes a hash of the UID, because a later snapshot with the same name has other content.
   const digest = sha256Hex(uid).slice(0, 12);
   const nameOwner = snapshot.spec.of.kind === 'Instance' ? instanceHostName : storageVolumeName;
   const volume = volumeName(nameOwner(namespace, source.name), source.uid);

@@ -18,7 +18,7 @@ import type { PoolRecord } from '../storage/pool-agent.ts';
 import { readOffer } from '../transfer/volume-transfer.ts';
 import { locateSnapshot } from './locate-snapshot.ts';
 
-/** What the API sends of a snapshot on this host: an image of it, which can be imported anywhere. */
+/** Opens a local snapshot as the API serves it: as an image that can be imported anywhere. */
 export async function openSnapshotContent(
   { imageStore, places, storage }: Pick<Host, 'imageStore' | 'places' | 'storage'>,
   clusterApi: Pick<ClusterApi, 'get'>,
@@ -65,7 +65,7 @@ export async function openSnapshotContent(
     );
     return offer.idCount;
   };
-  // The spec may ask for fewer IDs by now than the files use.
+  // Read from the disk, because the spec may now request fewer IDs than the files use.
   const idCount = await readIdCount();
   return { ...(await publishSnapshot(deps, namespace, name, idCount)), idCount };
 }

@@ -108,7 +108,7 @@ async function keep(
   }
   if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };
   if (stored.status?.takenAt !== undefined || stored.spec.renamedFrom !== undefined) {
-    // Another one would hold what the disk is now, and nobody would see the difference.
+    // It is not taken again: a new one would silently hold the disk's current content.
     const message = `it was taken, but is missing from pool ${pool}; it is lost unless its disk comes back`;
     await report(deps, stored, { status: 'False', reason: 'Gone', message, isStalled: true }, signal);
     return { recheckMs: resyncMs };
@@ -129,7 +129,7 @@ async function keep(
   const around = (copy: () => Promise<void>, until: AbortSignal): Promise<void> =>
     copyAtRest(deps, { stored, disk, doing }, copy, until);
   const step = { action: 'createSnapshot', ...place, from: image } as const;
-  // Once more, with no wait before the job: whoever holds the instance still waits for jobs that have begun.
+  // Checked again with no `await` before the job, because a handover waits only for jobs that have begun.
   if (isHeld(deps, stored)) return { recheckMs: progressRecheckMs };
   const message = deps.disks.changeSnapshot(pool, step, {
     doing,
@@ -137,13 +137,13 @@ async function keep(
     around,
     isForeign: image?.kind === 'foreign',
   });
-  // A further try does not hide why the last one failed, until it gets somewhere.
+  // A retry does not hide the last error until it makes progress.
   if (message !== doing || findCondition(stored.status, readyCondition)?.reason !== 'Failed')
     await report(deps, stored, { status: 'False', reason: 'Taking', message }, signal);
   return { recheckMs: progressRecheckMs };
 }
 
-/** Then the pool is not asked: that is dear with some drivers, and would hold up the job. */
+/** While this is true, the pool is not listed, which is expensive with some drivers and would delay the job. */
 function isBeingTaken({ disks }: SnapshotAgentDeps, stored: Snapshot, { volume }: SnapshotRef): boolean {
   return (
     stored.status?.takenAt === undefined &&
@@ -152,7 +152,7 @@ function isBeingTaken({ disks }: SnapshotAgentDeps, stored: Snapshot, { volume }
   );
 }
 
-/** What it is to hold in place of the disk; undefined where it is that. */
+/** Returns the image that the snapshot should hold instead of the disk's content, or undefined if it has none. */
 async function findImage(
   deps: SnapshotAgentDeps,
   snapshot: Snapshot,
@@ -174,7 +174,7 @@ async function findImage(
   return withUnpackLimit({ kind: 'image', digest: found.digest, image } as const, findSize(deps, snapshot));
 }
 
-/** Of the disk that it is a snapshot of. */
+/** Returns the size of the snapshot's source disk. */
 function findSize(
   { placed, profiles, volumes }: SnapshotAgentDeps,
   snapshot: Snapshot,
@@ -191,7 +191,7 @@ function findSize(
     : { diskBytes, spareBytes: expanded.isMachine === true ? memoryBytes : 0 };
 }
 
-/** Of a disk in a shared pool, a member has its record only a moment after the hand-over. */
+/** For a disk in a shared pool, the member writes its record only shortly after the handover. */
 function isBeingTakenUp({ placed, volumes }: SnapshotAgentDeps, snapshot: Snapshot): boolean {
   const key = keyBeside(snapshot, snapshot.spec.of.name);
   if (snapshot.spec.of.kind === 'StorageVolume') return volumes.get(key)?.status?.formerMembers !== undefined;
@@ -211,13 +211,13 @@ async function remove(
   const { finalizers = [], name } = stored.metadata;
   if (stored.spec.group !== undefined) deps.groups.forget(stored);
   if (!finalizers.includes(snapshotFinalizer)) return undefined;
-  // It is not in the pool yet, and would turn up there after its object has gone.
+  // A snapshot that is still being taken would appear in the pool after its object is gone.
   if (deps.disks.isBusy(place.volume) && deps.disks.isAtWork(place.volume, describeTaking(stored))) {
     if ((stored.spec.from ?? stored.spec.group) === undefined) return { recheckMs: progressRecheckMs };
     await deps.disks.giveUp(place.volume);
   }
   if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };
-  // Without a record the disk is gone, and its snapshots went with it.
+  // Without a record, the disk is gone, and so are its snapshots.
   const pool = await findPool(deps, stored, place);
   if (pool === undefined && isBeingTakenUp(deps, stored)) return { recheckMs: progressRecheckMs };
   if (pool !== undefined && (await deps.disks.hasSnapshot(pool, place, signal))) {

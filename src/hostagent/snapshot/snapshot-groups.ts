@@ -32,7 +32,7 @@ const taking = (message: string): ConditionText => ({ status: 'False', reason: '
 /** Takes the Snapshots of a `spec.group` in one job, which starts when all of them can be taken on this member. */
 export class SnapshotGroups {
   readonly #deps: SnapshotGroupsDeps;
-  /** By uid, from the start of the job until the object is deleted. The value is why the snapshot has failed. */
+  /** Keyed by UID, from the start of the job until the object is deleted. The value is the snapshot's failure, if any. */
   readonly #attempts = new Map<string, string | undefined>();
 
   constructor(deps: SnapshotGroupsDeps) {
@@ -132,7 +132,7 @@ export class SnapshotGroups {
         for (const part of open) fail(part, describeError(error));
       });
     });
-    // The others have to report that they are being taken.
+    // The group's other snapshots must report that they are being taken.
     for (const { stored } of parts) if (stored !== own) deps.wake(keyOf(stored));
     return taking(doing);
   }

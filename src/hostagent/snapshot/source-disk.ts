@@ -9,14 +9,16 @@ import type { SnapshotRef } from '../storage/driver.ts';
 import { isVolumeHeld, type HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
 
-/** For the disk that a snapshot is taken of. */
+/** The dependencies for finding a snapshot's source disk. */
 export interface SourceDiskDeps extends HeldVolumeDeps {
   readonly disks: Pick<InstanceDisks, 'find'>;
   readonly records: Pick<InstanceRecords, 'get'>;
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
 }
 
-/** What is done to a disk that moves away would not arrive. It is done where the instance ends up. */
+/**
+ * Whether the disk is being moved. A change made here would be lost, so it is made on the member where the instance ends up.
+ */
 export async function isLeaving(
   deps: SourceDiskDeps,
   stored: Snapshot,
@@ -42,7 +44,7 @@ export function isHeld(
   return instance !== undefined && instance.metadata.deletionTimestamp === undefined && isHeldStill(instance);
 }
 
-/** As `StartGate` calls it. */
+/** Returns the disk's name in `StartGate`. */
 export async function nameDisk(
   { disks }: SourceDiskDeps,
   { spec }: Snapshot,
@@ -53,7 +55,7 @@ export async function nameDisk(
   return spec.of.kind === 'Instance' ? ownerOfVolume(volume) : disks.find(pool, volume, signal);
 }
 
-/** Undefined when there is nothing that could be kept. */
+/** Returns the pool of the source disk, or undefined if this member has no such disk. */
 export async function findPool(
   { records, volumeRecords }: SourceDiskDeps,
   { spec }: Snapshot,

@@ -25,7 +25,7 @@ export interface GroupPart {
   readonly stored: Snapshot;
   readonly place: SnapshotRef;
   readonly pool: string;
-  /** As `StartGate` calls it. For a root disk, that is the instance's name on this host. */
+  /** The disk's name in `StartGate`. For a root disk, that is the instance's name on this host. */
   readonly disk: string;
   /** Set for the root disk of an instance that has backup commands. */
   readonly withCommands: Instance | undefined;
@@ -89,7 +89,7 @@ async function takeAtRest(
       copies.push({ part, closure, source, users, stillMs: findStillLimitMs(source) });
     else fail(part, failure);
   }
-  // A writer stays frozen for as long as its disks would together, if they were copied separately.
+  // A writer may stay frozen for the sum of its disks' limits, as if they were copied separately.
   const limitsMs = new Map<string, number>();
   for (const { users, stillMs } of copies)
     for (const user of users) limitsMs.set(user, (limitsMs.get(user) ?? 0) + stillMs);
@@ -113,7 +113,7 @@ async function takeAtRest(
   for (const { part, closure, source, users } of copies) {
     if (!closure.wasPassed() && !users.some((user) => late.has(user))) continue;
     const message = `snapshot ${part.stored.metadata.name} took longer than its writers can be frozen, so it may contain part of later writes; use a pool with native snapshots`;
-    // On the source, because a backup deletes its snapshots.
+    // The Event is recorded on the source, because a backup deletes its snapshots.
     events.record(source ?? part.stored, 'Warning', 'NotOneMoment', message);
   }
 }

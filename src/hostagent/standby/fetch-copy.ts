@@ -26,12 +26,12 @@ interface Order {
   readonly round: StandbyRound;
 }
 
-/** The beginning of all tags under which the instance's member keeps something for this one's copies. */
+/** Returns the prefix of all tags under which the instance's member keeps transfer state for this member's copies. */
 export function tagStandby(memberName: string): string {
   return tagReceiver(`standby ${memberName}`);
 }
 
-/** Brings the older of the two copies up to the snapshots of this round. */
+/** Updates the older of the two copies to the snapshots of this round. */
 export async function fetchCopy(
   deps: FetchDeps,
   stored: Instance,
@@ -41,7 +41,7 @@ export async function fetchCopy(
   for (const copied of listCopiedDisks(stored, round)) {
     const disk = describeDisk(stored, copied);
     const own = await deps.instanceRecords.get(disk.volume);
-    // A healing would have to overwrite it.
+    // Refused, because a healing would have to overwrite that disk.
     if (own === 'unreadable' || (own !== undefined && own.move !== 'arriving'))
       throw new HostError(
         'Unavailable',
@@ -80,7 +80,8 @@ async function requireSnapshot(
 ): Promise<Snapshot> {
   const name = nameStandbySnapshot(disk, round);
   const snapshot = await clusterApi.get(snapshots, { ...stored.metadata, name }, signal);
-  // Anybody in the namespace can take the name first. A volume that became a root disk would get no ids of its own.
+  // Any user in the namespace can take the snapshot's name first. A volume that became a root disk would have no
+  // IDs of its own.
   if (snapshot !== undefined && (snapshot.spec.of.kind !== disk.kind || snapshot.spec.of.name !== disk.name))
     throw new HostError(
       'Unavailable',

@@ -9,7 +9,10 @@ export interface StandbyDisk {
   readonly pool: string;
 }
 
-/** Copies take turns in two volumes, so that the last whole one is never written to. Neither name is an instance's. */
+/**
+ * Copies alternate between two volumes, so that the last complete one is never written to. Neither name can be
+ * an instance's.
+ */
 export function nameSlot({ hostName, volume }: StandbyDisk, serial: number): string {
   return volumeName(`standby${serial % 2}_${volume}`, hostName);
 }

@@ -1,7 +1,7 @@
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { nameSlot, type StandbyDisk } from './name-slot.ts';
 
-/** Gives a standby copy the name of its original. True once it has it; the caller looks again until then. */
+/** Renames a standby copy to its original's name. Returns true once that is done; the caller polls until then. */
 export async function promoteCopy(
   disks: Pick<InstanceDisks, 'changeSnapshot' | 'find' | 'isBusy'>,
   disk: StandbyDisk,

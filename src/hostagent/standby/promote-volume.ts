@@ -16,7 +16,10 @@ interface PromoteDeps extends Pick<AgentTools, 'clusterApi'> {
 
 const underWay: ConditionText = { status: 'False', reason: 'Moving', message: 'promoting its standby copy' };
 
-/** Makes the standby copy the volume, after its user was healed to this member. Undefined when that is done, or not asked for. */
+/**
+ * Turns the standby copy into the volume, after its instance was healed to this member. Returns undefined if
+ * done or not needed.
+ */
 export async function promoteVolume(
   deps: PromoteDeps,
   stored: StorageVolume,
@@ -32,7 +35,7 @@ export async function promoteVolume(
     return undefined;
   if (!(await isVolumeStillOwn(deps, stored, signal))) return underWay;
   if (record !== undefined) {
-    // What a move had copied when its source failed, or has left here.
+    // Removes the leftovers of a move: a partial copy whose source failed, or a copy that stayed behind.
     if ((await disks.remove(volume, record.pool, signal)) === 'Done') await records.remove(volume);
     return underWay;
   }

@@ -26,7 +26,7 @@ const removalRecheckMs = 500;
 const keptRecheckMs = 5_000;
 const retryMs = 30_000;
 
-/** Keeps standby copies of other members' instances, and removes those that are not wanted any more. */
+/** Maintains standby copies of other members' instances, and removes those that are no longer wanted. */
 export function createStandbyAgent(deps: StandbyDeps): Reconcile {
   return async (key, signal) => {
     const stored = deps.standbys.get(key);
@@ -36,7 +36,7 @@ export function createStandbyAgent(deps: StandbyDeps): Reconcile {
       (id) => ownerOfVolume(id) === instanceHostName(namespace, name),
     );
     const unwanted = ids.filter((id) => !isWanted(deps, stored, id));
-    // The cache may lag, and does not have an instance whose last copy waits here for another member's first.
+    // Queries the API: the cache may lag, and lacks an instance whose last copy stays here until its new standby has one.
     const current =
       unwanted.length === 0 ? stored : await deps.clusterApi.get(instances, { name, namespace }, signal);
     for (const id of unwanted) {
@@ -57,7 +57,7 @@ function isWanted({ memberName }: StandbyDeps, instance: Instance | undefined, i
   ].some((disk) => idOfRecord(describeDisk(instance, disk)) === id);
 }
 
-/** True once nothing is left of it. */
+/** Returns true once nothing is left of the copy. */
 async function discard(deps: StandbyDeps, key: string, id: string, signal: AbortSignal): Promise<boolean> {
   const { clusterApi, disks, records } = deps;
   const disk = await records.get(id);

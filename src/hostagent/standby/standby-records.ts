@@ -3,7 +3,7 @@ import type { CopiedDisk } from '../../api/healing/standby.ts';
 import { instanceHostName, storageVolumeName, volumeName } from '../instance/names.ts';
 import type { StandbyDisk } from './name-slot.ts';
 
-/** Written before the first byte of a disk. */
+/** Written before any data of the disk. */
 export interface StandbyRecord extends CopiedDisk, StandbyDisk {
   /** The `at` of the last complete copy. It may have been reported, so it is not fetched again. */
   readonly doneAt?: string;
@@ -17,7 +17,7 @@ export function describeDisk(
   return { ...disk, hostName: instanceHostName(namespace, name), volume: volumeName(owner, disk.uid) };
 }
 
-/** `ownerOfVolume` finds the instance in it. */
+/** `ownerOfVolume` extracts the instance's name from this ID. */
 export function idOfRecord({ hostName, pool, volume }: StandbyDisk): string {
   return volumeName(hostName, `${pool} ${volume}`);
 }

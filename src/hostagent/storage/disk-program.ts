@@ -3,23 +3,23 @@ import { findReleaseRoot } from '../../base/release-root.ts';
 import type { Command } from '../exec/command.ts';
 import type { IdMap } from '../id-map.ts';
 
-/** Ours: see `native/muster-disk/muster-disk.c`. */
+/** Muster's own helper: see `native/muster-disk/muster-disk.c`. */
 export const diskProgram = path.join(findReleaseRoot(import.meta.url), 'build', 'muster-disk');
 
-/** The command for these words as root of a user namespace with these ids. */
+/** Returns a command that runs `words` as root of a user namespace with this ID map. */
 export function withIds({ base, count }: IdMap, words: readonly string[]): Command {
   return { program: diskProgram, args: ['as', `${base}`, `${count}`, ...words] };
 }
 
-/** The command for these words as root of the host. It writes only in the directory, and follows no link and opens no device there. */
+/** Returns a command that runs `words` as the host's root. It can write only in the directory, without symlinks or devices. */
 export function sealedIn(directory: string, words: readonly string[]): Command {
   return { program: diskProgram, args: ['seal', directory, ...words] };
 }
 
-/** Has what `withBorrowed` shows, as its `rootfs/`. */
+/** `withBorrowed` mounts the borrowed directory at `rootfs/` below this path. */
 export const borrowedDirectory = '/run';
 
-/** The same command, which can read a directory as another process has it. */
+/** Wraps a command so that it can read a directory in another process's mount namespace. */
 export function withBorrowed<T extends Pick<Command, 'args' | 'program'>>(
   { pid, directory }: { readonly pid: number; readonly directory: string },
   command: T,
@@ -33,15 +33,15 @@ export function withBorrowed<T extends Pick<Command, 'args' | 'program'>>(
 
 type Showing = readonly [command: Command, directory: string, stored: Pick<IdMap, 'base'>, shown: IdMap];
 
-/** The same command, to which files that belong to the ids from `stored` on belong to those of `shown`. */
+/** Wraps a command so that it sees files owned by the IDs from `stored` as owned by the IDs of `shown`. */
 export function showAs(...showing: Showing): Command {
   const [command, , stored, shown] = showing;
   return stored.base === shown.base ? command : wrap('map', showing);
 }
 
 /**
- * Like `showAs`, and no link in the directory is followed. A command that walks through a disk in use also sees the host's files,
- * and root inside can replace a directory by a link to them between two of its steps.
+ * Like `showAs`, but no symlink in the directory is followed. A command that walks a disk in use can also see
+ * the host's files, and the container's root could replace a directory with a symlink to them during the walk.
  */
 export function showWithoutLinks(...showing: Showing): Command {
   return wrap('confine', showing);

@@ -14,7 +14,7 @@ export interface StorageDriver {
   /** Returns the default location of a pool. `directory` is the member's directory for pools. */
   defaultSource(directory: string, pool: string): string;
 
-  /** Reads the host, without side effects. Missing pieces are omitted. By default the answer is current. */
+  /** Reads the host, without side effects. Missing pieces are omitted. By default the result is current. */
   observe(pool: PoolRef, signal: AbortSignal, freshness?: Freshness): Promise<PoolObservation>;
 
   /** Measures the pool's underlying storage. */
@@ -29,7 +29,7 @@ export interface StorageDriver {
   /** Fetches a volume with its snapshots. The volume gets its name only once it is complete and flushed. */
   receive(pool: PoolRef, reception: Reception, signal: AbortSignal, report: ReportProgress): Promise<void>;
 
-  /** The root file system of a snapshot as a tarball, gzipped by default. Absent where there are no files. */
+  /** Packs the root file system of a snapshot as a tarball, gzipped by default. Absent if the driver has no files. */
   readonly pack?: (
     pool: PoolRef,
     snapshot: SnapshotRef,
@@ -55,7 +55,7 @@ export interface StorageDriver {
   ) => Promise<void>;
 }
 
-/** With `recent`, a local pool may answer from its last listing, updated with this process's own changes. */
+/** With `recent`, a local pool may return its last listing, updated with this process's own changes. */
 export type Freshness = 'current' | 'recent';
 
 /** `stable` is uncompressed, and unchanged files give the same bytes each time, so that a backup can deduplicate them. */
@@ -77,54 +77,59 @@ export interface PoolRef {
   readonly member?: string | undefined;
 }
 
-/** What the pool's object says to its driver. */
+/** The driver settings from the pool's spec. */
 export type PoolSettings = { readonly [Key in SettingKey]?: StoragePoolSpec[Key] };
 type SettingKey = 'btrfs' | 'ceph' | 'cephfs' | 'lvm' | 'nfs' | 'takeOver' | 'volumeSize' | 'zfs';
 
 export type StorageStep =
   /**
-   * Only in an empty place, and never again once it was made: a pool that is gone is missed, not recreated. The size is
-   * that of a file that is made for it.
+   * Only at an empty location, and only once: a pool that disappears is reported as missing, not recreated.
+   * `sizeBytes` is the size of a loop file that is created for it.
    */
   | { readonly action: 'createPool'; readonly sizeBytes?: number }
-  /** Of a pool that was made, if it is shared by any member: mounts what it lies on, if that is there. */
+  /** Mounts the backing storage of an existing pool, if it is present. Any member may have created a shared pool. */
   | { readonly action: 'openPool' }
-  /** This host lets go of a shared pool and of its volumes. Nothing is deleted. */
+  /** Releases a shared pool and its volumes on this host. Nothing is deleted. */
   | { readonly action: 'closePool' }
-  /** Also of one that is half made. Only an empty pool goes: anything in it is `InUse`. */
+  /** Also deletes a partly created pool. Fails with `InUse` unless the pool is empty. */
   | { readonly action: 'deletePool' }
-  /** Whole, or not at all. */
+  /** Atomic. */
   | { readonly action: 'createVolume'; readonly volume: VolumeSpec }
-  /** Brings its files to `rootfs`. `InUse` while another member has it, unless it is taken over: then that one can write no more. */
+  /**
+   * Makes the volume's files available at `rootfs`. Fails with `InUse` while another member has it, unless
+   * `isTakeover` fences that member.
+   */
   | { readonly action: 'attachVolume'; readonly name: string; readonly isTakeover?: boolean }
-  /** All is written, and another member may attach it. `Busy` while something uses it. Also of one that is gone, or was taken over. */
+  /**
+   * Flushes and releases the volume for other members. `Busy` while it is in use. Succeeds if it is gone or was taken over.
+   */
   | { readonly action: 'detachVolume'; readonly name: string }
-  /** The volume begins again and keeps its snapshots. It is as it was until the new one is whole; nothing may use it meanwhile. */
+  /** Replaces the content atomically from an image, and keeps the snapshots. The volume must not be in use. */
   | {
       readonly action: 'rebuildVolume';
       readonly volume: string;
       readonly from: Extract<VolumeOrigin, { kind: 'image' }>;
     }
-  /** Together with its snapshots. Nothing may use it meanwhile. */
+  /** Also renames the snapshots. The volume must not be in use. */
   | { readonly action: 'renameVolume'; readonly volume: string; readonly to: string }
-  /** How much it may hold, what it began with counted in; without a size as much as there is. `Busy` where it cannot shrink while it is used. */
+  /** Limits the size, including the initial content. No size removes the limit. `Busy` if it cannot shrink while in use. */
   | { readonly action: 'limitVolume'; readonly name: string; readonly sizeBytes?: number }
-  /** Gives a block volume its disk, or a larger one. Also while it is used. */
+  /** Creates or grows a block volume's disk, even while it is in use. */
   | { readonly action: 'growDisk'; readonly name: string; readonly sizeBytes: number }
-  /** Together with its snapshots, and with what transfers have of it. */
+  /** Also deletes the volume's snapshots and transfer state. */
   | { readonly action: 'deleteVolume'; readonly name: string }
-  /** As the volume is at this moment, also while an instance writes to it. */
+  /** Captures the volume's current content, even while an instance writes to it. */
   | ({
       readonly action: 'createSnapshot';
-      /** It holds this instead, as one that was taken elsewhere. */
+      /** The snapshot holds this content instead, as if it had been taken elsewhere. */
       readonly from?: Extract<VolumeOrigin, { kind: 'image' }> | ForeignOrigin | undefined;
     } & SnapshotRef)
   | ({ readonly action: 'deleteSnapshot' } & SnapshotRef)
-  /** The volume becomes what it was. Nothing may use it meanwhile; the snapshot stays. */
+  /** Reverts the volume to the snapshot, which is kept. The volume must not be in use. */
   | ({ readonly action: 'restoreSnapshot' } & SnapshotRef)
-  /** What was kept of an image so that volumes can be made from it at once. */
+  /** Deletes the unpacked image that is cached for cloning volumes. */
   | { readonly action: 'deleteImage'; readonly digest: string }
-  /** Removes what a cut-off step left half made. */
+  /** Removes the leftovers of interrupted steps. */
   | { readonly action: 'removeLeftovers' };
 
 export interface SnapshotRef {
@@ -140,7 +145,7 @@ export interface VolumeSpec {
   readonly from: VolumeOrigin;
   /** For several containers or a privileged one: files are stored with their IDs inside the container. */
   readonly isShared?: true;
-  /** How many ids its container needs, if more than 65,536. A copy never gets fewer than its original has. */
+  /** How many IDs its container needs, if more than 65,536. A copy never gets fewer than its original has. */
   readonly idCount?: number | undefined;
   /** The initial size, for drivers that need one. Only `limitVolume` sets a limit. */
   readonly sizeBytes?: number | undefined;
@@ -148,7 +153,7 @@ export interface VolumeSpec {
   readonly disk?: DiskSpace | undefined;
 }
 
-/** What a new volume begins with. Volumes and snapshots are those of the same pool. */
+/** The initial content of a new volume. A source volume or snapshot must be in the same pool. */
 export type VolumeOrigin =
   | { readonly kind: 'image'; readonly digest: string; readonly image: VolumeImage }
   | { readonly kind: 'nothing' }
@@ -170,7 +175,7 @@ export interface VolumeImage {
   readonly keepsHostname?: boolean;
   /** Its owner may run privileged containers, so the host's root may unpack special files into a shared volume. */
   readonly isTrusted?: boolean;
-  /** The most that it may unpack to. */
+  /** The limit of its unpacked size. */
   readonly mostBytes?: number;
 }
 
@@ -199,11 +204,11 @@ export interface PoolUsage {
 
 /** The health facts that the driver's tools provide. */
 export interface PoolHealth {
-  /** How much of a thin pool's metadata is taken, from 0 to 100. */
+  /** The usage of a thin pool's metadata, from 0 to 100. */
   readonly metadataPercent?: number;
   /** Fault messages, each of which stays the same while the fault lasts. */
   readonly faults?: readonly string[];
-  /** The last check of all its data. */
+  /** The result of the last scrub. */
   readonly scrub?: string;
   /** The underlying disks, such as `/dev/sdb`. */
   readonly devices?: readonly string[];

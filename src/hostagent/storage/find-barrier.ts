@@ -1,18 +1,18 @@
 import { dirname } from 'node:path';
 
-/** The owner and the mode of a directory, as `stat --format='%a %u %g %n'` writes them. */
+/** The `stat` format for a directory's mode, owner, group and path. */
 export const barrierFormat = '%a %u %g %n';
 
 /**
- * The first of these directories that a process with this user and group id may not pass: a container's root has to
- * reach its root file system by its own rights.
+ * Returns the first of these directories that a process with this user and group ID cannot traverse. A
+ * container's root must reach its root file system with its own permissions.
  */
 export function findBarrier(lines: readonly string[], id: number): string | undefined {
   const barrier = lines.map(parseDirectory).find((directory) => !mayPass(directory, id));
   return barrier?.path;
 }
 
-/** From the root downwards, `path` itself left out. */
+/** Returns the ancestors from the root downwards, without `path` itself. */
 export function ancestorsOf(path: string): readonly string[] {
   const parent = dirname(path);
   return parent === path ? [] : [...ancestorsOf(parent), parent];

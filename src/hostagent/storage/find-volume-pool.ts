@@ -7,7 +7,7 @@ import type { VolumeRecord } from '../volume/volume-record.ts';
 import { locatePool, type LocatedPool } from './locate-pool.ts';
 import type { PoolRecord } from './pool-agent.ts';
 
-/** Where this host has made a root disk or a custom volume, for those who serve it beside the agent. */
+/** Finds the pool of a local root disk or custom volume from the records, for code that runs outside the agent. */
 export async function findVolumePool(
   { places, storage }: Pick<Host, 'places' | 'storage'>,
   volume: string,

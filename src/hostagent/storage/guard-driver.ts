@@ -4,16 +4,16 @@ import type { PoolRef, StorageDriver } from './driver.ts';
 
 const silenceMs = 10_000;
 
-/** What is known of one pool's disk. */
+/** The state of one pool's disk. */
 interface Disk {
-  /** It did not answer; nobody asks again before this time. */
+  /** After a timeout, the disk is not queried again before this time. */
   silentUntilMs: number;
   readonly steps: Set<AbortController>;
 }
 
 /**
- * Keeps a disk that hangs from taking every worker of this host: who finds it silent waits for its own deadline, and
- * for a while everybody else is told at once. What is at work there, and may take long, is given up.
+ * Keeps a hung disk from blocking every worker of this host. The first caller waits for its own timeout, and later callers
+ * then fail immediately for a while. Steps that are running on that disk, and may take long, are aborted.
  */
 export function guardStorageDriver(driver: StorageDriver, clock: Clock): StorageDriver {
   const disks = new Map<string, Disk>();
@@ -28,7 +28,7 @@ export function guardStorageDriver(driver: StorageDriver, clock: Clock): Storage
   async function look<T>(pool: PoolRef, ask: () => Promise<T>): Promise<T> {
     const disk = diskOf(pool);
     const isAfterSilence = disk.silentUntilMs > 0;
-    // One asks for all.
+    // Only one caller probes the disk again; the others keep failing immediately.
     if (isAfterSilence) disk.silentUntilMs = clock.monotonicMs() + silenceMs;
     try {
       const answer = await ask();
@@ -79,7 +79,7 @@ export function guardStorageDriver(driver: StorageDriver, clock: Clock): Storage
   };
 }
 
-/** Always in the same words: it is written into the pool's status. */
+/** The message never varies, because it is written to the pool's status. */
 function silenceOf({ name, source }: PoolRef): HostError {
   return new HostError('Timeout', `checking pool ${name}: the disk at ${source} does not respond`);
 }

@@ -15,7 +15,7 @@ export interface IdRecord {
 export interface IdBook {
   take(volume: string, count?: number): Promise<IdMap>;
   release(volume: string): Promise<void>;
-  /** Makes `release` do nothing meanwhile, for the removal of one of two copies of a volume. */
+  /** Makes `release` do nothing until the result is disposed, for the removal of one of two copies of a volume. */
   hold(volume: string): Disposable;
   /** Records the same IDs under another name, for a volume that is about to be renamed. */
   share(volume: string, other: string): Promise<void>;
@@ -31,7 +31,7 @@ export function createIdBook(all: IdMap, records: RecordStore<IdRecord>): IdBook
     },
     async take(volume, count = fewestIds) {
       const taken = await open();
-      // No wait between the choice and its note: two volumes may be made at the same time.
+      // No `await` between choosing and recording the IDs, because two volumes may be created at the same time.
       const known = taken.get(volume);
       const isEnough = known !== undefined && (known.count ?? fewestIds) >= count;
       const ids = isEnough ? idsOfOwner(all, known.base, known.count) : choose(all, volume, count, taken);
@@ -66,7 +66,7 @@ async function read(all: IdMap, records: RecordStore<IdRecord>): Promise<Map<str
   const names = await records.list();
   const known = await Promise.all(
     names.map(async (name) => {
-      // One that cannot be read must not keep all others from being made: it most likely has what comes first for it.
+      // An unreadable record must not block other volumes. That volume most likely has the IDs that are its first choice.
       const record = await records.get(name).catch(() => undefined);
       return [name, record ?? { base: chooseIds(all, name, new Set()).base }] as const;
     }),

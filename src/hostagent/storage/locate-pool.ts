@@ -10,7 +10,7 @@ export interface LocatedPool {
   readonly driver: StorageDriver;
 }
 
-/** From what this host has written down of a pool to what works on it. */
+/** Resolves a pool's record to its driver and reference. */
 export function locatePool(
   drivers: StorageDrivers,
   name: string,

@@ -1,6 +1,6 @@
 import type { PoolObservation, PoolRef, StorageStep } from './driver.ts';
 
-/** What the member's part of a pool needs before volumes can be made in it. */
+/** Returns the steps that this member's part of a pool needs before volumes can be created in it. */
 export function planPool(
   observed: PoolObservation,
   desired: { readonly sizeBytes?: number } = {},
@@ -9,7 +9,7 @@ export function planPool(
   return observed.hasLeftovers ? [{ action: 'removeLeftovers' }] : [];
 }
 
-/** Why a pool that was made is not in its place; undefined when it is. Missing is not absent. */
+/** Returns why a pool that was created is missing from its location, or undefined if it is there. */
 export function explainMissing(
   { name, source }: Pick<PoolRef, 'name' | 'source'>,
   { exists, occupant }: PoolObservation,
@@ -24,7 +24,7 @@ export function planVolumeRemoval(name: string, observed: PoolObservation): read
   return isThere || observed.inTransfer?.includes(name) === true ? [{ action: 'deleteVolume', name }] : [];
 }
 
-/** The names of all volumes of which anything is in the pool, be it only a snapshot that a deletion has not reached. */
+/** Returns the names of all volumes with any data in the pool, even if that is only a snapshot left by a deletion. */
 export function listTraces({ volumes, snapshots, inTransfer = [] }: PoolObservation): readonly string[] {
   return [
     ...new Set([...volumes.map(({ name }) => name), ...snapshots.map(({ volume }) => volume), ...inTransfer]),

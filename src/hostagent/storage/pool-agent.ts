@@ -46,7 +46,7 @@ export interface PoolAgentDeps extends AgentTools, HealthDeps {
   readonly isImageKnown: (digest: string) => boolean;
 }
 
-/** Makes this member's part of each pool. A pool with volumes refuses to go, so nobody has to be asked. */
+/** Creates this member's part of each pool. A pool with volumes refuses to be deleted, so no other check is needed. */
 export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
   return createMemberPartAgent(deps, {
     resource,
@@ -60,7 +60,7 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
       const stored = deps.pools.get(name);
       const isForAll =
         stored?.metadata.uid === record.uid && evaluateDuty(stored, deps.memberName) === 'keeper';
-      // Its settings cannot be changed: with a mistake in them it would stay for good.
+      // A pool's settings are immutable, so one that failed because of them must be deletable even if its cleanup fails.
       if (isSharedDriver(record.driver) && record.isBeingMade === true && stored?.status?.made !== true)
         await giveUpPlace(deps, name, { ...record, isForAll }, signal);
       else await tearDownPool(deps.drivers, name, { ...record, isForAll }, signal);
@@ -68,13 +68,13 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
   });
 }
 
-/** Closing does not refuse by itself, and would take their disks from instances that the cluster has lost. */
+/** Closing a pool does not check for volumes, and would take the disks from instances that the cluster has lost. */
 async function requireEmpty({ driver, pool }: LocatedPool, signal: AbortSignal): Promise<void> {
   const [volume] = listTraces(await driver.observe(pool, signal));
   if (volume !== undefined) throw new HostError('InUse', `deleting pool ${pool.name}: it contains ${volume}`);
 }
 
-/** Of a pool whose disk is not there, nothing is left on this host but our record of it. A shared one is only closed, unless it goes for all. */
+/** If the pool's disk is absent, only the record is left to remove. A shared pool is only closed, unless `isForAll` is set. */
 export async function tearDownPool(
   drivers: StorageDrivers,
   name: string,
@@ -109,7 +109,7 @@ async function reconcilePool(
   const { pool } = locatePool(drivers, name, record);
   if (!isKnown) {
     if (known !== undefined && known.source !== source) await giveUpPlace(deps, name, known, signal);
-    // Before the first step: a crash after it must not leave a directory that nobody remembers.
+    // Recorded before the first step, so that a crash cannot leave an untracked directory.
     await records.put(name, { ...record, isBeingMade: true });
   }
   const { usage: measured, ...observed } = await converge(
@@ -147,7 +147,7 @@ function findAwaited({ ceph, memberName }: PoolAgentDeps, stored: StoragePool): 
   return evaluateDuty(stored, memberName) === 'guest' ? 'until another member has created it' : undefined;
 }
 
-/** A pool that cannot have its new size works on, and says why. */
+/** A pool that cannot be resized keeps working, and reports the error in its message. */
 async function resize(
   { driver, pool }: LocatedPool,
   had: Pick<PoolRecord, 'sizeBytes'>,
@@ -185,7 +185,7 @@ async function tidy(
   }
 }
 
-/** Where it could not be made and is not wanted any more. At most an empty directory or OSD pool is left, so nothing waits for it. */
+/** Cleans up a location where the creation failed. Errors are only logged: at most an empty directory or OSD pool remains. */
 async function giveUpPlace(
   { drivers, logger }: PoolAgentDeps,
   name: string,
@@ -203,7 +203,7 @@ async function giveUpPlace(
 interface WantedPool {
   readonly pool: PoolRef;
   readonly isMade: boolean;
-  /** Of a file that is made for it. */
+  /** The size of a loop file that is created for the pool. */
   readonly sizeBytes?: number;
 }
 
@@ -235,7 +235,7 @@ async function converge(
   }
 }
 
-/** What it lies on may have to be mounted, as after a start of the host. */
+/** The backing storage may have to be mounted first, as after a boot of the host. */
 async function findMade(driver: StorageDriver, pool: PoolRef, signal: AbortSignal): Promise<PoolObservation> {
   const found = await driver.observe(pool, signal);
   if (found.exists) return found;
@@ -255,7 +255,7 @@ function describeMoved(source: string, wanted: string | undefined): Pick<Storage
   return { message: `stays at ${source}: an existing pool cannot be moved to ${wanted}` };
 }
 
-/** A disk's use changes all the time; only what shows as another percentage is worth a write. */
+/** Usage changes constantly, so only a change of at least 1% of the capacity is worth a write. */
 function roundUsage(usage: PoolUsage, told: StoragePoolStatusMember | undefined): PoolUsage {
   const { totalBytes, usedBytes } = usage;
   const before = told?.usedBytes;

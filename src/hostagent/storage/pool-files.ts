@@ -5,7 +5,7 @@ import { loadModule, type KernelModule, type ModuleState } from '../exec/load-mo
 import { diskProgram } from './disk-program.ts';
 import type { PoolRef } from './driver.ts';
 
-/** Our files at a pool's location. */
+/** Muster's files at a pool's location. */
 export interface PoolPlace {
   /** The uid of the pool that was created there. */
   readonly mark?: string;
@@ -57,7 +57,7 @@ export function createPoolFiles(commands: CommandRunner): PoolFiles {
   };
 }
 
-/** Absence is an answer. Commands run in the C locale, so this is how each of them says it. */
+/** Treats a missing file as empty output. Commands run in the C locale, so the error message is predictable. */
 function unlessAbsentFor(program: string): (error: unknown) => string {
   const absence = new RegExp(`^${program}: .*: No such file or directory$`, 'm');
   return (error) => {

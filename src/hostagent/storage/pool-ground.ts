@@ -5,7 +5,7 @@ import { HostError, isHostError } from '../exec/host-error.ts';
 import type { PoolRef } from './driver.ts';
 import type { PoolFiles } from './pool-files.ts';
 
-/** What a pool lies on: a directory, a disk that we format, or a file that we make and format. */
+/** A pool's backing storage: a directory, a disk that Muster formats, or a loop file that Muster creates and formats. */
 type Ground = 'disk' | 'file' | 'folder';
 
 export function lieOn(source: string): Ground {
@@ -16,19 +16,19 @@ export function lieOn(source: string): Ground {
 const blankBytes = 4 * 1024 ** 2;
 const unknownContent = 'data';
 const blankMs = 60_000;
-// As LXD: a fifth of what is free, within these.
+// As in LXD, the default size is a fifth of the free space, within these bounds.
 const leastBytes = 5 * gibibyte;
 const mostBytes = 30 * gibibyte;
 const spareBytes = 256 * 1024 ** 2;
 
-// Of the file system on which the path is, or would be.
+// Describes the file system that contains the path, or would contain it.
 const ancestorScript = `
 path=$1
 while [ ! -e "$path" ]; do path=$(dirname -- "$path"); done
 exec stat --file-system --format="$2" -- "$path"
 `;
 
-// The new length is on the disk before anything counts on it.
+// The new length is synced before anything relies on it.
 const growFileScript = `
 stat --dereference --format=%s -- "$1"
 truncate --no-create --size=">$2" -- "$1"
@@ -37,7 +37,7 @@ losetup --noheadings --output NAME --associated "$1" | xargs -r -n 1 losetup --s
 `;
 export const growMs = 5 * 60_000;
 
-/** What `blkid` finds in a disk or a file; nothing when it is not there or holds nothing that is known. */
+/** Returns the tags that `blkid` finds in a disk or file. Empty if it is missing or has no known signature. */
 export async function identify(
   files: PoolFiles,
   path: string,
@@ -70,7 +70,7 @@ export async function requireBlank(files: PoolFiles, pool: PoolRef, signal: Abor
     throw occupied(pool, content === unknownContent ? 'it is not empty' : `it contains ${content}`);
 }
 
-/** In one word, such as ext4 or gpt; undefined for what is blank. */
+/** Returns the type of a disk's content, such as ext4 or gpt, or undefined if it is blank. */
 export async function findContent(
   files: PoolFiles,
   path: string,
@@ -79,7 +79,7 @@ export async function findContent(
   const found = await identify(files, path, signal);
   const content = found.get('TYPE') ?? found.get('PTTYPE');
   if (content !== undefined) return content;
-  // What nobody knows may be somebody's all the same.
+  // A disk without a known signature may still hold data.
   return files.run('cmp', ['--quiet', `--bytes=${blankBytes}`, '--', path, '/dev/zero'], signal).then(
     () => undefined,
     (error: unknown) => {
@@ -89,7 +89,7 @@ export async function findContent(
   );
 }
 
-/** Of a disk whose pool is gone: `requireBlank` takes it again. */
+/** Zeroes the start of a deleted pool's disk, so that `requireBlank` accepts it again. */
 export async function blankDisk(files: PoolFiles, device: string, signal: AbortSignal): Promise<void> {
   const args = [
     'if=/dev/zero',
@@ -102,7 +102,7 @@ export async function blankDisk(files: PoolFiles, device: string, signal: AbortS
   await files.run('dd', args, signal, blankMs);
 }
 
-/** In a format of `stat --file-system`. */
+/** `format` is a format of `stat --file-system`. */
 export async function describeGround(
   files: PoolFiles,
   path: string,
@@ -119,7 +119,7 @@ async function measureFree(files: PoolFiles, path: string, signal: AbortSignal):
   return blockBytes * blocks;
 }
 
-/** Before room is taken at once: to try and fail would fill the disk, which may be that of the store. */
+/** Call this before preallocating space: a failed attempt would fill the disk, which may also hold the store. */
 export async function requireSpace(
   files: PoolFiles,
   { name, source }: PoolRef,
@@ -153,7 +153,7 @@ export async function chooseFileSize(
   return Math.floor(size / gibibyte) * gibibyte;
 }
 
-/** With its loop device, if it has one. */
+/** Also resizes the file's loop device, if it has one. */
 export async function growFile(
   files: PoolFiles,
   { source }: PoolRef,

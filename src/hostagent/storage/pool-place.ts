@@ -9,15 +9,15 @@ export interface PoolTools {
   readonly files: PoolFiles;
 }
 
-// Holds the uid of the pool while it is being made or removed. What it names may be finished, or taken away.
+// Holds the pool's UID while the pool is being created or removed, so that either can be resumed.
 const claimFile = `${markFile}.new`;
-// A disk that was just formatted has one.
+// A freshly formatted disk has this directory.
 const fileSystemsOwn = 'lost+found';
 
-// Fails when somebody else was first. An empty one was cut off before it said whose it is.
+// Fails if another pool has claimed the directory first. An empty claim file is left from an interrupted claim.
 const claimScript = '[ -s "$1" ] || rm -f -- "$1"; set -C; printf %s "$2" >"$1" && sync -- "$1"';
 
-// From the mark back to the claim, so that a removal that is cut off can be taken up again.
+// Renames the marker back to the claim first, so that an interrupted removal can be resumed.
 const removalScript = `
 cd -- "$1" || exit
 [ ! -e ${markFile} ] || mv ${markFile} ${claimFile} || exit
@@ -43,7 +43,7 @@ export async function createPool(
   await letPass(files, pool, signal);
   const directories = ancestorsOf(volumesOf(pool));
   const owners = await files.run('stat', [`--format=${barrierFormat}`, '--', ...directories], signal);
-  const someRoot = idMap.base + idMap.count - 1; // no directory belongs to it
+  const someRoot = idMap.base + idMap.count - 1; // an ID that owns no directory
   const barrier = findBarrier(owners.trim().split('\n'), someRoot);
   if (barrier !== undefined) {
     throw new HostError(
@@ -56,14 +56,14 @@ export async function createPool(
 }
 
 /**
- * Each container's root is another user and has to pass on the way to its own volume. Nobody may list what there is,
- * and the directory of each volume lets nobody in but its own root: files may carry set-user-id bits.
+ * Each container's root is a different user, and must traverse these directories to reach its volume. Other users cannot
+ * list them, and each volume's directory admits only its own root, because it may contain setuid files.
  */
 export async function letPass(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<void> {
   await files.run('chmod', ['711', '--', pool.source, volumesOf(pool)], signal);
 }
 
-/** Takes an empty directory, or goes on with what an earlier try has taken. */
+/** Claims an empty directory, or resumes the claim of an earlier attempt. */
 async function claim(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<void> {
   const { name, source, uid } = pool;
   const path = join(source, claimFile);
@@ -82,7 +82,7 @@ async function claim(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Prom
   await files.run('sh', ['-c', claimScript, 'claim', path, uid], signal);
 }
 
-/** Takes only what is ours, and leaves the directory itself when somebody put something into it. */
+/** Removes only Muster's files, and keeps the directory if it contains anything else. */
 export async function deletePool({ files }: PoolTools, pool: PoolRef, signal: AbortSignal): Promise<void> {
   const { name, source, uid } = pool;
   const { mark, entries } = await files.look(pool, signal);
@@ -93,7 +93,7 @@ export async function deletePool({ files }: PoolTools, pool: PoolRef, signal: Ab
   await files.run('sh', ['-c', removalScript, 'remove', source], signal);
 }
 
-/** Whether it is half made, or half removed. */
+/** Whether the pool is partly created or partly removed. */
 async function isClaimed(files: PoolFiles, { source, uid }: PoolRef, signal: AbortSignal): Promise<boolean> {
   if (!(await files.list(source, signal)).includes(claimFile)) return false;
   return (await files.run('cat', ['--', join(source, claimFile)], signal)) === uid;

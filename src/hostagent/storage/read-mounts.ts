@@ -8,7 +8,7 @@ interface Mount {
   readonly isReadOnly: boolean;
 }
 
-/** Oldest first. The kernel tells them without asking any disk. */
+/** Returns the mounts, oldest first. Reading them does not access any disk. */
 export async function readMounts(): Promise<readonly Mount[]> {
   return (await readFile('/proc/self/mounts', 'utf8'))
     .trim()

@@ -5,7 +5,7 @@ export interface DiskSpace {
   readonly spareBytes?: number;
 }
 
-// The tables of ext4 take about 2 %; its journal and the firmware's variables come on top.
+// ext4's tables take about 2%. Its journal and the firmware's variables are in addition to that.
 const overhead = 1.04;
 const fixedBytes = 128 * 1024 ** 2;
 

@@ -7,19 +7,19 @@ import type { CommandRunner } from '../exec/command.ts';
 import { diskProgram } from './disk-program.ts';
 import { findRawDevice } from './raw/raw-device.ts';
 
-/** By the paths of root file systems. Those of which nothing is known, or not soon, are left out. */
+/** Returns the usage by root file system path. Paths whose usage is unknown, or not available in time, are omitted. */
 export type ReadSpace = (roots: readonly string[]) => Promise<ReadonlyMap<string, DiskSpace>>;
 
 type Found = readonly (readonly [root: string, DiskSpace])[];
 
 const patienceMs = 2_000;
 const answerMs = 10_000;
-// Each question to a disk that hangs leaves a process that cannot be killed.
+// The backoff after a failure, because each query of a hung disk leaves a process that cannot be killed.
 const silenceMs = 5 * 60_000;
 
-/** One process for each pool, so that a disk that hangs costs the figures of no other. */
+/** Runs one process per pool, so that a hung disk does not affect the figures of other pools. */
 export function createSpaceReader(commands: CommandRunner, clock: Clock): ReadSpace {
-  /** Pools that are being asked, or have failed to answer. */
+  /** The pools that are being queried, or have failed to respond. */
   const notBeforeMs = new Map<string, number>();
 
   async function ask(pool: string, roots: readonly string[]): Promise<Found> {
@@ -37,7 +37,7 @@ export function createSpaceReader(commands: CommandRunner, clock: Clock): ReadSp
 
   return async (roots) => {
     using deadline = createDeadline(clock, patienceMs, 'measuring the disks');
-    // The file system beside a raw disk says nothing about that disk.
+    // The usage of the file system beside a raw disk is unrelated to that disk's usage.
     const devices = await Promise.all(roots.map(findRawDevice));
     const measurable = roots.filter((_, at) => devices[at] === undefined);
     const pools = [...Map.groupBy(measurable, (root) => dirname(dirname(root)))];

@@ -49,7 +49,7 @@ import { allowanceOf, equipReader, rightsFor } from './content/tree-rights.ts';
 import type { TreeDriverDeps, TreeDriver } from './content/trees.ts';
 import { growDisk } from './content/grow-disk.ts';
 
-/** A pool in a directory: a volume is a directory in it with the root file system, which belongs to the container's own ids. */
+/** A pool in a directory. Each volume is a subdirectory with the root file system, owned by the container's own IDs. */
 export function createTreeDriver(
   driverDeps: TreeDriverDeps,
 ): Pick<Required<StorageDriver>, 'apply' | 'measure' | 'observe' | 'pack'> {
@@ -150,8 +150,8 @@ const closeVolumesScript = `[ -z "$(find "$0" -maxdepth 0 ! -perm -o=x)" ] ||
   find "$0" -mindepth 1 -maxdepth 1 -type d -perm /o=rwx -exec chmod o= {} +`;
 
 /**
- * The first release let only one id range traverse a pool. This runs when the pool is first observed, which is at
- * start or as soon as its disk is mounted, so it precedes every way in which a volume can arrive.
+ * The first release let only one ID range traverse a pool. This runs when the pool is first observed, which is
+ * at start or as soon as its disk is mounted, so it precedes every way in which a volume can arrive.
  */
 async function migratePool(
   { files, passable }: TreeDriver,
@@ -189,7 +189,7 @@ async function createVolume(
   const { files, ids } = deps;
   const { entries } = await lookInto(files, pool, signal);
   if (entries.includes(name)) return;
-  // A copy with fewer ids than its original would lose owners.
+  // A copy with fewer IDs than its original would lose file owners.
   const origin = from.kind === 'snapshot' ? nameSnapshot(from) : from.kind === 'volume' && from.volume;
   const { count } =
     origin === false ? sharedIds : await readMark(files, findEntry(pool, entries, origin), signal);
@@ -199,9 +199,9 @@ async function createVolume(
     await withDraft(deps, pool, { name, entries }, signal, async (draft) => {
       await fill(deps, pool, { from, draft, own, entries, isForDisk: disk !== undefined }, report, signal);
       signal.throwIfAborted();
-      // Only its deadline ends the last step: called off halfway, it could leave a volume whose ids were released.
+      // The last step cannot be cancelled, only time out: aborted midway, it could leave a volume whose IDs were released.
       const { signal: unstoppable } = new AbortController();
-      // An image may hold an entry for this directory as well, and its owner says which ids the container gets.
+      // The owner is set last, because it determines the container's IDs, and an image may have an entry for this directory.
       await files.run(
         diskProgram,
         ['give', draft, formatOwner(own), join(volumesOf(pool), name)],
@@ -245,7 +245,7 @@ async function createSnapshot(
   });
 }
 
-/** What the volume was until now is there until what it becomes is whole. */
+/** The volume keeps its old content until the restored copy is complete. */
 async function restoreSnapshot(
   deps: TreeDriver,
   pool: PoolRef,
@@ -262,7 +262,7 @@ async function restoreSnapshot(
       await files.exchange(draft, volume, signal);
       await trees.remove(draft, signal);
     } else await files.run('mv', ['-T', '--', draft, volume], signal);
-    // Once this is told, another cluster may delete the original.
+    // Synced, because once the restore is reported, another cluster may delete the original.
     await files.run('sync', ['--', volumesOf(pool)], signal, copyMs);
   });
 }
@@ -286,7 +286,7 @@ async function rebuildVolume(
   });
 }
 
-/** The volume last: once it has its new name, so has everything. */
+/** The volume is renamed last, so its new name proves that the snapshots are renamed too. */
 async function renameVolume(
   deps: TreeDriver,
   pool: PoolRef,
@@ -299,7 +299,7 @@ async function renameVolume(
   if (isNamed && entries.includes(volume))
     throw new HostError('InUse', `renaming ${volume}: pool ${pool.name} already has ${to}`);
   if (!isNamed) findEntry(pool, entries, volume);
-  // Snapshots without their volume are those of a rename that was cut off, and is undone by this one.
+  // Snapshots without their volume are left from an interrupted rename, which this one undoes.
   const snapshots = entries.filter((name) => parseSnapshot(name)?.volume === volume);
   requireRenameFits(snapshots, volume, to);
   await ids.share(volume, to);
@@ -311,7 +311,7 @@ async function renameVolume(
   await ids.release(volume);
 }
 
-/** Snapshots first: as long as the volume is there, somebody comes back for the rest. */
+/** Snapshots are deleted first: as long as the volume exists, an interrupted deletion is retried. */
 async function deleteVolume(
   deps: TreeDriver,
   pool: PoolRef,

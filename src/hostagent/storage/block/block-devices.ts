@@ -33,9 +33,9 @@ export interface BlockDevices {
   /** Returns the device's path, which is stable while it is mapped. Throws `InUse` while another member has it: see `attachVolume`. */
   map(pool: PoolRef, disk: Disk, how: { readonly isTakeover: boolean }, signal: AbortSignal): Promise<string>;
   /**
-   * For the target of a live move: maps a disk that another member holds, as its second and last client. A takeover shuts out
-   * both. Once the holder has unmapped it, `map` makes this member the holder and keeps the device; until then, `map` throws
-   * `InUse` and leaves the device open. Absent if the pool is not shared.
+   * For the target of a live move: maps a disk that another member holds, as its second and last client. A
+   * takeover fences both. Once the holder has unmapped it, `map` makes this member the holder and keeps the
+   * device; until then, `map` throws `InUse` and leaves the device open. Absent if the pool is not shared.
    */
   join?(pool: PoolRef, disk: Disk, signal: AbortSignal): Promise<string>;
   /** Succeeds if the disk is not mapped or was taken over. Throws `Busy` while its device is open. */

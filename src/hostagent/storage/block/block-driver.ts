@@ -12,25 +12,25 @@ import type { PoolFiles } from '../pool-files.ts';
 import type { BlockDevices, Disk } from './block-devices.ts';
 
 const stepBytes = 4 * 1024 ** 2;
-const leastBytes = 4 * stepBytes; // with room for a journal
+const leastBytes = 4 * stepBytes; // leaves space for a journal
 const hugeBytes = 1024 ** 4;
 const blockBytes = 4096;
 const mountMs = 2 * 60_000;
 const resizeMs = 30 * 60_000;
 const gently = { isTakeover: false };
 
-// A small one is laid out as a large one, which it may become. Tables are not zeroed, now or later: in a thin pool that
-// would cost each volume 2 % of its size, and checksums tell what is in use.
+// A small file system is laid out like a large one, because it may grow. Inode tables are never zeroed: in a
+// thin pool that would cost each volume 2% of its size, and checksums identify the entries in use.
 const formatArgs = [
   ...['-q', '-F', '-T', 'default', '-b', `${blockBytes}`, '-m', '0', '-O', 'metadata_csum'],
   ...['-E', 'nodiscard,lazy_itable_init=1,lazy_journal_init=1'],
 ];
 const mountOptions = 'discard,noinit_itable,errors=remount-ro';
 
-// With 1, e2fsck says that it has put something right.
+// e2fsck exits with 1 if it has corrected errors.
 const resizeScript = 'e2fsck -f -p -- "$1" >&2 || [ $? = 1 ] && exec resize2fs -- "$1" "$2"';
 
-/** A driver of disks that each hold an ext4. Only hosts write those: a guest gets a raw disk beside one, or a file in it. */
+/** A driver for disks that each hold an ext4. Only hosts write those: a guest gets a raw disk beside one, or a file in it. */
 export function createBlockDriver({
   devices,
   ...deps
@@ -72,7 +72,10 @@ function chooseSize({ settings }: PoolRef, sizeBytes = parseBytes(settings?.volu
   return Math.max(leastBytes, Math.ceil(sizeBytes / stepBytes) * stepBytes);
 }
 
-/** A thin disk may be larger than its pool. But the tables of ext4 take room, and memory of the host, by its size. */
+/**
+ * A thin disk may be larger than its pool, but not hugely: ext4's tables use space and host memory in proportion
+ * to its size.
+ */
 async function requireModest(
   devices: BlockDevices,
   pool: PoolRef,
@@ -101,7 +104,7 @@ function createSizes(files: PoolFiles, devices: BlockDevices): FixedSizes {
   return {
     kind: 'sizes',
     choose: chooseSize,
-    // Of the file system: its disk is larger when growing was cut off.
+    // Returns the file system's size. Its disk is larger if a resize was interrupted.
     async read(pool, disk, signal) {
       const device = await devices.map(pool, disk, gently, signal);
       const [, blocks] =

@@ -1,17 +1,17 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { Freshness, PoolRef } from '../driver.ts';
 
-/** The pool's agent lists it every minute, which is how a change by an administrator is noticed. */
+/** The pool agent lists the pool every minute, which detects changes by an administrator. */
 export const recentMs = 90_000;
 
 interface PoolState<Listing> {
   kept?: { readonly listing: Listing; readonly atMs: number } | undefined;
-  /** Rises when a change begins or ends. */
+  /** Increases when a change begins or ends. */
   version: number;
   changing: number;
 }
 
-/** The last listing of each pool, which costs as much as a change. Only for pools that no other member changes. */
+/** Caches each pool's last listing, because listing costs as much as a change. Only for pools that no other member changes. */
 export class RecentListings<Listing extends { readonly mark?: string }> {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #pools = new Map<string, PoolState<Listing>>();
@@ -27,7 +27,7 @@ export class RecentListings<Listing extends { readonly mark?: string }> {
     if (freshness === 'recent' && kept !== undefined && atMs - kept.atMs < recentMs) return kept.listing;
     state.kept = undefined;
     const listing = await list();
-    // A listing that overlaps a change may or may not show it. A pool that is missing may be back at any moment.
+    // Not cached if the listing overlapped a change, which it may or may not show, or if the pool is missing and may return.
     if (state.version === version && state.changing === 0 && listing.mark !== undefined)
       state.kept = { listing, atMs };
     return listing;

@@ -34,13 +34,14 @@ export interface BtrfsDisks {
 }
 
 const formatMs = 60_000;
-/** The kernel resizes no btrfs to less. */
+/** The smallest size to which the kernel resizes a btrfs. */
 const leastMebibytes = 256;
-// So much of the UUID of a file is the pool's uid. The rest differs: members may share a kernel, which takes each UUID once.
+// This many characters of the UUID come from the pool's UID. The rest differs, because a shared kernel needs unique UUIDs.
 const ownChars = 24;
 
-// Beside its place first: a file with the name is whole. mkfs.btrfs is shown no mounts: to learn that the new file is not
-// mounted, it would ask for the file behind each loop device, and fail or hang with any disk of Ceph that does.
+// The file is built under a temporary name, so the final name implies a complete file. mkfs.btrfs is shown no
+// mounts: to check that the file is not mounted, it would stat the file behind each loop device, and fail or
+// hang with any broken Ceph disk.
 const makeFileScript = `
 set -e
 umask 077
@@ -56,8 +57,8 @@ mv -T -- "$5" "$1"
 
 const heldExitCode = 75;
 
-// The file may be attached already, as when a container still has it mounted: two devices of one file would spoil it.
-// Detached at once, the device goes with its last user. A file system that lives and cannot be mounted has been given up.
+// Reuses an existing loop device, as when a container still has it mounted: two devices for one file would corrupt it. The
+// detach takes effect when the last user closes it. A file system that is alive but cannot be mounted has been aborted.
 const mountFileScript = `
 ! mountpoint --quiet -- "$2" || exit 0
 mkdir -p -- "$2"
@@ -70,7 +71,7 @@ losetup --detach "$device"
 exit $code
 `;
 
-// Its name may be another one since the host was started.
+// Finds the disk by UUID, because its device name may have changed since the host booted.
 const findDiskScript = 'for uuid in $1; do ! blkid --cache-file /dev/null --uuid "$uuid" || break; done';
 const mountDiskScript = `
 ! mountpoint --quiet -- "$2" || exit 0
@@ -90,7 +91,7 @@ fi
 [ ! -e "$1" ] || rmdir -- "$1"
 `;
 
-// A container that starts has copies of all mounts for a moment, and the disk is busy until the last of them has gone.
+// Retries, because a starting container briefly has copies of all mounts, which keep the disk busy.
 const wipeScript = `
 for try in $(seq 25); do
   ! wipefs --all --quiet -- "$1" 2>/dev/null || exit 0
@@ -99,8 +100,8 @@ done
 exec wipefs --all --quiet -- "$1"
 `;
 
-// The kernel makes the file system read-only, and leaves the mount as it was; a person who remounts it changes both.
-// Copies of the mount, as services have in namespaces of their own, would keep it alive; they go with the directory.
+// An abort makes the file system read-only but leaves the mount read-write, whereas a manual remount changes both. Copies of
+// the mount in services' namespaces would keep it alive, so the directory is removed, which detaches them.
 const dropScript = `
 set -- "$1" $(findmnt --noheadings --first-only --nocanonicalize --output VFS-OPTIONS,FS-OPTIONS --mountpoint "$1")
 case "$2, $3," in rw,*' ro,'*) umount -- "$1" && exec rmdir -- "$1" ;; esac
@@ -111,7 +112,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     files.run('sh', ['-c', text, 'disk', ...args], signal, timeoutMs);
 
   const turns = new Turns();
-  /** One at a time, or two pools would count on the same room. */
+  /** Serialized, so that two pools do not count on the same free space. */
   const reserveSpace = (pool: PoolRef, bytes: number, signal: AbortSignal, take: () => Promise<unknown>) =>
     turns.take('room', signal, async () => {
       await requireSpace(files, pool, bytes, signal);
@@ -126,7 +127,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     if (lieOn(source) === 'disk')
       await script(mountDiskScript, [listUuids(pool), directory], signal, formatMs);
     if (lieOn(source) === 'file' && (await isOurs(pool, signal))) {
-      // What btrfs discards is given back to the disk below.
+      // Discards would return the preallocated space to the underlying disk.
       const options = isPreallocated(pool) ? ',nodiscard' : '';
       await script(mountFileScript, [source, directory, options], signal, formatMs).catch(
         (error: unknown) => {
@@ -139,7 +140,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
   async function makeFile(pool: PoolRef, sizeBytes: number | undefined, signal: AbortSignal): Promise<void> {
     const { name, source, uid } = pool;
     if ((await files.list(source, signal)).length > 0) throw occupied(pool, 'the file already exists');
-    // That of a try that was killed may hold the room that this one needs.
+    // The file of a killed attempt may occupy the space that this one needs.
     await files.run('rm', ['-f', '--', draftOf(pool)], signal, formatMs);
     const size = sizeBytes ?? (await chooseFileSize(files, pool, signal));
     if (size < leastMebibytes * 1024 ** 2)
@@ -156,7 +157,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
   async function preallocateMore(pool: PoolRef, sizeBytes: number, signal: AbortSignal): Promise<void> {
     const had = Number(await files.run('stat', ['--dereference', '--format=%s', '--', pool.source], signal));
     if (sizeBytes <= had) return;
-    // Only what was measured: holes that somebody has punched into the rest may be more than there is room for.
+    // Allocates only the added range: holes that were punched into the rest may exceed the free space that was checked.
     const range = [`--offset=${had}`, `--length=${sizeBytes - had}`];
     await reserveSpace(pool, sizeBytes - had, signal, () =>
       files.run('fallocate', [...range, '--', pool.source], signal, growMs),
@@ -210,7 +211,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       if (!isDisk) await files.run('rm', ['-f', '--', draftOf(pool)], signal);
       const place = isDisk ? (await script(findDiskScript, [listUuids(pool)], signal)).trim() : pool.source;
       if (place === '' || !(await isOurs({ ...pool, source: place }, signal))) return;
-      // A disk that has turned up only now would pass for empty.
+      // Mounted first, because a disk that has only just appeared would otherwise look empty.
       await mount(pool, directory, signal);
       const others = await files.list(directory, signal);
       if (others.length > 0) {
@@ -232,17 +233,17 @@ function isPreallocated({ settings }: PoolRef): boolean {
   return settings?.btrfs?.preallocate === true;
 }
 
-/** A member may see the disks of others, as on a SAN, and must not mount one of those. */
+/** The UUID depends on the source, because a member may see other members' disks, as on a SAN, and must not mount them. */
 function uuidOfDisk({ uid, source }: PoolRef): string {
   return uid.slice(0, ownChars) + hash('sha256', source).slice(0, uid.length - ownChars);
 }
 
-/** Muster 0.1 gave the disks of all members the uid itself. */
+/** Muster 0.1 used the pool's UID itself as the UUID of all members' disks. */
 function listUuids(pool: PoolRef): string {
   return `${uuidOfDisk(pool)} ${pool.uid}`;
 }
 
-/** With the uid, which says that it is ours: the directory may be anybody's. */
+/** Includes the pool's UID to mark the file as Muster's, because the directory may be shared with other software. */
 function draftOf({ source, uid }: PoolRef): string {
   return `${source}.new-${uid}`;
 }

@@ -16,12 +16,12 @@ export interface BtrfsDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
   readonly directory: string;
 }
 
-// With many snapshots, and much of it shared, it takes its time.
+// Removal is slow if there are many snapshots with much shared data.
 const removalMs = 10 * 60_000;
 
-// Root inside may make subvolumes of its own, which have to go before the one around them. A read-only one holds on to
-// those inside it, and btrfs takes no path of more than 4096 bytes, whereas rm does. find says nothing of what it has
-// run, so the last word has rm, which also takes what is no subvolume.
+// A container's root may create nested subvolumes, which must be deleted first. A read-only subvolume blocks the
+// deletion of those inside it, and btrfs, unlike rm, rejects paths over 4096 bytes. find ignores the exit codes
+// of its commands, so the final rm determines the result, and also removes ordinary files.
 const removalScript = `
 [ -e "$1" ] || exit 0
 find "$1" -inum 256 -type d -execdir btrfs property set -f -ts {} ro false ';'
@@ -35,7 +35,7 @@ exec rm -rf --one-file-system -- "$1"
 const noCowScript =
   'findmnt --noheadings --output OPTIONS --target "$1" | grep -q compress || exec chattr +C -- "$1"';
 
-// Counting costs a little with each write, so it begins with the first limit.
+// Quotas add a small cost to each write, so they are enabled only with the first limit.
 const limitScript = `
 btrfs qgroup show -- "$1" >/dev/null 2>&1 || {
   [ "$2" != none ] || exit 0
@@ -45,8 +45,8 @@ exec btrfs qgroup limit "$2" "$1"
 `;
 
 /**
- * Subvolumes: copies share what is the same and are there at once, however large. Files are stored with the ids that
- * they have inside, so that a copy is right as it is; a container's mount shows them as its own.
+ * Volumes are subvolumes, so copies are instant and share their data. Files are stored with the IDs that the
+ * container sees, so a copy needs no shifting; the container uses an idmapped mount.
  */
 export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
   const { directory, files } = deps;
@@ -55,7 +55,7 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
   const disks = createBtrfsDisks(files);
   const mounted = (pool: PoolRef): PoolRef =>
     lieOn(pool.source) === 'folder' ? pool : { ...pool, source: join(directory, pool.name) };
-  /** The pool is then missing, and the next pass mounts it. */
+  /** After the drop, the pool is missing, and the next reconcile mounts it again. */
   const drop = (pool: PoolRef, signal: AbortSignal): Promise<void> =>
     disks.dropIfAborted(pool, mounted(pool).source, signal).catch(() => undefined);
   const orDrop = <T>(pool: PoolRef, work: Promise<T>, signal: AbortSignal): Promise<T> =>
@@ -69,7 +69,7 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
     observe: (pool, signal) => orDrop(pool, volumes.observe(mounted(pool), signal), signal),
     async measure(pool, signal) {
       const usage = await volumes.measure(mounted(pool), signal);
-      // The start of an instance writes nothing through this driver, and would fail for ever.
+      // Checked here too, because an instance's start writes nothing through this driver, and would fail forever.
       if (usage.health?.faults?.[0] !== undefined) await drop(pool, signal);
       return usage;
     },

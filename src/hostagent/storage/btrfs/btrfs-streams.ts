@@ -2,11 +2,11 @@ import { basename } from 'node:path';
 import type { PoolFiles } from '../pool-files.ts';
 import type { TreeStreams } from '../../transfer/tree-streams.ts';
 
-// Each waits for a commit of the file system.
+// Each command waits for a transaction commit.
 const commitMs = 10 * 60_000;
 
-// A stream leaves out the subvolumes that root has made inside. The list fails when any instance in the pool has one below a
-// very long path; files can be sent all the same.
+// Counts nested subvolumes, which a stream would omit. The listing fails if any instance in the pool has one
+// below a very long path. The volume can then still be sent as files.
 const nestedScript = `
 all=$(btrfs subvolume list -- "$1") || { echo unknown; exit; }
 printf '%s\\n' "$all" | grep -c -E "[ /]$2(@[^/]*)?/" || :
@@ -16,7 +16,7 @@ const sendScript = `
 btrfs -q subvolume snapshot -r -- "$1" "$2" >&2 && exec btrfs -q send \${3:+-p "$3"} -- "$2"
 `;
 
-// A subvolume arrives under the sender's name for it. It becomes read-only with the last command of its stream.
+// A subvolume arrives under the sender's name for it. It becomes read-only only with the last command of its stream.
 const receiveScript = `
 btrfs -q receive -e -- "$1" >&2 && cat >/dev/null || exit
 [ "$(btrfs property get -ts "$1"/.out-*@"$2" ro)" = ro=true ] || { echo 'the stream was cut off' >&2; exit 1; }
@@ -35,7 +35,9 @@ done
 const openScript = 'exec btrfs -q subvolume snapshot -- "$1"/.out-*@"$2" "$3"';
 const removalScript = 'exec btrfs -q subvolume delete -- "$1"/.out-* "$1"';
 
-/** `btrfs send` and `receive`: the time depends on what has changed, and snapshots share there what they shared here. */
+/**
+ * Transfers with `btrfs send` and `receive`. The time depends on the changes, and snapshots keep sharing data on the target.
+ */
 export function createBtrfsStreams(files: PoolFiles): TreeStreams {
   const run = async (script: string, args: readonly string[], signal: AbortSignal): Promise<string> =>
     (await files.run('sh', ['-c', script, 'transfer', ...args], signal, commitMs)).trim();

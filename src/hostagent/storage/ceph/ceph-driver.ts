@@ -16,17 +16,17 @@ import { evictClients, vacate } from './rbd-lock.ts';
 import { RbdMappings } from './rbd-mappings.ts';
 
 interface CephDriverDeps extends Omit<MountedTools, 'fileSystems'> {
-  /** For what this host knows of the images that it has mapped. */
+  /** Holds this host's records of the images that it has mapped. */
   readonly mappingsDirectory: string;
 }
 
 interface RbdWork extends CephTools, Pick<MountedTools, 'clock'> {
   readonly mappings: RbdMappings;
-  /** They look like leftovers, and are none. */
+  /** The images that this process is removing. They look like leftovers, but are not. */
   readonly beingRemoved: Set<string>;
 }
 
-/** Each volume, snapshot and image is an RBD image, which every member sees and one at most has mapped. */
+/** Each volume, snapshot and image is an RBD image, which every member sees and at most one has mapped. */
 export function createCephDriver({ mappingsDirectory, ...deps }: CephDriverDeps): StorageDriver {
   const mappings = new RbdMappings(mappingsDirectory);
   const beingRemoved = new Set<string>();
@@ -84,8 +84,8 @@ async function apply(work: RbdWork, { action }: PoolStep): Promise<void> {
 
 async function rename(work: RbdWork, disk: Disk, image: string): Promise<void> {
   if (!disk.name.startsWith(draftPrefix)) await vacate(work, disk, { isTakeover: false });
-  // From here on it counts as the volume: the holder of that would write on in vain.
-  // The lock of a file system covers its raw disk, which the volume may not have had so far.
+  // After this rename, the image counts as the volume, so the volume's current holder would lose its writes. The
+  // lock of a file system covers its raw disk, which the volume may not have had so far.
   if (image === nameSuccessor(subjectOf(image)) && !isRawDisk(image))
     await vacate(work, describeDisk(subjectOf(image)), { isTakeover: false });
   await renameImage(work, disk.id, image);
@@ -122,7 +122,7 @@ async function removeLeftovers(work: RbdWork): Promise<void> {
   for (const image of findHalfRemoved(work, images)) await removeImage(work, image).catch(ignoreBusy);
 }
 
-/** It stays a leftover, and the pool serves on. */
+/** The image stays a leftover, and the pool keeps working. */
 function ignoreBusy(error: unknown): void {
   if (!isHostError(error, 'Busy')) throw error;
 }
@@ -131,7 +131,10 @@ function findHalfRemoved({ beingRemoved, pool }: RbdWork, images: readonly strin
   return images.filter((image) => image.startsWith(doomedPrefixOf(pool)) && !beingRemoved.has(image));
 }
 
-/** Still mapped here, though another member has taken them over and deleted them. A draft may just be newer than the list. */
+/**
+ * Returns the disks that are still mapped here, although another member has taken them over and deleted them.
+ * Drafts are excluded, because they may be newer than the list.
+ */
 async function findVanished(work: RbdWork, images: readonly string[]): Promise<readonly Disk[]> {
   const others = await work.mappings.listOthers(work, images.map(describeDisk));
   return others.filter(({ name }) => !name.startsWith(draftPrefix));

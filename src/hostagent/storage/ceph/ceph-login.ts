@@ -8,7 +8,7 @@ export function readLogin({ configFile = '/etc/ceph/ceph.conf', user = 'admin' }
   return { configFile, user };
 }
 
-/** Throws what a tool threw; in plain words where the member was never told of its Ceph, which most people meet first. */
+/** Rethrows a tool's error, with a clear message for the most common one: the member has no Ceph configuration file. */
 export function explainLogin(access: Access | undefined, error: unknown): never {
   if (
     !isHostError(error, 'CommandFailed') ||
@@ -23,7 +23,7 @@ export function explainLogin(access: Access | undefined, error: unknown): never 
   );
 }
 
-/** As each of those tools takes it. */
+/** Returns the login arguments, which all Ceph tools share. */
 export function listLoginArgs(access: Access | undefined): readonly string[] {
   const { configFile, user } = readLogin(access);
   return ['--conf', configFile, '--id', user];

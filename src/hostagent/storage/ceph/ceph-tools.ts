@@ -17,9 +17,9 @@ export interface CephTools {
   readonly rbd: Tool;
 }
 
-/** Ceph takes half a minute to give up on a client or an OSD that has fallen silent. */
+/** Ceph takes 30 s to give up on an unresponsive client or OSD. */
 export const answerMs = 60_000;
-/** For what touches all of a disk. */
+/** The timeout for operations that touch a whole disk. */
 export const wholeDiskMs = 60 * 60_000;
 
 export function createCephTools(
@@ -50,13 +50,16 @@ export function createCephTools(
 }
 
 export async function askJson<Answer>(tool: Tool, args: readonly string[]): Promise<Answer> {
-  return JSON.parse(await tool([...args, '--format=json'])) as Answer; // Ceph keeps these forms from release to release
+  return JSON.parse(await tool([...args, '--format=json'])) as Answer; // Ceph keeps these formats stable across releases
 }
 
-// Another thread of the tool writes these, also into the middle of its complaint.
+// Another thread of the tool writes these log lines, sometimes in the middle of its error message.
 const logLine = /\d{4}-\d\d-\d\dT[\d:.+-]+ [0-9a-f]+ +-?\d+ .*\n/g;
 
-/** Undefined where the tool has failed in these words. Its exit code would not tell a missing image from a missing keyring. */
+/**
+ * Returns undefined if the tool fails with this message. Exit codes do not distinguish a missing image from a
+ * missing keyring.
+ */
 export async function unlessSaid<T>(complaint: RegExp, answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer;

@@ -3,16 +3,16 @@ import { listLoginArgs } from './ceph-login.ts';
 import { answerMs, askJson, createCephTools, unlessSaid, type CephTools } from './ceph-tools.ts';
 
 const absence = /error opening pool .*\(2\)|namespace .* does not exist/;
-/** In the namespace of the pool for which the OSD pool was made. */
+/** This object marks, in a pool's namespace, that the OSD pool was created for that pool. */
 const madeObject = 'muster_made';
 
-// Prints the first object that is neither in our namespace nor the list of namespaces. A failure must not pass for none.
+// Prints the first object that is neither in the pool's namespace nor RBD's own metadata. A failure prints "unknown".
 const foreignScript = `
 own=$1; shift
 { rados "$@" --all ls || echo unknown; } | grep -v -m 1 -e "^$own\t" -e '^\trbd_namespace$' -e '^\trbd_info$' || [ $? = 1 ]
 `;
 
-/** Undefined where Ceph says that the pool is not there. */
+/** Returns undefined if Ceph reports that the pool does not exist. */
 export function listImages({ rbd }: CephTools): Promise<readonly string[] | undefined> {
   return unlessSaid(absence, askJson(rbd, ['ls']));
 }
@@ -37,7 +37,7 @@ export async function createPool(tools: CephTools): Promise<void> {
   await rbd(['namespace', 'create']);
 }
 
-/** Under a name that nobody else has, so that a step that was cut off knows what is its own. */
+/** Creates the OSD pool under a unique temporary name, so that an interrupted attempt can recognize it as its own. */
 async function makeOsdPool({ files, pool, signal, osdPool, namespace: draft }: CephTools): Promise<void> {
   const { ceph, rados, rbd } = createCephTools(files, pool, signal, draft);
   const { placementGroups, replicas } = pool.settings?.ceph ?? {};
@@ -56,7 +56,7 @@ async function makeOsdPool({ files, pool, signal, osdPool, namespace: draft }: C
   await ceph(['osd', 'pool', 'rename', draft, osdPool]);
 }
 
-/** The OSD pool goes too if it was made for this pool, holds nothing else, and Ceph allows it. */
+/** Also deletes the OSD pool if it was created for this pool, contains nothing else, and Ceph allows the deletion. */
 export async function deletePool(tools: CephTools): Promise<void> {
   const { namespace, osdPool, rbd } = tools;
   if ((await listImages(tools)) === undefined) {

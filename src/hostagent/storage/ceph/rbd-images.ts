@@ -5,16 +5,16 @@ import { imagePrefix } from '../content/tree-entries.ts';
 import { unlessSaid, wholeDiskMs, type CephTools } from './ceph-tools.ts';
 import { listImages } from './osd-pool.ts';
 
-// Those that Linux knows since 5.3. With a map of its objects, removing a disk takes time by what it holds and not by its size.
+// The features that Linux supports since 5.3. With an object map, a removal's time depends on the data, not the disk's size.
 const features = '--image-feature=layering,exclusive-lock,object-map,fast-diff,deep-flatten';
-// Ceph forgets a client that was killed after 30 s.
+// Ceph drops the watch of a killed client after 30 s.
 const forgetClientMs = 40_000;
 const retryMs = 2_000;
 const depthKey = 'muster.depth';
-// Linux maps nothing with more than 16 ancestors. A restore is flattened early, so that the snapshots after it need not be.
+// Linux maps no image with more than 16 ancestors. A restore is flattened early, so that later snapshots need not be.
 const mostAncestors = { ofRestore: 8, ofAny: 14 };
 
-/** To RBD, an @ begins the name of one of its own snapshots. */
+/** "@" is stored as "+", because RBD uses "@" for its own snapshots. */
 export function describeDisk(nameOrImage: string): Disk {
   return { name: nameOrImage.replaceAll('+', '@'), id: nameOrImage.replaceAll('@', '+') };
 }
@@ -37,11 +37,11 @@ export async function cloneImage(tools: CephTools, from: Disk, image: string): P
   await tools.rbd(['image-meta', 'set', image, depthKey, `${isTooDeep ? 0 : depth}`]);
 }
 
-/** All clones of an image or a snapshot hang from one RBD snapshot: Linux maps nothing whose parent has over 510. */
+/** All clones of an image or a snapshot share one RBD snapshot, because Linux maps no image whose parent has over 510. */
 async function cloneAtRest(tools: CephTools, from: string, image: string): Promise<void> {
   const base = `${from}@base`;
   if ((await unlessSaid(/clone error: \(2\)/, clone(tools, base, image))) !== undefined) return;
-  // One whose making was cut off has no map of its objects, and nothing can be cloned from it. So it gets the name last.
+  // The snapshot gets its final name last, because an interrupted one has no object map, and cannot be cloned.
   const moment = await takeMoment(tools, from, image);
   const naming = tools.rbd(['snap', 'rename', locate(tools, moment), locate(tools, base)]);
   if ((await unlessSaid(/File exists/, naming)) === undefined) await snap(tools, 'rm', moment);
@@ -51,15 +51,15 @@ async function cloneAtRest(tools: CephTools, from: string, image: string): Promi
 async function cloneInUse(tools: CephTools, from: string, image: string): Promise<void> {
   const moment = await takeMoment(tools, from, image);
   await clone(tools, moment, image);
-  // Ceph keeps it out of sight for as long as the clone needs it.
+  // Ceph keeps the snapshot hidden for as long as the clone needs it.
   await snap(tools, 'rm', moment);
 }
 
-/** Answers an RBD snapshot that is named after the clone that it is for, and so is nobody else's. */
+/** Creates and returns an RBD snapshot that is named after the clone that it is for, so no other operation uses it. */
 async function takeMoment(tools: CephTools, from: string, image: string): Promise<string> {
   const moment = `${from}@${image}`;
   if ((await unlessSaid(/File exists/, snap(tools, 'create', moment))) === undefined) {
-    // Of a try that was cut off, and so of another moment.
+    // The existing snapshot is from an interrupted attempt, so its content is outdated.
     await snap(tools, 'rm', moment);
     await snap(tools, 'create', moment);
   }
@@ -84,7 +84,7 @@ export async function renameImage(tools: CephTools, image: string, to: string): 
   await takeName(tools, to, ['rename', image, locate(tools, to)]);
 }
 
-/** A rename that was killed leaves one of its two names taken by an object, and not in the list. */
+/** A killed rename can leave one of its two names taken by an ID object, although the name is not listed. */
 async function takeName(tools: CephTools, image: string, args: readonly string[]): Promise<string> {
   const answer = await unlessSaid(/File exists/, tools.rbd(args));
   if (answer !== undefined) return answer;
@@ -92,12 +92,12 @@ async function takeName(tools: CephTools, image: string, args: readonly string[]
   return tools.rbd(args);
 }
 
-/** One that has clones goes out of sight, and Ceph removes it with the last of them. */
+/** An image with clones moves to the trash, and Ceph removes it together with the last clone. */
 export async function removeImage(
   { clock, rbd, signal }: CephTools & { readonly clock: Clock },
   image: string,
 ): Promise<void> {
-  // One that is half removed cannot be opened any more.
+  // A partly removed image can no longer be opened.
   await unlessSaid(
     /error opening image .*\(2\)/,
     rbd(['snap', 'purge', '--no-progress', image], wholeDiskMs),

@@ -33,13 +33,13 @@ export type LockRole = 'holder' | 'joiner';
 
 const lockNames: Readonly<Record<LockRole, string>> = { holder: 'muster', joiner: 'muster-joiner' };
 const hourSeconds = 3_600;
-// A host that was suspended or cut off still has its writes to deliver when it is back.
+// The fence lasts for years, because a host that was suspended or cut off still has writes to deliver when it returns.
 const fenceSeconds = 5 * 365 * 24 * hourSeconds;
 
-/** Ensures that no member has the disk, or throws `InUse`. Returns the object of its locks. */
+/** Ensures that no member holds the disk, or throws `InUse`. Returns the name of the object that carries its locks. */
 export async function vacate(tools: CephTools, disk: Disk, claim: Claim): Promise<string> {
   const object = await findHeader(tools, disk);
-  // In this order: a joiner takes the holder's lock before it releases its own, and `takeLock` then fails.
+  // The order matters: a joiner takes the holder's lock before it releases its own, and `takeLock` then fails.
   await vacateRole(tools, disk, { object, role: 'holder' }, claim);
   if (isRawDisk(disk.name)) await vacateRole(tools, disk, { object, role: 'joiner' }, claim);
   return object;
@@ -82,13 +82,15 @@ async function vacateRole(
   const isOwn = hasEnded || holder.description === tools.pool.member;
   if (!isOwn && !isTakeover && !(await isForsaken(tools, disk, holder, role)))
     throw describeHeld(tools, disk, holder);
-  // First: a client that begins after this brings the news to each OSD that it talks to.
+  // Fence before breaking the lock: a client that connects afterwards carries the new blocklist to each OSD that it uses.
   for (const address of clientsOf(holder))
     await tools.ceph(['osd', 'blocklist', 'add', address, `${hasEnded ? hourSeconds : fenceSeconds}`]);
   await breakLock(tools, object, role, holder);
 }
 
-/** Of a disk that this host has just opened, and not yet read or written. The clients of `other` are not this host's. */
+/**
+ * Returns the lock for a disk that this host has just opened, and not yet used. The clients of `other` are not this host's.
+ */
 export async function describeLock(
   tools: CephTools,
   disk: Disk,
@@ -100,7 +102,7 @@ export async function describeLock(
   throw new HostError('Unavailable', `locking ${disk.name}: Ceph does not know that this member has it open`);
 }
 
-/** Of several who try at once, one succeeds. */
+/** If several members try at once, exactly one succeeds. */
 export async function takeLock(
   tools: CephTools,
   disk: Disk,
@@ -117,7 +119,7 @@ export async function hasLock(tools: CephTools, lock: DiskLock, role: LockRole):
   return (await findHolder(tools, lock.object, role))?.cookie === lock.cookie;
 }
 
-/** One that another member has by now stays. */
+/** Keeps the lock if another member holds it by now. */
 export async function releaseLock(
   tools: CephTools,
   { object, cookie }: DiskLock,
@@ -127,13 +129,15 @@ export async function releaseLock(
   if (holder?.cookie === cookie) await breakLock(tools, object, role, holder);
 }
 
-/** No healing takes over from a member that died while it read a snapshot, or as the target of a live move. */
+/**
+ * Whether the lock's clients are gone. No healing breaks the lock of a member that died reading a snapshot, or as a joiner.
+ */
 async function isForsaken(tools: CephTools, disk: Disk, holder: Holder, role: LockRole): Promise<boolean> {
   if (role === 'holder' && subjectOf(disk.name) === disk.name) return false;
   return !(await listClients(tools, disk)).some((client) => clientsOf(holder).includes(client));
 }
 
-/** Of a disk that nobody but this host opens, and this host has closed: who has it open is a tool that was killed. */
+/** For a disk that only this host opens, and has closed: any remaining client is a tool that was killed. */
 export async function evictClients(tools: CephTools, disk: Disk): Promise<void> {
   for (const address of await listClients(tools, disk))
     await tools.ceph(['osd', 'blocklist', 'add', address, `${hourSeconds}`]);

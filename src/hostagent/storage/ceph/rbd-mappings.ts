@@ -25,13 +25,13 @@ import { userspaceClient } from './userspace-client.ts';
 
 const clients = { Kernel: kernelClient, Userspace: userspaceClient };
 
-/** Written before each step that it tells of, so that one that was cut off can be undone. */
+/** Written before each step that it records, so that an interrupted step can be undone. */
 interface MappingRecord {
   readonly disk: Disk;
   readonly client: keyof typeof clients;
   /**
-   * Ends the name of its place. A loop device is found by that name, and one of an earlier mapping, or of another member on the same
-   * kernel, must not pass for this one. Records of release 0.1 have none.
+   * The suffix of the mapping's file name. A loop device is found by that name, and must not be confused with
+   * one of an earlier mapping, or of another member on the same kernel. Records of release 0.1 have none.
    */
   readonly suffix?: string;
   readonly lock?: DiskLock;
@@ -41,7 +41,7 @@ interface MappingRecord {
   readonly isReady?: true;
 }
 
-/** The images that this host has as devices. Nobody learns of a device before this member holds the lock of its image. */
+/** The images that this host has mapped as devices. A device is returned only after this member holds its image's lock. */
 export class RbdMappings {
   readonly #directory: string;
   readonly #records: RecordStore<MappingRecord>;
@@ -58,20 +58,20 @@ export class RbdMappings {
       if (device !== undefined && (await this.#hold(tools, known, isTakeover))) return device;
       await close(await this.#describe(tools, known), known);
     }
-    // A draft has its member in its name, and no other touches it.
+    // A draft needs no lock: its name contains its member, and no other member touches it.
     const object = disk.name.startsWith(draftPrefix)
       ? undefined
       : await vacate(tools, disk, { isTakeover, former: known?.lock });
     return this.#withUndo(tools, disk, () => this.#open(tools, disk, object));
   }
 
-  /** Always with a new client: one from an earlier move may have been fenced. */
+  /** Always uses a new client, because one from an earlier move may have been fenced. */
   async join(tools: CephTools, disk: Disk): Promise<string> {
     await this.unmap(tools, disk);
     const holder = await vacateJoiner(tools, disk);
     return this.#withUndo(tools, disk, async () => {
       const device = await this.#open(tools, disk, holder.object, holder);
-      // A member that has mapped it since has not seen this lock.
+      // The holder must be unchanged: a member that has mapped the disk since has not seen the joiner's lock.
       if (await hasLock(tools, holder, 'holder')) return device;
       throw new HostError('Unavailable', `joining ${disk.name}: its holder has released it`);
     });
@@ -94,7 +94,7 @@ export class RbdMappings {
     await clients[known.client].resize(await this.#describe(tools, known), device, sizeBytes);
   }
 
-  /** Says it of those whose client has ended. */
+  /** Marks the disks whose client process has exited. */
   async markSevered(tools: CephTools, disks: readonly Disk[]): Promise<readonly Disk[]> {
     const keys = new Set(await this.#records.list());
     const mark = async (disk: Disk): Promise<Disk> => {
@@ -104,11 +104,11 @@ export class RbdMappings {
       const isServed = await clients[known.client].isServing(await this.#describe(tools, known));
       return isServed ? disk : { ...disk, isSevered: true };
     };
-    // A record that cannot be read costs its own disk when that is attached, and not the pool.
+    // An unreadable record fails only its own disk, when that is attached, and not the whole pool.
     return Promise.all(disks.map((disk) => mark(disk).catch(() => disk)));
   }
 
-  /** Those of the pool that are mapped, and not among these. */
+  /** Returns the pool's mapped disks that are not in `disks`. */
   async listOthers(tools: CephTools, disks: readonly Disk[]): Promise<readonly Disk[]> {
     const named = new Set(disks.map((disk) => keyOf(tools, disk)));
     const keys = (await this.#records.list()).filter(
@@ -126,7 +126,7 @@ export class RbdMappings {
     return device !== undefined && (await client.isServing(mapping)) ? device : undefined;
   }
 
-  /** Makes a joined disk this member's. False if its client has been fenced. */
+  /** Makes this member the holder of a joined disk. Returns false if its client has been fenced. */
   async #hold(tools: CephTools, known: MappingRecord, isTakeover: boolean): Promise<boolean> {
     if (known.isJoined !== true || known.lock === undefined) return true;
     if (!(await promote(tools, known.disk, known.lock, isTakeover))) return false;
@@ -143,7 +143,7 @@ export class RbdMappings {
     });
   }
 
-  /** With the lock of a `holder`, this member joins. */
+  /** If the lock of a `holder` is given, this member joins the disk instead of holding it. */
   async #open(tools: CephTools, disk: Disk, object: string | undefined, holder?: DiskLock): Promise<string> {
     const key = keyOf(tools, disk);
     const client =
@@ -178,7 +178,7 @@ async function close(mapping: Mapping, { client, disk }: MappingRecord): Promise
   await clients[client].close(mapping, device);
 }
 
-/** The name of a disk may be too long for a file. */
+/** Hashed, because a disk's name may be too long for a file name. */
 function keyOf({ pool }: CephTools, { id }: Disk): string {
   return `${pool.uid}.${sha256Hex(id).slice(0, 24)}`;
 }

@@ -4,7 +4,7 @@ import { readLogin } from './ceph-login.ts';
 import { answerMs, wholeDiskMs } from './ceph-tools.ts';
 import type { Mapping, RbdClient } from './rbd-client.ts';
 
-// It is the last that may be killed for its memory, where the host lets us say so.
+// Exempts the daemon from the OOM killer, if the host allows that.
 const openScript = `
 place=$1; shift
 umask 077
@@ -12,7 +12,7 @@ umask 077
 : >"$place" && qemu-storage-daemon --daemonize --pidfile "$place.pid" "$@" && exec losetup --find --show --direct-io=on -- "$place"
 `;
 
-// All is written by now. One that ends in good order tells Ceph so, which else waits for it for half a minute.
+// All data is written by now. A clean exit notifies Ceph, which would otherwise wait 30 s for the client.
 const closeScript = `
 [ -z "$2" ] || losetup --detach "$2" || exit
 if [ -n "$3" ]; then
@@ -24,7 +24,7 @@ umount --lazy --no-canonicalize -- "$1" 2>/dev/null
 exec rm -f -- "$1" "$1.pid"
 `;
 
-/** qemu-storage-daemon shows the image as a file, of which a loop device is made. It outlives musterd, as instances do. */
+/** qemu-storage-daemon exports the image as a file, which backs a loop device. Like instances, it outlives musterd. */
 export const userspaceClient: RbdClient = {
   async find({ place }) {
     const loops = (await listDirectory('/sys/block')).filter((name) => name.startsWith('loop'));
@@ -67,7 +67,7 @@ export const userspaceClient: RbdClient = {
   },
 };
 
-/** Its process id, unless that is another's by now. */
+/** Returns the daemon's PID, or undefined if it has exited or the PID was reused. */
 async function findServer({ place }: Mapping): Promise<string | undefined> {
   const pid = (await readText(`${place}.pid`)).trim();
   return pid !== '' && (await readText(`/proc/${pid}/cmdline`)).includes(`\0${place}.pid\0`)
@@ -75,7 +75,7 @@ async function findServer({ place }: Mapping): Promise<string | undefined> {
     : undefined;
 }
 
-/** Devices may go while they are read. */
+/** Devices may disappear while they are read. */
 async function readFleeting(path: string): Promise<string> {
   return (await readText(path).catch(() => '')).trim();
 }
