@@ -16,12 +16,12 @@ export interface OwnedTree {
   readonly isHostRoot?: true;
 }
 
-/** A command that sees the files with the owners that they have inside, and has no more rights than root has there. */
+/** Returns a command that sees the files with the owners that the container sees, and has only the privileges of its root. */
 export function asRootOf(tree: OwnedTree, words: readonly string[]): Command {
   const { directory, owner, ids, storedAs } = tree;
   if (tree.isHostRoot === true) return sealedIn(directory, words);
   const command = withIds(ids, words);
-  // A directory that is the container's own lets its root pass as it is.
+  // If the container owns the directory, its root can traverse it without an idmapped mount.
   const shown = owner === storedAs ? directory : join(directory, 'rootfs');
   return showWithoutLinks(command, shown, { base: storedAs }, ids);
 }

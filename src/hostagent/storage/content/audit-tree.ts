@@ -8,21 +8,21 @@ import type { OwnedTree } from './as-root-of.ts';
 import { copyMs } from './copy-files.ts';
 import type { TreeNeeds } from './tree-needs.ts';
 
-/** By the kinds of `native/muster-disk/audit.c`, each as the start of a message. */
+/** Keyed by the kinds of `native/muster-disk/audit.c`. Each `cause` is the start of an error message. */
 type Findings = ReadonlyMap<string, { readonly cause: string; readonly detail: string }>;
 
 const privilegedKinds = ['attribute', 'device', 'flags'];
 
-/** Throws `NotSupported` if nothing can copy the tree. */
+/** Returns what is needed to copy the tree. Throws `NotSupported` if no method can copy it. */
 export async function auditTree(files: PoolFiles, tree: OwnedTree, signal: AbortSignal): Promise<TreeNeeds> {
   const { directory, owner, ids, storedAs } = tree;
-  // No privileged container runs on a tree that is stored with shifted ids.
+  // No privileged container runs on a tree that is stored with shifted IDs.
   const isShifted = storedAs !== 0;
   const base = isShifted && ids.count === fewestIds ? undefined : storedAs;
   const found = await audit(files, describeAudit(directory, base), signal);
   const highestId = Number(found.get('id')?.detail ?? 0);
   const needsArchive = found.has('deep') || (found.has('flags') && !isShifted);
-  // cp and rsync get by with the nodes in /dev, but tar fails on them.
+  // cp and rsync tolerate the nodes in /dev, but tar fails on them.
   const kinds = isShifted ? [] : [...privilegedKinds, ...(needsArchive ? ['dev'] : [])];
   const privileged = kinds.find((kind) => found.has(kind));
   const isAboveMap = !isShifted && highestId >= (owner === 0 ? mostIds : ids.count);
@@ -34,7 +34,7 @@ export async function auditTree(files: PoolFiles, tree: OwnedTree, signal: Abort
   };
 }
 
-/** Adoption reads the directory of another process, as `withBorrowed` shows it, and only with the usual rights. */
+/** Adoption reads another process's directory through `withBorrowed`, and only with an unprivileged container's rights. */
 export async function requireAdoptable(
   files: PoolFiles,
   { pid, directory, base }: { readonly pid: number; readonly directory: string; readonly base: number },

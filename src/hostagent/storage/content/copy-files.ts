@@ -5,13 +5,13 @@ import type { OwnedTree } from './as-root-of.ts';
 
 export const copyMs = 60 * 60_000;
 
-/** Before a copy gets its name: a power failure would leave that to files that are empty. */
+/** Call this before a copy gets its final name. Otherwise a power failure could leave empty files under that name. */
 export async function flushFiles(files: PoolFiles, directory: string, signal: AbortSignal): Promise<void> {
   await files.run('sync', ['-f', '--', directory], signal, copyMs);
 }
 
-// Files come and go while an instance runs: those that went meanwhile are no part of the copy. That excuses neither a cp
-// that was killed, nor a tree that went as a whole, which loses its name before its first file.
+// Files that vanish while an instance runs are left out of the copy. It still fails if cp was killed, or if the
+// whole tree was deleted, which is detectable because a tree is renamed before its files are removed.
 const copyScript = `
 problems=$(cp -a -u --reflink=auto -T -- "$1" "$2" 2>&1) || {
   code=$?
@@ -34,8 +34,8 @@ export interface Copying {
 }
 
 /**
- * Copies what one directory holds into another one that is there, but for files that it has with the same time. It enters no mount,
- * and follows no link that root inside puts in its way.
+ * Copies a directory's contents into an existing directory, and skips files that are up to date. It enters no
+ * mount, and follows no symlink that the container's root places in its way.
  */
 export function copyFiles(commands: CommandRunner, copying: Copying, signal: AbortSignal): Promise<void> {
   return copy(commands, copyScript, copying, signal);

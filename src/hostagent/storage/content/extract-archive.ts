@@ -19,7 +19,7 @@ END {
   exit 1
 }
 `;
-// tar only warns of an attribute that it cannot set.
+// tar only warns about an attribute that it cannot set.
 const lossFilter = `
 /Cannot set .${harmlessAttributes}. / { next }
 /Cannot set .(user|trusted|security)[.]|Cannot set .system[.]posix_acl_|keyword .${flagsKey}|File name too long$/ ||
@@ -42,7 +42,7 @@ const squashfsLossFilter = `
 ${reportLoss}`;
 const lossScript = 'set -o pipefail; "$@" 2>&1 | awk "$0" >&2';
 
-// Reads on after tar has ended, because a sender reports its failure last. Then undoes `foldPaths`.
+// Keeps reading after tar has exited, because a sender reports its failure last. Then undoes `foldPaths`.
 const extractScript = `
 set -e
 directory=$1 stash=$2 disk=$3
@@ -86,7 +86,7 @@ export function reportingSquashfsLosses(unsquashfs: readonly string[]): readonly
   return ['bash', '-c', lossScript, squashfsLossFilter, ...unsquashfs];
 }
 
-/** Returns a refusal if that is why the command failed. */
+/** Returns a descriptive error if the command failed because something could not be preserved, and otherwise undefined. */
 export function findLoss(error: unknown): HostError | undefined {
   if (!isHostError(error, 'CommandFailed')) return undefined;
   const loss = /cannot keep (?:tar: )?(.*)$/.exec((error.failed?.stderrTail ?? error.message).trim())?.[1];

@@ -69,11 +69,11 @@ async function fillFromImage(
           report,
           signal,
         ).catch((error: unknown) => {
-          // Every tenant gets copies of a kept image, so one that needs more rights is unpacked for each volume.
+          // All tenants get copies of a cached image, so an image that needs more privileges is unpacked for each volume.
           if (isHostError(error, 'NotSupported') && exceedsUsual(allowance)) return undefined;
           throw error;
         });
-    // For one that looks too large the pool's quota decides, as without a cache: compressed, it may fit.
+    // If the cached image looks too large, the pool's quota decides, as without a cache: it may fit when compressed.
     if (kept !== undefined && (await findExcess(deps.files, kept, image, signal)) === undefined)
       return deps.trees.copy(kept, draft, own, signal);
   }
@@ -83,7 +83,7 @@ async function fillFromImage(
 interface Unpacking {
   readonly image: VolumeImage;
   readonly directory: string;
-  /** Whose files they are to be. */
+  /** The IDs that will own the files. */
   readonly ids: IdMap;
   readonly allowance: Allowance;
   readonly isForDisk: boolean;
@@ -102,7 +102,7 @@ async function unpack(
     (sizeBytes) => deps.trees.limit(directory, sizeBytes, signal),
     () => unpackImage(deps, image, target, report, signal),
   );
-  // A system can be unpacked again, and each launch would wait for all that others have written.
+  // A system image is not flushed: it can be unpacked again, and each launch would wait for all other pending writes.
   if (image.isData === true || image.isOfOneHost === true) await flushFiles(deps.files, directory, signal);
 }
 
@@ -112,7 +112,7 @@ interface KeptImage {
   readonly isForDisk: boolean;
 }
 
-/** The directory of an image that volumes are copies of; unpacked by whoever needs it first. */
+/** Returns the directory of the cached image that volumes are copied from. The first caller that needs it unpacks it. */
 async function cacheImage(
   deps: TreeDriver,
   pool: PoolRef,
@@ -126,7 +126,7 @@ async function cacheImage(
   for (;;) {
     const other = unpacking.get(path);
     if (other === undefined) break;
-    // Its volume may be given up: then somebody else unpacks it.
+    // The other caller's volume may be cancelled, in which case a waiter unpacks the image.
     const ended = other.catch(() => undefined);
     await orAborted(ended, signal);
   }

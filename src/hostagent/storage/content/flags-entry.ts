@@ -5,7 +5,7 @@ import { formatPax } from '../../../base/tar/pax.ts';
 export const flagsKey = 'MUSTER.flags';
 export const mostFlagBytes = 4 * 1024 * 1024;
 
-/** Of the entries that Muster adds to an archive. GNU tar warns about the time 0. */
+/** The timestamp of the entries that Muster adds to an archive. GNU tar warns about the time 0. */
 export const addedAtMs = 1_000;
 
 /** An additional entry for the top directory, which precedes the real one. */

@@ -24,9 +24,10 @@ export interface Folding {
 }
 
 /**
- * Rewrites a tarball so that tar can extract it, although it has paths that no system call takes. A directory that is too deep
- * becomes `STASH/LEVEL/HASH`, and the file `STASH/LEVEL/HASH.to` holds the short path to which it has to be renamed, highest level
- * first. A list of file flags becomes `STASH/flags`. Confinement does not depend on this: tar still checks every name.
+ * Rewrites a tarball so that tar can extract it although its paths are too long for system calls. A directory
+ * that is too deep becomes `STASH/LEVEL/HASH`, and the file `STASH/LEVEL/HASH.to` holds the short path to which
+ * it has to be renamed, highest level first. A list of file flags becomes `STASH/flags`. Confinement does not
+ * depend on this: tar still checks every name.
  */
 export async function* foldPaths(archive: AsyncIterable<Buffer>, folding: Folding): AsyncGenerator<Buffer> {
   const chunks = archive[Symbol.asyncIterator]();
@@ -60,7 +61,7 @@ async function* foldEntries(reader: ByteReader, folding: Folding): AsyncGenerato
 }
 
 interface Entry {
-  /** The blocks that precede the header, and what they say. */
+  /** The blocks that precede the header, and their parsed records. */
   readonly extensions: readonly Buffer[];
   readonly records: readonly PaxRecord[];
   readonly header: Buffer;
@@ -84,7 +85,7 @@ function foldEntry(
   const places = new Map<string, string>();
   const folded = records.map((record): PaxRecord => {
     const [key, path] = record;
-    // This one only stands in for the real name, and its directory does not exist.
+    // This path is only a placeholder for the real name, and its directory does not exist.
     if (key === 'path' && find(records, 'GNU.sparse.name') !== undefined) return [key, 'sparse'];
     return isLong(record) ? [key, foldPath(path, type === '5', stash, places)] : record;
   });
@@ -94,7 +95,7 @@ function foldEntry(
   return [...notes, formatPax(folded), header];
 }
 
-/** Returns the short path, and adds to `places` where each directory on the way belongs. */
+/** Returns the short path, and records in `places` where each folded directory belongs. */
 function foldPath(path: string, isDirectory: boolean, stash: string, places: Map<string, string>): string {
   const names = path.split('/').filter((name) => name !== '' && name !== '.');
   if (names.includes('..')) throw refuse('a path contains ".."');

@@ -8,7 +8,7 @@ import { roundRawBytes } from '../raw/raw-device.ts';
 import { findEntry, lookInto } from './tree-entries.ts';
 import { machineDiskFile } from './unpack-disk.ts';
 
-// It waits for what a guest has written.
+// Growing waits until the guest's pending writes are flushed.
 const growMs = 120_000;
 
 export async function growDisk(
@@ -32,7 +32,7 @@ export async function growDiskIn(
   refuseShrinking(had, sizeBytes);
 }
 
-/** A disk that has been in a pool of block devices is rounded up. */
+/** Allows for rounding, because the size of a disk that has been in a block device pool is rounded up. */
 export function refuseShrinking(had: number, sizeBytes: number): void {
   if (had > roundRawBytes(sizeBytes))
     throw new HostError(

@@ -26,7 +26,7 @@ const tarPrograms: Readonly<Record<Packing, readonly string[]>> = {
   ],
 };
 
-/** The files of a tree as a tarball, with the owners that they have inside. */
+/** Packs a tree as a tarball, with the owners that the container sees. */
 export async function packTree(
   sessions: SessionRunner,
   tree: OwnedTree,
@@ -34,7 +34,7 @@ export async function packTree(
   packing: Packing = 'gzip',
   excluded?: string,
 ): Promise<Readable> {
-  // Before the first byte: an error in the middle of a download reaches the client without its message.
+  // Read before the first byte is sent, because an error during a download reaches the client without its message.
   const flags = await readFlags(sessions, tree, signal);
   const exclusion = excluded === undefined ? [] : ['--anchored', `--exclude=./${excluded}`];
   async function* read(): AsyncGenerator<Buffer> {
@@ -44,7 +44,7 @@ export async function packTree(
   return Readable.from(read(), { objectMode: false });
 }
 
-/** The same without compression, of a tree that may be in use. */
+/** Like `packTree`, but uncompressed, and for a tree that may be in use. */
 export async function* archiveTree(
   sessions: SessionRunner,
   tree: OwnedTree,

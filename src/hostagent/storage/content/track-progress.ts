@@ -4,7 +4,7 @@ import type { ReportProgress } from '../../jobs.ts';
 
 const everyMs = 1_000;
 
-/** Tells every second, until it is disposed, how much a command has read of the file that is its input. */
+/** Reports every second, until it is disposed, how much of its input file a command has read. */
 export function trackProgress(clock: Clock, file: string, report: ReportProgress): Disposable {
   const held = { cancel: (): void => undefined, isOver: false };
   const look = async (): Promise<void> => {
@@ -25,7 +25,7 @@ export function trackProgress(clock: Clock, file: string, report: ReportProgress
   };
 }
 
-/** The kernel tells where each open file is being read. Commands are children of the broker, which is a child of ours. */
+/** Reads the file offset from /proc. Commands are children of the broker, which is a child of this process. */
 async function readPercent(file: string): Promise<number | undefined> {
   for (const broker of await childrenOf(`${process.pid}`)) {
     for (const pid of await childrenOf(broker)) {

@@ -6,7 +6,7 @@ import { volumesOf, type PoolFiles, type PoolPlace } from '../pool-files.ts';
 import { isAbandoned, volumeOfTransfer } from '../../transfer/transfer-entries.ts';
 import type { TreeDriverDeps, TreeDriver } from './trees.ts';
 
-// Names of volumes never start with a dot, and hold no @: that stands between a volume and its snapshot.
+// Volume names never start with a dot, and contain no "@", which separates a volume from its snapshot.
 export const draftPrefix = '.new-';
 export const doomedPrefix = '.old-';
 export const imagePrefix = 'image@';
@@ -26,7 +26,7 @@ export function parseSnapshot(name: string): SnapshotRef | undefined {
   return snapshot === undefined ? undefined : { volume, snapshot };
 }
 
-/** What the names in a pool stand for. */
+/** Classifies the entries of a pool by their names. */
 export function describeEntries(
   entries: readonly string[],
   volumeOf = volumeOfTransfer,
@@ -43,7 +43,7 @@ export function describeEntries(
 }
 
 export function requireRenameFits(snapshots: readonly string[], volume: string, to: string): void {
-  // One that fills its name may have been cut to fit, and would not be found beside a volume of another length.
+  // A name of the maximum length may have been truncated, and would not be found under a volume name of another length.
   const capacity = 255 - draftPrefix.length - Math.max(0, to.length - volume.length);
   const long = snapshots.find((name) => name.length >= capacity);
   if (long !== undefined)
@@ -53,7 +53,7 @@ export function requireRenameFits(snapshots: readonly string[], volume: string, 
     );
 }
 
-/** Renamed first: a deletion that is cut off never leaves half a volume under its name. */
+/** Renames the entry first, so that an interrupted deletion never leaves a partial volume under its name. */
 export async function removeEntry(
   { files, trees }: TreeDriverDeps,
   pool: PoolRef,
@@ -69,7 +69,7 @@ export async function removeEntry(
   await trees.remove(doomed, signal);
 }
 
-/** Works beside the final place, so that what has a name is whole. */
+/** Works under a temporary name, so that an entry with its final name is always complete. */
 export async function withDraft(
   { beingMade, trees }: TreeDriver,
   pool: PoolRef,
@@ -81,13 +81,13 @@ export async function withDraft(
   using _ = holdPath(beingMade, draft);
   if (entries.includes(`${draftPrefix}${name}`)) await trees.remove(draft, signal);
   await withRevert(async (revert) => {
-    // Not for long: on a disk that hangs it fails too, and is found again as a leftover.
+    // A short timeout: on a hung disk the removal fails too, and the draft is found later as a leftover.
     revert.add(() => trees.remove(draft, AbortSignal.timeout(tidyMs)));
     await work(draft);
   });
 }
 
-/** They are ours, and volumes that were made from them do not need them. */
+/** Cached images belong to Muster, and volumes that were created from them do not depend on them. */
 export async function removeImages(deps: TreeDriver, pool: PoolRef, signal: AbortSignal): Promise<void> {
   const { mark, entries } = await deps.files.look(pool, signal);
   if (mark !== pool.uid || !entries.every((name) => name.startsWith(imagePrefix))) return;
@@ -98,7 +98,7 @@ export async function removeLeftovers(deps: TreeDriver, pool: PoolRef, signal: A
   const { mark, entries } = await deps.files.look(pool, signal);
   if (mark !== pool.uid) return;
   const failures: unknown[] = [];
-  // One that stays keeps no other.
+  // A leftover that cannot be removed does not block the others.
   for (const path of findLeftovers(deps, pool, entries))
     await deps.trees.remove(path, signal).catch((error: unknown) => failures.push(error));
   if (failures.length > 0) throw failures[0];
@@ -120,13 +120,13 @@ export function findLeftovers(
     .filter((path) => !beingMade.has(path));
 }
 
-/** The volume that an entry is removed with, although it is none of its snapshots. */
+/** Returns the volume that an entry other than a snapshot belongs to, and is deleted with. */
 export function volumeOfPart({ trees }: TreeDriver, entry: string): string | undefined {
   const isDraft = trees.areShared === true && entry.startsWith(draftPrefix);
   return isDraft ? entry.slice(draftPrefix.length).split('@')[0] : volumeOfTransfer(entry);
 }
 
-/** What it holds; never that of another pool, or of a mount point without its disk. */
+/** Lists the pool. Throws if the location holds another pool, or is a mount point without its disk. */
 export async function lookInto(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Promise<PoolPlace> {
   const place = await files.look(pool, signal);
   if (place.mark === pool.uid) return place;

@@ -7,10 +7,10 @@ import type { TreeDriverDeps } from './trees.ts';
 
 export type OwnerTools = Pick<TreeDriverDeps, 'files' | 'idMap'>;
 
-/** Nobody's in particular: each container's mount shows them as its own. */
+/** The IDs of a volume that belongs to no single container. Each container sees its files through an idmapped mount. */
 export const sharedIds: IdMap = { base: 0, count: 65_536 };
 
-/** What `giveTo` has recorded on the directory of a volume, perhaps on another host. */
+/** Reads the ID map that `giveTo` has recorded on a volume's directory, possibly on another host. */
 export async function readMark(files: PoolFiles, directory: string, signal: AbortSignal): Promise<IdMap> {
   const answer = await files.run('stat', ['--format=%u %g', '--', directory], signal);
   const [base = 0, group = 0] = answer.split(' ').map(Number);
@@ -26,7 +26,7 @@ export async function readIds(
   return base === sharedIds.base ? sharedIds : idsOfOwner(idMap, base, count);
 }
 
-/** Of any pool: some store files with the ids of the container, and some with those that they have inside. */
+/** Works for any pool: some store files with shifted IDs, and others with the IDs that the container sees. */
 export async function readOwned(
   deps: OwnerTools,
   directory: string,
@@ -40,7 +40,7 @@ export async function readOwned(
   return { directory, owner: own.base, ids: workerOf(own, deps.idMap), storedAs };
 }
 
-/** Who works with the files of a volume: of a shared one nobody in particular, and never root of the host. */
+/** Returns the IDs under which a volume's files are accessed. For a shared volume, that is never the host's root. */
 export function workerOf(own: IdMap, all: IdMap): IdMap {
   return own.base === sharedIds.base ? { base: all.base, count: own.count } : own;
 }

@@ -6,16 +6,16 @@ import type { Rights, TreeNeeds } from './tree-needs.ts';
 /** The maximum privileges with which a tree may be written. */
 export interface Allowance {
   readonly idCount: number;
-  /** Files that only root of the host can create. Only for a tree that is stored with unshifted ids. */
+  /** Allows files that only the host's root can create. Only for a tree that is stored with unshifted IDs. */
   readonly isPrivileged: boolean;
 }
 
 export const usualAllowance: Allowance = { idCount: fewestIds, isPrivileged: false };
 
-/** Above the containers' usual range and that of the OCI workshop, so these ids own no file. */
+/** Above the containers' usual range and that of the OCI workspaces, so these IDs own no file. */
 const wideBase = 30_000 * fewestIds;
 
-/** Of the volume that has these ids. Containers with any size of map write to a shared one. */
+/** Returns the allowance of a volume with these IDs. Containers with any map size write to a shared volume. */
 export function allowanceOf(own: IdMap, isPrivileged: boolean): Allowance {
   return { idCount: own.base === 0 ? mostIds : own.count, isPrivileged };
 }
@@ -29,7 +29,7 @@ export function rightsFor({ isPrivileged, highestId }: TreeNeeds): Rights {
   return highestId < fewestIds ? 'usual' : 'wide';
 }
 
-/** Returns the tree with the rights to read it. A container's own ids cover whatever it can create unprivileged. */
+/** Returns the tree with the rights to read it. A container's own IDs cover whatever it can create unprivileged. */
 export function equipReader(tree: OwnedTree, rights: Rights): OwnedTree {
   if (rights === 'hostRoot' && tree.storedAs === 0) return { ...tree, isHostRoot: true };
   return rights === 'wide' && tree.owner === 0 ? widen(tree, mostIds) : tree;
@@ -47,7 +47,7 @@ export function equip(tree: OwnedTree, needs: TreeNeeds, allowance: Allowance): 
   throw new HostError('NotSupported', `${needs.cause}, ${limit}; ${advice}`);
 }
 
-/** Returns the tree with all the rights that are allowed, for files that are not known beforehand; the same object if it has them. */
+/** Returns the tree with all allowed rights, for files that are not known in advance. Returns `tree` itself if it has them. */
 export function equipFully(tree: OwnedTree, { idCount, isPrivileged }: Allowance): OwnedTree {
   if (isPrivileged) return { ...tree, isHostRoot: true };
   return idCount > tree.ids.count ? widen(tree, idCount) : tree;

@@ -10,7 +10,7 @@ import { exceedsSize } from './unpack-limit.ts';
 
 /** The disk of a VM is this sparse, raw file in the `rootfs/` of an ordinary volume. */
 export const machineDiskFile = 'root.img';
-/** Where a unified image has its disk. */
+/** The name of the disk file in a unified image. */
 export const imageDiskFile = 'rootfs.img';
 
 const convertMs = 60 * 60_000;
@@ -20,7 +20,7 @@ const externalDataFile = 4n;
 const notAlone = 'it refers to a backing or data file; flatten it with "qemu-img convert -O qcow2"';
 const tooLarge = 'it is larger than 1 TiB';
 
-/** Makes the disk in the jail's directory, from a file that everybody may read. */
+/** Creates the disk in the jail's directory, from a world-readable file. */
 export async function unpackDisk(
   commands: CommandRunner,
   jail: Jail,
@@ -35,7 +35,7 @@ export async function unpackDisk(
   const format = checkDisk(Buffer.from(digits.replaceAll(/\s/g, ''), 'hex'));
   const qemuImg = (verb: string, ...words: readonly string[]): Promise<string> =>
     run('prlimit', `--data=${mostMemoryBytes}`, 'qemu-img', verb, '-f', format, ...words);
-  // Of these the first bytes do not say enough.
+  // For the other formats, and to check the size limit, the header is not enough.
   if (mostBytes !== undefined || (format !== 'qcow2' && format !== 'raw'))
     checkDescription(await qemuImg('info', '--output=json', source), mostBytes);
   report('converting the disk of its image');
@@ -46,7 +46,10 @@ function refusal(why: string): Error {
   return new HostError('NotSupported', `reading the disk of an image: ${why}`);
 }
 
-/** Answers the format, which qemu-img is never left to guess. Other files that an image names are not in the jail; this says so plainly. */
+/**
+ * Returns the format, so that qemu-img never guesses it. Rejects external files with a clear error; the jail
+ * lacks them anyway.
+ */
 export function checkDisk(header: Buffer): DiskFormat {
   const format = detectDisk(header);
   if (format === undefined)
@@ -60,9 +63,9 @@ export function checkDisk(header: Buffer): DiskFormat {
   return format;
 }
 
-/** Of what `qemu-img info` says, which opens no backing file. */
+/** Checks the output of `qemu-img info`, which opens no backing file. */
 function checkDescription(json: string, mostBytes = Infinity): void {
-  const said = JSON.parse(json) as DiskDescription; // whatever else it is fails below
+  const said = JSON.parse(json) as DiskDescription; // any other shape fails the checks below
   const kind = said['format-specific']?.data?.['create-type'];
   const isWhole = kind === undefined || ['monolithicSparse', 'streamOptimized'].includes(kind);
   if (said['backing-filename'] !== undefined || !isWhole) throw refusal(notAlone);

@@ -26,13 +26,13 @@ import { equipFully, type Allowance } from './tree-rights.ts';
 import { imageDiskFile, unpackDisk } from './unpack-disk.ts';
 
 const unpackTimeoutMs = 15 * 60_000;
-/** Besides that, for the disks of backups, which are far larger than any image: 2 MB in a second. */
+/** Extends the timeout for the disks of backups, which are far larger than any image: 2 MB per second. */
 const slowestBytesPerMs = 2_000;
 
 const devices = 'dev/*';
 /**
- * Nobody may make device nodes in a user namespace, and a container gets a /dev of its own when it starts. The name of a host in an
- * image is that of whoever made it: without it, the system inside keeps the one that its instance has.
+ * Device nodes cannot be created in a user namespace, and a container gets its own /dev at start. An image's
+ * host name is that of its builder: without the file, the guest keeps the host name of its instance.
  */
 const notOfSystems: readonly string[] = [devices, 'etc/hostname'];
 
@@ -72,7 +72,8 @@ export async function unpackImage(
   const { commands, files, clock } = tools;
   const { directory, ids, storedAs } = target;
   const rootfs = join(directory, 'rootfs');
-  // The jail is rootfs/ and not the directory: an image that takes qemu-img over would put a link in its place, which root mounts later.
+  // The jail is rootfs/ and not its parent: an image that compromises qemu-img could replace rootfs/ with a
+  // symlink, which root would later mount.
   const convert = async (file: string): Promise<void> => {
     await files.run('mkdir', ['--mode=700', '--', rootfs], signal);
     await files.run('chown', [`${storedAs}:${storedAs}`, '--', directory, rootfs], signal);
@@ -88,7 +89,7 @@ export async function unpackImage(
   if (image.isBare === true) await files.run('mkdir', ['--', rootfs], signal);
   const own = image.isBare === true ? [directory, rootfs] : [directory];
   await files.run('chown', [`${storedAs}:${storedAs}`, '--', ...own], signal);
-  // Of a file that is not there, the command says so.
+  // If the file is missing, the command reports that.
   const { size } = await stat(image.path).catch(() => ({ size: 0 }));
   const timeoutMs = unpackTimeoutMs + Math.floor(size / slowestBytesPerMs);
   const unpack = { ...buildUnpackCommand(image, directory, ids), timeoutMs };
@@ -101,7 +102,7 @@ export async function unpackImage(
     await unpackAgain(tools, image, target, loss, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]));
   }
   const within = [directory, '-mindepth', '1', '-maxdepth', '1'];
-  // A link in its place would lead out of the pool.
+  // A symlink in place of rootfs/ could lead out of the pool.
   if ((await files.run('find', [...within, '-name', 'rootfs', '-type', 'd'], signal)) === '') {
     if ((await files.run('find', [...within, '-name', imageDiskFile, '-type', 'f'], signal)) === '')
       throw new HostError('NotSupported', `unpacking ${image.path}: it has no directory rootfs/`);
@@ -112,7 +113,10 @@ export async function unpackImage(
   await files.run('find', [...within, '!', '-name', 'rootfs', ...removal], signal);
 }
 
-/** The slower way, for an archive with long paths or with files that need more rights than root of its container has. */
+/**
+ * The slower fallback, for an archive with long paths, or with files that need more privileges than the
+ * container's root has.
+ */
 async function unpackAgain(
   { commands, files, sessions }: UnpackTools,
   image: VolumeImage,
@@ -153,8 +157,8 @@ async function unpackAgain(
 }
 
 /**
- * Runs tar as the root of the containers' user namespace: owners come out shifted, capabilities on files come
- * out bound to the namespace, and a path that points out of the archive meets the rights of an ordinary user.
+ * Runs tar as root of the container's user namespace. Owners are therefore shifted, file capabilities are bound
+ * to the namespace, and a path that escapes the archive has only an ordinary user's permissions.
  */
 export function buildUnpackCommand(image: VolumeImage, directory: string, idMap: IdMap): Command {
   const { compression, isBare = false, path } = image;
@@ -166,7 +170,7 @@ export function buildUnpackCommand(image: VolumeImage, directory: string, idMap:
       : reportingLosses(['tar', ...tarOptions(target), ...decompress[compression], ...exclusionsOf(image)]);
   return limitMemory({
     ...withIds(idMap, unpack),
-    // Opened outside the namespace: in it, nobody may read the member's image store.
+    // Opened outside the namespace, in which the member's image store is not readable.
     input: { kind: 'file', path },
   });
 }
@@ -182,12 +186,12 @@ function exclusionsOf(image: VolumeImage): readonly string[] {
   return ['--anchored', ...exclude(''), ...exclude('./')];
 }
 
-/** It has to move about in the file, so it opens its own input once more, which is allowed to everybody who has it. */
+/** unsquashfs has to seek, so it reopens its input through /proc, which any process with the descriptor may do. */
 function unsquash(directory: string, leftOut: readonly string[]): readonly string[] {
   return reportingSquashfsLosses([
     'unsquashfs',
     ...['-no-progress', '-quiet', '-force', '-dest', directory],
-    // By itself it takes as many CPUs as there are, and half a gigabyte.
+    // By default it uses all CPUs and 512 MB of memory.
     ...['-processors', '1', '-data-queue', '64', '-frag-queue', '64'],
     // Its messages decide whether it has failed.
     ...['-ignore-errors', '-no-exit-code'],

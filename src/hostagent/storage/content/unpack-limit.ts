@@ -6,8 +6,8 @@ import type { PoolFiles } from '../pool-files.ts';
 import { spaceForDisk, type DiskSpace } from '../space-for-disk.ts';
 
 /**
- * The origin of a disk that has a size, with a bound on what its image may unpack to. The margin lets the export of a
- * full disk come back. A backup is not bounded: the cluster wrote it.
+ * Adds a limit on the unpacked size to the origin of a disk that has a size. The margin allows importing the
+ * export of a full disk. A backup is not limited, because the cluster wrote it.
  */
 export function withUnpackLimit<T extends { readonly kind: string; readonly image?: VolumeImage }>(
   origin: T,
@@ -29,12 +29,12 @@ export async function unpackWithinLimit(
   await unpack().catch((cause: unknown) => {
     throw isHostError(cause, 'NoSpace') ? exceedsSize(mostBytes, 'or the pool is full', cause) : cause;
   });
-  // Clones would inherit it.
+  // The limit is removed again, because clones would inherit it.
   await limit(undefined);
 }
 
 const measureMs = 10 * 60_000;
-// The disk of a VM is sparse, and counts with its length.
+// The disk of a VM is sparse, so its apparent size counts.
 const measureScript = 'du -sxB1 -- "$0" && find "$0" -maxdepth 1 -name root.img -type f -printf "%s\\n"';
 
 /** Returns a refusal if a cached image, or its clone, exceeds the limit. The cache was filled under another disk's limit. */
@@ -58,7 +58,7 @@ export function exceedsSize(mostBytes: number, detail: string, cause?: unknown):
   );
 }
 
-/** A pool without quotas says so when the finished disk gets its size. */
+/** A pool without quotas reports that later, when the finished disk gets its size. */
 async function tryLimit(limiting: Promise<void>): Promise<boolean> {
   try {
     await limiting;

@@ -25,7 +25,7 @@ const noQuotas =
 const noProject =
   'it was created without its own project quota; take a snapshot and restore it to add one. The pool itself must not be in a project';
 
-/** Plain directories: each volume and each snapshot is a full copy, stored with the ids of its container. */
+/** Plain directories: each volume and each snapshot is a full copy, stored with its container's shifted IDs. */
 export function createDirDriver(deps: DirDriverDeps): StorageDriver {
   const tools = { ...deps, trees: createDirectories(deps) };
   const driver = createTreeDriver(tools);
@@ -34,7 +34,8 @@ export function createDirDriver(deps: DirDriverDeps): StorageDriver {
     ...driver,
     async apply(pool, step, signal, report) {
       await driver.apply(pool, step, signal, report);
-      // A removal that was cut off at its very end leaves an empty directory without a mark. Only here is that surely ours.
+      // A removal interrupted at its very end leaves an empty directory without a marker. Only the default one
+      // is surely Muster's.
       if (step.action === 'deletePool' && pool.source === join(deps.directory, pool.name))
         await deps.files.run('sh', ['-c', 'rmdir -- "$1" 2>/dev/null || :', 'remove', pool.source], signal);
     },
@@ -77,7 +78,7 @@ function createDirectories(deps: DirDriverDeps): Trees {
     await files.run(diskProgram, ['project', directory], signal);
   };
   const limit: Trees['limit'] = async (directory, sizeBytes, signal) => {
-    // To the kernel 0 is no limit.
+    // The kernel treats 0 as no limit.
     const bytes = sizeBytes === undefined ? 0 : Math.max(1, sizeBytes);
     const answer = (await files.run(diskProgram, ['limit', directory, `${bytes}`], signal)).trim();
     if (answer === '' || sizeBytes === undefined) return;
@@ -98,7 +99,7 @@ function createDirectories(deps: DirDriverDeps): Trees {
       await limit(directory, undefined, signal);
     },
     async remove(directory, signal) {
-      // What somebody mounted below it is theirs.
+      // File systems that are mounted below it are left untouched.
       await files.run(diskProgram, ['remove', directory], signal, removalMs);
     },
   };

@@ -5,7 +5,7 @@ import type { PoolHealth } from '../driver.ts';
 
 const counted = '/sys/fs/btrfs';
 
-/** Of the btrfs that has this device. Devices go by the kernel's names, such as `sda2`. */
+/** Returns the health of the btrfs on this device. Devices have the kernel's names, such as `sda2`. */
 export async function readBtrfsHealth(device: string, directory: string): Promise<PoolHealth> {
   for (const uuid of await listDirectory(counted)) {
     const devices = await listDirectory(`${counted}/${uuid}/devices`);
@@ -29,7 +29,7 @@ async function listFaults(devices: string, directory: string): Promise<readonly 
   return faults;
 }
 
-/** Reads what `btrfs scrub` has written down, a line for each device. */
+/** Parses the status file of `btrfs scrub`, which has one line per device. */
 function parseScrub(text: string): Pick<PoolHealth, 'scrub'> {
   const read = (key: string): readonly number[] =>
     [...text.matchAll(new RegExp(`\\|${key}:(\\d+)`, 'g'))].map(([, value]) => Number(value));

@@ -9,9 +9,12 @@ import { readBtrfsHealth } from './btrfs-health.ts';
 const readOnlyFault =
   'its btrfs is read-only, probably after a full or failing disk; fix the disk, and stop the instances that use the pool. Only a pool in a loop file is then remounted automatically';
 
-/** Of the file system that a path without links is in. It reads what the kernel has counted: no program runs, and no pool's disk is asked. */
+/**
+ * Returns the health of the file system that contains a resolved path. It reads only the kernel's counters, and
+ * never the disk.
+ */
 export function readDirectoryHealth(path: string): Promise<PoolHealth> {
-  // A pool works as well where these files cannot be read.
+  // The pool must keep working even if these files cannot be read.
   return read(path).catch(() => ({}));
 }
 
@@ -25,7 +28,7 @@ async function read(path: string, above: readonly string[] = []): Promise<PoolHe
   const device = basename(await realpath(mount.source));
   const { devices = [device], ...health } =
     mount.type === 'btrfs' ? await readBtrfsHealth(device, mount.directory) : await readExt4Health(device);
-  // So btrfs answers a write that has failed.
+  // btrfs becomes read-only after a failed write.
   const faults =
     mount.type === 'btrfs' && mount.isReadOnly ? [readOnlyFault, ...(health.faults ?? [])] : health.faults;
   return {
@@ -42,7 +45,7 @@ async function readExt4Health(device: string): Promise<PoolHealth> {
   };
 }
 
-/** The whole disks below partitions, RAID, LVM and loop files. */
+/** Returns the whole disks below partitions, RAID, LVM and loop files. */
 async function findDisks(devices: readonly string[], above: readonly string[]): Promise<readonly string[]> {
   const below = devices.map(async (device) => {
     const place = await realpath(`/sys/class/block/${device}`);

@@ -5,10 +5,10 @@ export type PartHealth = Pick<StoragePoolStatusMember, 'metadataPercent' | 'scru
 type Warning = NonNullable<PartHealth['warnings']>[number];
 
 const warnPercent = 85;
-// A pool that stays about the line must not warn again each minute.
+// Hysteresis, so that a pool near the threshold does not warn again every minute.
 const calmPercent = 83;
 
-/** The gravest warning first. Their words stay the same while they last: each change is a write and an Event. */
+/** Returns the most severe warning first. A warning's text stays constant, because each change causes a write and an Event. */
 export function evaluateHealth(
   { totalBytes, usedBytes, health = {} }: PoolUsage,
   failingDisks: readonly string[],

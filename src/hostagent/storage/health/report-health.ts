@@ -8,7 +8,7 @@ export interface HealthDeps extends Pick<AgentTools, 'events' | 'memberName'> {
   readonly checkSmart: SmartCheck;
 }
 
-/** For this member's part of the status. What is new in it becomes an Event. */
+/** Returns the health fields of this member's status entry, and records an Event for each new warning. */
 export async function reportHealth(
   { checkSmart, events, memberName }: HealthDeps,
   stored: StoragePool,

@@ -2,14 +2,14 @@ import type { Clock } from '../../../base/clock.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { isHostError } from '../../exec/host-error.ts';
 
-/** Answers those of the disks that say of themselves that they are failing. */
+/** Returns the disks whose SMART status is failing. */
 export type SmartCheck = (disks: readonly string[], signal: AbortSignal) => Promise<readonly string[]>;
 
 const askEveryMs = 3_600_000;
 const answerMs = 10_000;
-const failingBit = 8; // of the exit code
+const failingBit = 8; // a bit of smartctl's exit code
 
-/** Of a disk that sleeps, knows no SMART or does not answer, and without smartctl, what was known last holds. */
+/** The last result is kept if a disk is in standby, lacks SMART or does not respond, or if smartctl is missing. */
 export function createSmartCheck(commands: CommandRunner, clock: Clock): SmartCheck {
   const known = new Map<string, { readonly atMs: number; readonly isFailing: boolean }>();
 

@@ -2,11 +2,11 @@ import { HostError } from '../../exec/host-error.ts';
 import { growFile, lieOn } from '../pool-ground.ts';
 import { change, report, type Group } from './lvm-commands.ts';
 
-// As lvmthin(7) reckons, and below the most that it allows.
+// The estimate of lvmthin(7), and a cap below LVM's maximum.
 const metadataBytesPerChunk = 64;
 const mostMetadataBytes = 15 * 1024 ** 3;
 
-/** Each part looks at what is there, so a try that was cut off goes on. Disks that somebody has added are left alone. */
+/** Each step checks the current state, so an interrupted attempt is resumed. Disks that an operator added are left alone. */
 export async function growGroup(group: Group, sizeBytes: number): Promise<void> {
   const { files, isOwn, name, pool, signal, thinPool } = group;
   if (!isOwn || lieOn(pool.source) !== 'file') return;
@@ -19,7 +19,7 @@ export async function growGroup(group: Group, sizeBytes: number): Promise<void> 
     await change(group, 'lvextend', `${name}/${thinPool}`, device);
 }
 
-/** First: the data takes all that is left. */
+/** This comes first, because the data then takes all remaining space. */
 async function growMetadata(group: Group, thinPool: string): Promise<void> {
   const { device, freeBytes } = await readOwnDisk(group);
   const [thin] = await report(group, 'lvs', 'lv_size,lv_metadata_size,chunk_size,vg_extent_size', thinPool);

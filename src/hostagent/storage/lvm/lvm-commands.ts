@@ -12,17 +12,18 @@ export interface Group {
   readonly isOwn: boolean;
   /** The UUID of the physical volume that Muster creates. */
   readonly uuid: string;
-  /** Undefined where volumes are thick. */
+  /** Undefined if volumes are thick. */
   readonly thinPool: string | undefined;
   readonly files: PoolFiles;
   readonly signal: AbortSignal;
 }
 
-const reportMs = 30_000; // it waits for every change that was before it
+const reportMs = 30_000; // a report waits for all earlier changes
 const changeMs = 5 * 60_000;
-// Otherwise each change leaves a copy of all metadata in /etc for a month. The newest is kept all the same.
+// Otherwise each change leaves a copy of all metadata in /etc for a month. The newest backup is still kept.
 const noArchive = ['--config', 'backup/archive=0'];
-// Without udev, LVM has to make device nodes itself. The shell stays, and holds the lock: LVM closes what it inherits.
+// Without udev, LVM must create device nodes itself. The shell stays to hold the lock, because LVM closes
+// inherited descriptors.
 const lvmScript = `
 trap '' PIPE
 [ -S /run/udev/control ] || export DM_DISABLE_UDEV=1
@@ -30,7 +31,7 @@ LVM_SUPPRESS_FD_WARNINGS=1 lvm "$@"
 exit
 `;
 
-/** Members may share a kernel, so a group is named by its place, too. */
+/** A group's name also depends on its source, because members may share a kernel. */
 export function describeGroup(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Group {
   const { uid, source, settings } = pool;
   const { provisioning, thinPool = 'muster' } = settings?.lvm ?? {};
@@ -44,7 +45,7 @@ export function describeGroup(files: PoolFiles, pool: PoolRef, signal: AbortSign
   };
 }
 
-/** No rows where the group is not there. */
+/** Returns no rows if the group does not exist. */
 export async function report(
   { files, name, signal, uuid }: Group,
   command: 'lvs' | 'pvs' | 'vgs',
@@ -76,7 +77,7 @@ export async function report(
   }
 }
 
-/** Never killed, not by the end of musterd either: halfway, it may have the disk of a running instance suspended. */
+/** The command is never killed, not even when musterd exits, because it may have suspended a running instance's disk. */
 export async function change(
   { files, pool, signal, uuid }: Group,
   ...args: readonly string[]
@@ -107,7 +108,7 @@ export async function change(
   });
 }
 
-/** Whoever looks next waits for a change that has outlived its caller, also for one that has yet to take LVM's own lock. */
+/** This lock makes the next caller wait for a change that has outlived its own caller, even before that takes LVM's lock. */
 function lockOf(uuid: string): string {
   return `/run/muster-lvm-${uuid}.lock`;
 }

@@ -67,7 +67,7 @@ export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): Storag
   return { ...driver, grow: (pool, sizeBytes, signal) => growGroup(at(pool, signal), sizeBytes) };
 }
 
-/** A member that lacks the tools says so when it is to make a pool, and must not keep that from being deleted. */
+/** A member without the LVM tools reports that when it creates a pool, and must not block that pool's deletion. */
 function withoutLvm<T>(answer: T): (error: unknown) => T {
   return (error) => {
     if (isHostError(error, 'NotSupported')) return answer;
@@ -88,7 +88,7 @@ async function list(group: Group, scratchInUse: ReadonlySet<string>): Promise<Di
   };
 }
 
-/** A report waits for changes, so what it finds suspended was left so by one that somebody killed. */
+/** A report waits for running changes, so a suspended volume was left by a killed LVM command. */
 function findLeftovers({ pool }: Group, rows: readonly Row[], scratchInUse: ReadonlySet<string>) {
   return {
     suspended: readDisks(
@@ -126,7 +126,7 @@ async function measure(group: Group): Promise<PoolUsage> {
   const fields = 'lv_size,data_percent,metadata_percent,lv_health_status,lv_active_locally';
   const [thin] = await report(group, 'lvs', fields, thinPool);
   if (thin?.['lv_active_locally'] === '1') return readUsage(disks, thin);
-  // Only the kernel knows how full it is.
+  // The thin pool is activated, because only the kernel knows its usage.
   await change(group, 'lvchange', '--activate=y', `${name}/${thinPool}`);
   return readUsage(disks, (await report(group, 'lvs', fields, thinPool))[0]);
 }

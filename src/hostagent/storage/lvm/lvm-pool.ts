@@ -6,7 +6,7 @@ import { madeTag, parseReport, poolTag, readTag } from './lvm-report.ts';
 
 const diskMs = 60_000;
 
-// One that has no block is what an earlier try has left.
+// An existing file without allocated blocks is left from an earlier attempt.
 const makeFileScript = `
 [ ! -e "$1" ] || [ "$(stat --format='%b' -- "$1")" = 0 -a -f "$1" ] || { echo taken; exit; }
 umask 077
@@ -19,7 +19,7 @@ const removeFileScript = `
 losetup --noheadings --output NAME --associated "$1" | xargs -r losetup --detach && exec rm -- "$1"
 `;
 
-/** The tag comes last: a group that has it is ready. */
+/** The tag is added last, so a group that has it is ready. */
 export async function createPool(group: Group, sizeBytes: number | undefined): Promise<void> {
   const { name, pool } = group;
   const [found] = await report(group, 'vgs', 'vg_tags');
@@ -34,7 +34,7 @@ export async function createPool(group: Group, sizeBytes: number | undefined): P
       'InUse',
       `${doing}: it was not created for this pool; set "takeOver: true" to use it`,
     );
-  // When it is full, a write fails at once; by itself it would hang for a minute first.
+  // Makes writes to a full thin pool fail at once. By default they would hang for a minute first.
   if (group.thinPool !== undefined && (await ensureThinPool(group, group.thinPool)))
     await change(group, 'lvchange', '--errorwhenfull=y', `${name}/${group.thinPool}`);
   await change(group, 'vgchange', '--addtag', poolTag + pool.uid, name);
@@ -65,7 +65,7 @@ async function prepareGround(group: Group, sizeBytes: number | undefined): Promi
     throw occupied(pool, 'the file already exists');
 }
 
-/** Answers whether it is ours, and still queues writes when it is full. */
+/** Returns whether Muster created the thin pool and it still queues writes when it is full. */
 async function ensureThinPool(group: Group, thinPool: string): Promise<boolean> {
   const { name, pool } = group;
   const [found] = await report(group, 'lvs', 'segtype,lv_tags,lv_when_full', thinPool);
@@ -88,14 +88,14 @@ async function ensureThinPool(group: Group, thinPool: string): Promise<boolean> 
   return true;
 }
 
-/** LVM finds disks by itself. */
+/** Only a loop file needs attaching. LVM finds disks by itself. */
 export async function openPool(group: Group): Promise<void> {
   const { source } = group.pool;
   if (group.isOwn && lieOn(source) === 'file' && (await isOurs(group)))
     await script(group, attachScript, source);
 }
 
-/** Takes only what was made for it, and none of that while something of somebody else's lies in it. */
+/** Removes only what was created for the pool, and nothing that still contains volumes of others. */
 export async function deletePool(group: Group): Promise<void> {
   const { name, pool } = group;
   const [found] = await report(group, 'vgs', 'vg_tags');
@@ -122,11 +122,11 @@ export async function deletePool(group: Group): Promise<void> {
 async function freeGround(group: Group): Promise<void> {
   const { files, pool, signal, uuid } = group;
   const ask = ['pvs', '--reportformat=json', '-o', 'pv_name,vg_name', '-S', `pv_uuid="${uuid}"`];
-  // Only what LVM shows to be free, under the name that it has since the host was started.
+  // Asks LVM for the device, whose name may have changed since a reboot, and checks that no group uses it.
   const { pv_name: device, vg_name: user = '' } =
     parseReport(await files.run('lvm', ask, signal, diskMs))[0] ?? {};
   if (device === undefined) return;
-  // As when somebody has renamed the group.
+  // For example, an operator may have renamed the group.
   if (user !== '')
     throw new HostError(
       'InUse',

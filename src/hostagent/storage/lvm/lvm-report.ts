@@ -1,22 +1,22 @@
 import type { Disk } from '../block/block-devices.ts';
 import type { PoolUsage } from '../driver.ts';
 
-/** One line of `lvs`, `vgs` or `pvs`, with the fields that were asked for. */
+/** One row of `lvs`, `vgs` or `pvs`, with the requested fields. */
 export type Row = Readonly<Partial<Record<string, string>>>;
 
-/** On a volume group: the uid of the pool that it is. */
+/** On a volume group: the UID of its pool. */
 export const poolTag = 'muster.pool=';
-/** On a thin pool that was made for the pool with this uid. */
+/** On a thin pool that was created for the pool with this UID. */
 export const madeTag = 'muster.made=';
-/** On a snapshot that is there only while a thick volume is copied. */
+/** On a snapshot that exists only while a thick volume is copied. */
 export const scratchTag = 'muster.scratch';
 
 export function parseReport(text: string): readonly Row[] {
-  const { report } = JSON.parse(text) as { report: Record<string, Row[]>[] }; // as lvmreport(7) has it
+  const { report } = JSON.parse(text) as { report: Record<string, Row[]>[] }; // the format is defined in lvmreport(7)
   return report.flatMap((part) => Object.values(part).flat());
 }
 
-/** What follows the prefix. */
+/** Returns the rest of the tag that has this prefix. */
 export function readTag(tags: string | undefined, prefix: string): string | undefined {
   return tags
     ?.split(',')
@@ -24,12 +24,12 @@ export function readTag(tags: string | undefined, prefix: string): string | unde
     ?.slice(prefix.length);
 }
 
-/** The name of a logical volume is too short for that of a disk. A tag is not, but holds no @. */
+/** A disk's name is stored in a tag, because it is too long for a logical volume's name. Tags cannot contain "@". */
 export function tagDisk(uid: string, name: string): string {
   return `muster.${uid}=${name.replaceAll('@', '/')}`;
 }
 
-/** Whatever has no tag of this very pool is somebody else's. */
+/** Volumes without this pool's tag belong to others, and are ignored. */
 export function readDisks(uid: string, rows: readonly Row[]): readonly Disk[] {
   return rows.flatMap(({ lv_name: id = '', lv_tags: tags }) => {
     const name = readTag(tags, tagDisk(uid, ''))?.replaceAll('/', '@');

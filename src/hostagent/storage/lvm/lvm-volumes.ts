@@ -8,11 +8,11 @@ import { change, report, type Group } from './lvm-commands.ts';
 import { scratchTag, tagDisk } from './lvm-report.ts';
 
 const copyMs = 60 * 60_000;
-// The host activates none of them when it starts.
+// Keeps the host from activating the volumes at boot.
 const skipped = '--setactivationskip=y';
 
-// Only blocks that are in use, which the tables tell once the journal has been played back. e2image goes on after a block
-// that it could not read; a snapshot that has run over fails every read from then on.
+// Copies only the blocks in use, which the metadata shows after the journal is replayed. e2image continues after
+// a read error, so the snapshot is read once more at the end: after an overflow, every read fails.
 const copyScript = `
 e2fsck -p -E journal_only -- "$1" >&2 || [ $? = 1 ] || exit
 said=$(e2image -ra -- "$1" "$2" 2>&1) && ! printf %s "$said" | grep -qi error || { printf %s "$said" | tail -n 3 >&2; exit 1; }
@@ -35,7 +35,10 @@ export function cloneThin(group: Group, from: Disk, name: string): Promise<Disk>
   return add(group, name, ['--snapshot', pathOf(group, from.id)]);
 }
 
-/** A snapshot of LVM's own would slow each write down for as long as it is kept, and go with its origin. */
+/**
+ * Copies the volume, because a thick LVM snapshot would slow down every write while it exists, and be removed
+ * with its origin.
+ */
 export async function cloneThick(group: Group, from: Disk, name: string, inUse: Set<string>): Promise<Disk> {
   const { bytes } = await readSize(group, from);
   const isRaw = isRawDisk(name);
@@ -47,7 +50,7 @@ export async function cloneThick(group: Group, from: Disk, name: string, inUse: 
   inUse.add(scratch);
   undo.defer(() => void inUse.delete(scratch));
   await activate(group, from);
-  // Somebody may have mounted it meanwhile.
+  // Errors are ignored, because the volume may have been mounted in the meantime.
   if (!wasActive) undo.defer(() => deactivate(regardless, from).catch(() => undefined));
   await change(
     group,
@@ -95,7 +98,7 @@ export function removeVolume(group: Group, id: string): Promise<void> {
   return change(group, 'lvremove', '--yes', pathOf(group, id));
 }
 
-/** Answers its device. */
+/** Returns the volume's device. */
 export async function activate(group: Group, { id }: Disk): Promise<string> {
   const device = deviceOf(group, id);
   if (!existsSync(device))

@@ -9,7 +9,7 @@ const dirtyTag = 'muster.dirty=';
 const stepBytes = 8 * 1024 ** 3;
 const stepMs = 30 * 60_000;
 
-/** Without zeroing, a thin pool shows old data in the rest of each chunk that a guest has partly written. */
+/** Without zeroing, a thin pool exposes old data in the rest of each chunk that a guest has partly written. */
 export async function zeroesNewBlocks(group: Group): Promise<boolean> {
   if (group.thinPool === undefined) return true;
   return (await report(group, 'lvs', 'zero', group.thinPool))[0]?.['zero'] === '1';

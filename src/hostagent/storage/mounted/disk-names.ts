@@ -2,7 +2,7 @@ import { tagReceiver } from '../../transfer/volume-transfer.ts';
 import { draftPrefix, imagePrefix } from '../content/tree-entries.ts';
 import type { PoolRef } from '../driver.ts';
 
-/** What this member is making for a volume or an image. Others who share the pool leave it alone. */
+/** The name of this member's draft for a volume or an image. Other members of a shared pool leave it alone. */
 export function nameDraft({ member = '' }: PoolRef, subject: string): string {
   return `${draftPrefix}${tagReceiver(member)}-${subject}`;
 }
@@ -12,12 +12,12 @@ export function nameScratch(pool: PoolRef, subject: string): string {
   return nameDraft(pool, `${subject}${subject.startsWith(imagePrefix) ? '.' : '@'}scratch`);
 }
 
-/** It is whole and counts as the volume, whose name it has yet to take: no backend exchanges two names in one step. */
+/** A successor is complete and counts as the volume, but does not have its name yet: no backend swaps two names atomically. */
 export function nameSuccessor(volume: string): string {
   return `.next-${volume}`;
 }
 
-/** The volume or image that a disk goes with. */
+/** Returns the volume or image that a disk belongs to. */
 export function subjectOf(name: string): string {
   const plain = name.replace(/^\.(new-[0-9a-f]+|next|in|out)-/, '');
   return plain.replace(plain.startsWith(imagePrefix) ? /\.scratch$/ : /@.*/, '');

@@ -8,7 +8,7 @@ export type StreamCall = Extract<TransferCall, { kind: 'stream' }>;
 /** A snapshot of a reception, or the volume itself. */
 export type StreamPart = Pick<Reception, 'source' | 'tag' | 'volume'> & Pick<StreamCall, 'snapshot'>;
 
-/** The format of a volume that travels as two streams. An earlier release does not know it, and asks for files. */
+/** The format of a volume that is sent as two streams. An earlier release does not know it, and asks for files. */
 export function formatWithRawDisk({ format }: DiskStreams): string {
   return `${format}-raw`;
 }

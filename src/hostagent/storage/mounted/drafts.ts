@@ -5,7 +5,7 @@ import { nameDraft, nameSuccessor, subjectOf } from './disk-names.ts';
 import { flush, unmount, unmountForRemoval } from './mounts.ts';
 import { findDisk, directoryOf, look, regardless, type PoolWork, type Turn } from './pool-work.ts';
 
-/** One task at a time works on a volume or an image, and none finds it half replaced. */
+/** Serializes the tasks on a volume or an image, and first finishes any interrupted replacement. */
 export function inTurn<T>(work: PoolWork, subject: string, task: (turn: Turn) => Promise<T>): Promise<T> {
   return inTurnAsFound(work, subject, async (turn) =>
     task((await succeed(turn, subject)) ? await look(work) : turn),
@@ -13,8 +13,8 @@ export function inTurn<T>(work: PoolWork, subject: string, task: (turn: Turn) =>
 }
 
 /**
- * For letting go of a volume that may be another member's by now. That one may be replacing it at this moment: of two who
- * finish a replacement, the later would delete the new disk for the old.
+ * Like `inTurn`, without finishing a replacement, for releasing a volume that another member may own by now. That member may
+ * be replacing it, and if both finished the replacement, the later one would delete the new disk as the old.
  */
 export function inTurnAsFound<T>(
   work: PoolWork,
@@ -24,7 +24,7 @@ export function inTurnAsFound<T>(
   return work.turns.take(directoryOf(work, subject), work.signal, async () => task(await look(work)));
 }
 
-/** Works under another name, so that what has this one is whole. What had it until then is replaced. */
+/** Works under a temporary name, so that a disk with `name` is always complete. Any existing disk with `name` is replaced. */
 export async function withDraft(
   turn: Turn,
   name: string,
@@ -47,12 +47,12 @@ export async function place(turn: Turn, draft: Disk, name: string): Promise<void
   const stale = findDisk(turn, nameRawDisk(next));
   if (stale !== undefined) await turn.fileSystems.remove(turn.pool, stale, turn.signal);
   turn.signal.throwIfAborted();
-  // Not called off halfway: the answer and the pool have to agree.
+  // The rename cannot be cancelled, because the reported result must match the pool's state.
   await turn.fileSystems.rename(turn.pool, draft, next, regardless(turn).signal);
   if (isTaken) await succeed(await look(turn), name);
 }
 
-/** Gives the name to an unchanged clone. One that is complete as soon as it exists needs no draft. */
+/** Creates an unchanged clone with this name. A backend with atomic clones needs no draft for it. */
 export async function placeClone(turn: Turn, from: Disk, name: string, how?: Cloning): Promise<void> {
   const isTaken = findDisk(turn, name) !== undefined;
   const next = isTaken ? nameSuccessor(name) : name;
@@ -66,7 +66,7 @@ export async function placeClone(turn: Turn, from: Disk, name: string, how?: Clo
   if (isTaken) await succeed(await look(turn), name);
 }
 
-/** False where the volume has no successor. */
+/** Replaces the volume with its successor. Returns false if it has none. */
 async function succeed(turn: Turn, volume: string): Promise<boolean> {
   const successor = findDisk(turn, nameSuccessor(volume));
   if (successor === undefined) return false;
@@ -75,14 +75,14 @@ async function succeed(turn: Turn, volume: string): Promise<boolean> {
   return true;
 }
 
-/** Also of what is not there. */
+/** Succeeds if the disk does not exist. */
 export async function discard(turn: Turn, name: string): Promise<void> {
   await unmountForRemoval(turn, name);
   const disk = findDisk(turn, name);
   if (disk !== undefined) await turn.fileSystems.remove(turn.pool, disk, turn.signal);
 }
 
-/** With all that was written to it. It is not frozen for that: nobody would thaw it if this process ended. */
+/** Flushes the file system first. It is not frozen, because it would stay frozen if this process exited. */
 export async function clone(work: PoolWork, from: Disk, name: string, how?: Cloning): Promise<Disk> {
   await flush(work, from.name);
   return work.fileSystems.clone(work.pool, from, name, work.signal, how);

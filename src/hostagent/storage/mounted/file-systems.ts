@@ -25,7 +25,7 @@ export type RawDevices = Pick<BlockDevices, 'canHoldRawDisks' | 'create' | 'map'
 
 interface Quotas {
   readonly kind: 'quotas';
-  /** Undefined: as much as there is. */
+  /** Undefined removes the limit. */
   limit(pool: PoolRef, disk: Disk, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
 }
 

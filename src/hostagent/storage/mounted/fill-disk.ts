@@ -57,7 +57,7 @@ export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, wan
   return (await isMarkedAs(turn, from.volume, shape)) ? disk : markOwner(turn, disk, shape);
 }
 
-/** Of a volume, and so of its snapshots and their clones. False where only mounting it would tell. */
+/** Whether the volume, and so its snapshots and clones, has the wanted owner. False if that is unknown without mounting it. */
 async function isMarkedAs(work: PoolWork, volume: string, { isShared, idCount }: Shape): Promise<boolean> {
   // Root also owns a directory on which nothing is mounted, so only another owner proves anything.
   if (isShared === true || idCount !== undefined) return false;
@@ -65,7 +65,7 @@ async function isMarkedAs(work: PoolWork, volume: string, { isShared, idCount }:
   return base !== sharedIds.base;
 }
 
-/** Mounted, and closed to everybody else. */
+/** Creates an empty file system that is mounted, and accessible only to root. */
 export async function createEmpty(
   work: PoolWork,
   name: string,
@@ -81,10 +81,10 @@ export async function createRaw(work: PoolWork, name: string, space: DiskSpace):
   return addRawDisk(work, await createEmpty(work, name, spaceBesideDisk(space)), space.diskBytes);
 }
 
-/** Any owner but root says that it gets ids of its own where it is attached. */
+/** Any owner other than root marks a volume that gets its own IDs on the host where it is attached. */
 export async function markOwner(work: PoolWork, disk: Disk, shape: Shape): Promise<Disk> {
   const directory = await mount(work, disk);
-  // A clone with fewer ids than its origin would lose owners.
+  // A clone with fewer IDs than its origin would lose file owners.
   const count = Math.max(
     roundIdCount(shape.idCount),
     (await readMark(work.files, directory, work.signal)).count,
@@ -95,7 +95,7 @@ export async function markOwner(work: PoolWork, disk: Disk, shape: Shape): Promi
     directory,
     work.signal,
   );
-  // Unlike umount, it tells when what was written has found no room in a thin pool.
+  // Unlike umount, sync reports when writes have failed because the thin pool is full.
   await work.files.run('sync', ['-f', '--', directory], work.signal, flushMs);
   return disk;
 }
@@ -104,7 +104,7 @@ export function allowanceOfShape({ isShared, idCount }: Shape, isPrivileged: boo
   return { idCount: isShared === true ? mostIds : roundIdCount(idCount), isPrivileged };
 }
 
-/** An image must not bring a larger disk than the volume could hold as a file: no quota has counted that. */
+/** An image's disk must not be larger than the volume could hold as a file, because no quota has counted that space. */
 function requireCounted(
   { fileSystems: { capacity }, pool }: PoolWork,
   diskBytes: number,
@@ -134,7 +134,7 @@ async function unpack(turn: Turn, name: string, image: VolumeImage | undefined, 
     turn.report('copying the disk of its image');
     await copyToRawDisk(turn, directoryOf(turn, scratch), directoryOf(turn, name));
   } catch (error) {
-    // What stays is removed as a leftover.
+    // If this fails, the scratch disk is removed later as a leftover.
     await look(regardless(turn))
       .then((now) => discard(now, scratch))
       .catch(() => undefined);
@@ -162,14 +162,16 @@ async function unpackFiles(
     const { capacity } = work.fileSystems;
     const target = { directory, ids: workerOf(sharedIds, idMap), storedAs: 0, allowance };
     const fill = (): Promise<void> => unpackImage(work, image, target, report, signal);
-    // A file system of a fixed size is a limit by itself.
+    // A file system with a fixed size is a limit in itself.
     if (capacity.kind === 'sizes') await fill();
     else await unpackWithinLimit(image, (bytes) => capacity.limit(work.pool, disk, bytes, signal), fill);
   }
   return markOwner(work, disk, shape);
 }
 
-/** The disk of an image that volumes are clones of; undefined where this one is better unpacked by itself. */
+/**
+ * Returns the cached disk of an image that volumes are cloned from, or undefined if this volume should be unpacked directly.
+ */
 async function findKept(turn: Turn, from: ImageOrigin, shape: Shape): Promise<Disk | undefined> {
   const { sizeBytes } = shape;
   const isRaw = shape.disk !== undefined;
@@ -191,11 +193,11 @@ async function findKept(turn: Turn, from: ImageOrigin, shape: Shape): Promise<Di
   try {
     return await inTurn(turn, name, (own) => keep(own, name, from.image, isRaw));
   } catch (error) {
-    // Another member may have been first.
+    // Another member may have cached the image first.
     const other = findDisk(await look(turn), name);
     if (other !== undefined) return (other.raw !== undefined) === isRaw ? other : undefined;
     if (moreBytes > 0 && isHostError(error, 'NoSpace')) return undefined;
-    // Every tenant gets clones of a kept image, so one that needs more rights is unpacked for each volume.
+    // All tenants get clones of a cached image, so an image that needs more privileges is unpacked for each volume.
     if (isHostError(error, 'NotSupported') && exceedsUsual(allowanceOfShape(shape, false))) return undefined;
     throw error;
   }

@@ -16,7 +16,7 @@ import { applyVolumeStep } from './volume-steps.ts';
 export type MountedDriverDeps = MountedTools & Pick<StorageDriver, 'defaultSource' | 'name'>;
 export type MountedDriver = Required<Pick<StorageDriver, 'ensureSpace' | 'pack'>> & StorageDriver;
 
-/** Each volume and each snapshot is a file system. Mounted, it looks as the directory of a volume on btrfs does. */
+/** Each volume and each snapshot is a file system. When mounted, it has the same layout as a volume's directory on btrfs. */
 export function createMountedDriver({ name, defaultSource, ...given }: MountedDriverDeps): MountedDriver {
   const tools = { ...given, fileSystems: withRawDisks(given.fileSystems) };
   const known: Pick<PoolWork, 'attached' | 'readers' | 'turns'> = {

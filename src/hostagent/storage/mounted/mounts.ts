@@ -13,19 +13,21 @@ import { findDisk, directoryOf, requireDisk, type PoolWork, type Turn } from './
 
 export const flushMs = 10 * 60_000;
 
-/** The names of those disks. */
+/** Returns the names of the mounted disks. */
 export async function listMounted(work: PoolWork): Promise<ReadonlySet<string>> {
   const parent = join(await realpath(work.directory), relative(work.directory, directoryOf(work)), '/');
   const directories = (await readMounts()).map(({ directory }) => directory);
   return new Set(directories.filter((one) => one.startsWith(parent)).map((one) => one.slice(parent.length)));
 }
 
-/** The names of disks that may be mapped here: each has its directory from before that until afterwards. */
+/**
+ * Returns the names of the disks that may be mapped here. A disk's directory exists from before its mapping until after it.
+ */
 export function listHeld(work: PoolWork): Promise<readonly string[]> {
   return listDirectory(directoryOf(work));
 }
 
-/** Answers its directory. */
+/** Returns the mount point. */
 export async function mount(work: PoolWork, disk: Disk, { isTakeover = false } = {}): Promise<string> {
   const directory = directoryOf(work, disk.name);
   if (disk.isSevered === true) {
@@ -41,12 +43,15 @@ async function mountFileSystem(work: PoolWork, disk: Disk, isTakeover: boolean):
   const directory = directoryOf(work, disk.name);
   await (disk.raw === undefined ? hideRawDevice : withholdRawDevice)(directory);
   await mkdir(directory, { recursive: true, mode: 0o700 });
-  // The root of each container has to pass.
+  // Each container's root must be able to traverse these directories.
   for (const parent of [directoryOf(work), dirname(directoryOf(work))]) await chmod(parent, 0o711);
   await work.fileSystems.mount(work.pool, disk, { directory, isTakeover }, work.signal);
 }
 
-/** Ids are each host's own, and a clone comes with those of its origin. Only the directory has them: files are stored as they are inside. */
+/**
+ * Mounts the disk and gives it this host's IDs, because IDs are allocated per host, and a clone has those of its
+ * origin. Only the directory's owner changes: files are stored with unshifted IDs.
+ */
 export async function mountAsOwn(
   work: PoolWork,
   disk: Disk,
@@ -73,13 +78,13 @@ export async function attach(
   return directory;
 }
 
-/** Its disk then has all that was written to its files. */
+/** Writes the mounted file system's pending data to its disk. */
 export async function flush(work: PoolWork, name: string): Promise<void> {
   if ((await listMounted(work)).has(name))
     await work.files.run('sync', ['-f', '--', directoryOf(work, name)], work.signal, flushMs);
 }
 
-/** Also of what is not mounted, or not in the pool any more. */
+/** Succeeds if the disk is not mounted, or is no longer in the pool. */
 export function unmount(turn: Turn, name: string, disk = findDisk(turn, name)): Promise<void> {
   return release(turn, name, disk, 'unmap');
 }
@@ -98,14 +103,14 @@ async function release(
   const { attached, fileSystems, pool, signal } = turn;
   const directory = directoryOf(turn, name);
   const device = await findRawDevice(join(directory, 'rootfs'));
-  // The device of a disk that another member has deleted may be that of another disk by now.
+  // If another member has deleted the disk, its device may belong to another disk by now.
   if (device !== undefined && disk?.raw !== undefined) await requireRawIdle(turn, name, device);
   await dropMount(turn, name);
   attached.delete(directory);
   await hideRawDevice(directory);
   // The file system's lock is taken first and released last, so it covers both.
   if (disk?.raw !== undefined) await unmapRawDisk(turn, disk.raw);
-  // A raw disk without a file system is a zvol also in a pool of datasets.
+  // A raw disk without a file system is a zvol even in a pool of datasets.
   if (disk !== undefined)
     await (isRawDisk(name)
       ? unmapRawDisk(turn, disk)
@@ -121,7 +126,7 @@ async function dropMount(work: PoolWork, name: string): Promise<void> {
     const isBusy = isHostError(cause) && cause.failed?.stderrTail.includes('busy') === true;
     throw isBusy ? new HostError('Busy', `unmounting ${directory}: it is in use`, { cause }) : cause;
   });
-  // Mount namespaces that began meanwhile have a copy of the mount, which goes with its directory.
+  // Mount namespaces that were created meanwhile have a copy of the mount. Removing the directory detaches those copies.
   await rmdir(directory);
   await mkdir(directory, { mode: 0o700 });
 }

@@ -55,7 +55,7 @@ export async function removeLeftovers(work: PoolWork): Promise<void> {
   await fileSystems.apply(pool, { action: 'removeLeftovers' }, signal);
 }
 
-/** Volumes and images that nobody works on, of which this member has left a draft or a mount. */
+/** Returns the idle volumes and images for which this member has left a draft or a mount. */
 async function findUntidy(turn: Turn): Promise<readonly string[]> {
   const drafts = turn.disks
     .map(({ name }) => name)
@@ -97,6 +97,6 @@ async function listOwn({ fileSystems, pool, signal }: PoolWork): Promise<Turn['d
 async function letGo(turn: Turn): Promise<void> {
   for (const name of await listHeld(turn)) await unmount(turn, name);
   await removeDirectory(directoryOf(turn));
-  // The backend may keep something of its own there.
+  // The backend may keep its own files there.
   await removeDirectory(dirname(directoryOf(turn))).catch(() => undefined);
 }

@@ -37,12 +37,12 @@ export function directoryOf({ directory, pool }: PoolWork, name = ''): string {
   return join(directory, pool.name, volumesDirectory, name);
 }
 
-/** For what has to be done also when the call was given up. */
+/** Replaces the signal, for work that must finish even if the call was cancelled. */
 export function regardless<Work extends PoolWork>(work: Work): Work {
   return { ...work, signal: AbortSignal.timeout(tidyMs) };
 }
 
-/** Never into another pool, or one whose disk is not there. */
+/** Lists the pool. Throws if the location holds another pool, or the pool's disk is absent. */
 export async function look(work: PoolWork): Promise<Turn> {
   const { fileSystems, pool, signal } = work;
   const { mark, disks } = await fileSystems.list(pool, signal, 'recent');

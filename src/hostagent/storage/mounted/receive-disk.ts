@@ -26,7 +26,7 @@ import { attach, mount, unmount } from './mounts.ts';
 import { directoryOf, findDisk, look, requireDisk, type Turn } from './pool-work.ts';
 import { readShape } from './sizes.ts';
 
-/** The snapshots that are not here yet, and then the volume. Each gets its name only when it is whole. */
+/** Receives the missing snapshots, and then the volume. Each gets its name only when it is complete. */
 export async function receiveDisk(turn: Turn, asked: Reception): Promise<void> {
   const reception = { ...asked, disk: await chooseRawSpace(turn, asked) };
   const { volume, offer, isChanging, disk: space } = reception;
@@ -51,7 +51,7 @@ export async function receiveDisk(turn: Turn, asked: Reception): Promise<void> {
   }
 }
 
-/** Returns undefined if the volume is not to have a raw disk here. */
+/** Returns undefined if the volume should not have a raw disk here. */
 async function chooseRawSpace(turn: Turn, { disk, offer }: Reception): Promise<DiskSpace | undefined> {
   if (disk === undefined || offer.hasDisk !== true || !(await canHoldRawDisks(turn))) return undefined;
   return { ...disk, diskBytes: offer.rawBytes ?? offer.fileBytes ?? disk.diskBytes };
@@ -102,7 +102,9 @@ async function receivePart(turn: Turn, reception: Reception, snapshot: string | 
   await place(turn, await markOwner(turn, disk, offer), name);
 }
 
-/** Only the end of a transfer gives the length of a disk. A raw disk then gets that size, and what did not fit is fetched again. */
+/**
+ * A disk's length is known only at the end of a transfer. A raw disk is then resized, and what did not fit is fetched again.
+ */
 async function receiveFitting(
   turn: Turn,
   { name, raw }: Disk,
@@ -125,7 +127,7 @@ async function receiveFitting(
   await fit();
 }
 
-/** A snapshot that begins as a clone of its volume, and so has no more room than that. */
+/** The snapshot begins as a clone of its volume, and so has no more space than the volume. */
 export async function receiveForeignDisk(
   turn: Turn,
   volume: string,
@@ -166,7 +168,7 @@ async function receiveByStream(
 ): Promise<void> {
   const arriving = nameArriving(name);
   const source = counted(turn, part.source, turn.report);
-  // What an earlier pass has brought is the base of this stream, and gone by the time that gets its name.
+  // The disk from an earlier pass is the base of this stream, and is gone by the time the new one gets its name.
   const disks = turn.disks.filter((disk) => disk.name !== arriving);
   const isKept = part.isChanging || part.isRepeated === true;
   await withDraft({ ...turn, disks }, isKept ? arriving : name, async (draft) => {
@@ -176,7 +178,7 @@ async function receiveByStream(
         ? own
         : { ...own, raw: await receiveRawStream(turn, streams, draft, { ...part, source }) };
     await discard(turn, arriving);
-    // A snapshot stays as it came, so that it can be sent on as a difference.
+    // A snapshot stays unmodified, so that it can be sent on incrementally.
     return isKept || part.snapshot !== undefined ? disk : markOwner(turn, disk, part.offer);
   });
   if (!isKept || part.isChanging) return;
@@ -197,7 +199,7 @@ function receiveRawStream(turn: Turn, streams: DiskStreams, draft: string, part:
   );
 }
 
-/** Of a volume that is here, most is still right. */
+/** Starts from a clone of the existing disk, if there is one, because most of its data is still current. */
 async function begin(
   turn: Turn,
   name: string,
@@ -205,7 +207,7 @@ async function begin(
   create: (turn: Turn, draft: string) => Promise<Disk>,
 ): Promise<Disk> {
   const arriving = nameArriving(name);
-  // What has arrived so far has the other layout.
+  // Any data that has arrived so far has the other layout.
   await discard(turn, arriving);
   const now = { ...turn, disks: turn.disks.filter((disk) => disk.name !== arriving) };
   await withDraft(now, arriving, (draft) =>
@@ -214,7 +216,7 @@ async function begin(
   return requireDisk(await look(turn), nameArriving(name));
 }
 
-/** A volume without a limit does not say how much it holds, and a file that has changed is here twice for a while. */
+/** Doubles the disk: a volume without a limit does not report its size, and a changed file briefly exists twice. */
 async function enlarge(turn: Turn, disk: Disk): Promise<boolean> {
   const { fileSystems, pool, signal } = turn;
   const { capacity } = fileSystems;

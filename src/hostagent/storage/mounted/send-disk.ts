@@ -22,7 +22,7 @@ import { flush, listMounted, mountAsOwn, unmount } from './mounts.ts';
 import { directoryOf, regardless, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 import { readShape } from './sizes.ts';
 
-/** As files, which every driver can receive, or as a stream of the backend. */
+/** Sends the volume as files, which every driver can receive, or as the backend's native stream. */
 export async function* sendDisk(work: PoolWork, { volume, call, input }: Sending): AsyncGenerator<Buffer> {
   const { sessions, signal } = work;
   if (call.kind === 'end') return dropSent(work, volume, call.tag);
@@ -75,7 +75,7 @@ function describeStream(work: PoolWork, name: string, call: StreamCall): Promise
 
 async function dropSent(work: PoolWork, volume: string, tag: string): Promise<void> {
   if (work.fileSystems.streams === undefined) return;
-  // The receiver does not wait for long, and what stays holds on to room for a day.
+  // Not cancellable, because the receiver waits only briefly, and a leftover would occupy space for a day.
   await inTurn(regardless(work), volume, async (turn) => {
     for (const { name } of turn.disks)
       if ((ownerOfRawDisk(name) ?? name).startsWith(nameSent(volume, tag))) await discard(turn, name);
@@ -99,7 +99,7 @@ async function makeOffer(turn: Turn, volume: string): Promise<VolumeOffer> {
   };
 }
 
-/** Streams keep the layout, so a volume whose snapshots have both is sent as files. */
+/** Streams keep the layout, so a volume whose snapshots mix raw disks and files is sent as files. */
 function chooseFormat(turn: Turn, names: readonly string[]): string | undefined {
   const { streams } = turn.fileSystems;
   const rawCount = names.filter((name) => requireDisk(turn, name).raw !== undefined).length;
@@ -107,7 +107,7 @@ function chooseFormat(turn: Turn, names: readonly string[]): string | undefined 
   return rawCount === names.length ? formatWithRawDisk(streams) : undefined;
 }
 
-/** What was not mounted is so until its last reader is done. */
+/** Mounts a disk for reading. If it was not mounted before, it is unmounted when its last reader is done. */
 function borrow(
   work: PoolWork,
   name: string,
@@ -118,7 +118,7 @@ function borrow(
     const others = (readers.get(directory) ?? 1) - 1;
     if (others > 0) readers.set(directory, others);
     else readers.delete(directory);
-    // All was read. A mount that stays goes as a leftover, or with its volume.
+    // Errors are ignored, because the read is complete. A remaining mount is removed as a leftover, or with its volume.
     await inTurnAsFound(regardless(work), subjectOf(name), async (turn) => {
       if (!readers.has(directory) && !attached.has(directory)) await unmount(turn, name);
     }).catch(() => undefined);

@@ -13,7 +13,7 @@ import { attach, unmount } from './mounts.ts';
 import { findDisk, directoryOf, look, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 import { nameSuccessor } from './disk-names.ts';
 
-/** Of one that is mounted. */
+/** The disk must be mounted. */
 export async function readShape(work: PoolWork, disk: Disk): Promise<Required<Shape>> {
   const {
     fileSystems: { capacity },
@@ -33,7 +33,7 @@ export async function readShape(work: PoolWork, disk: Disk): Promise<Required<Sh
   };
 }
 
-/** One that cannot be without a size keeps what it has when none is asked for. */
+/** A backend with fixed sizes keeps the current size if none is requested. */
 export async function limitVolume(turn: Turn, name: string, sizeBytes: number | undefined): Promise<void> {
   const {
     fileSystems: { capacity },
@@ -47,7 +47,7 @@ export async function limitVolume(turn: Turn, name: string, sizeBytes: number | 
   await resize(turn, capacity, disk, () => capacity.choose(pool, sizeBytes));
 }
 
-/** Of one that is attached. What cannot be done in use is done to a copy, which then takes its place. */
+/** Resizes an attached volume. If that is impossible while it is mounted, a copy is resized and then replaces it. */
 async function resize(
   turn: Turn,
   capacity: FixedSizes,
@@ -75,12 +75,12 @@ async function resize(
     );
   } finally {
     const now = await look(turn);
-    // What is written to one that has a successor would be lost.
+    // A volume with a successor is not attached again, because writes to it would be lost.
     if (findDisk(now, nameSuccessor(name)) === undefined) await attach(now, name);
   }
 }
 
-/** Answers its directory. A larger disk than is asked for, as an image may bring, gets no room: nobody has counted that. */
+/** Returns the volume's directory. A disk larger than requested, as from an image, gets no space: no quota has counted it. */
 export async function ensureSpace(turn: Turn, name: string, wanted: DiskSpace): Promise<string> {
   const {
     files,

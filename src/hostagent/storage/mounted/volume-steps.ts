@@ -16,7 +16,7 @@ import { limitVolume, ensureSpace, readShape } from './sizes.ts';
 type VolumeStep = Exclude<StorageStep, PoolStep>;
 
 export function applyVolumeStep(work: PoolWork, step: VolumeStep): Promise<void> {
-  // It keeps its size, and a look into the pool is dear. Each restore and each copy comes by here.
+  // The volume keeps its size, so the expensive pool listing is skipped. Every restore and copy takes this path.
   if (
     step.action === 'limitVolume' &&
     step.sizeBytes === undefined &&
@@ -117,7 +117,7 @@ async function detach(turn: Turn, volume: string): Promise<void> {
   for (const name of new Set([volume, ...held])) await unmount(turn, name);
 }
 
-/** The volume last: once it has its new name, so has everything. */
+/** The volume is renamed last, so its new name proves that the snapshots are renamed too. */
 async function rename(turn: Turn, volume: string, to: string): Promise<void> {
   const { disks, fileSystems, ids, pool, signal } = turn;
   const isNamed = findDisk(turn, to) !== undefined;
@@ -137,7 +137,10 @@ async function rename(turn: Turn, volume: string, to: string): Promise<void> {
   await ids.release(volume);
 }
 
-/** The volume first: while anybody uses it, it refuses, and nothing else is lost. Snapshots that stay are seen without it. */
+/**
+ * The volume is deleted first: if it is in use, that fails before anything is lost. Remaining snapshots are
+ * listed without it.
+ */
 async function deleteVolume(turn: Turn, volume: string): Promise<void> {
   const names = turn.disks
     .map(({ name }) => name)

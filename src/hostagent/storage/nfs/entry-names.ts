@@ -8,7 +8,7 @@ export function encodeName(name: string): string {
   return name.length <= mostBytes ? name : packedPrefix + convert(name, plainDigits, packedDigits);
 }
 
-/** Returns undefined for an entry that is no disk, such as the `.nfs` file of an open deleted file, or a NAS's `@eaDir`. */
+/** Returns undefined for an entry that is not a disk, such as the `.nfs` file of an open deleted file, or a NAS's `@eaDir`. */
 export function decodeName(entry: string): string | undefined {
   if (entry.startsWith(packedPrefix)) return convert(entry.slice(1), packedDigits, plainDigits);
   return /^(?!\.nfs|\.snapshots?$|@)[a-z0-9._@-]+$/.test(entry) ? entry : undefined;

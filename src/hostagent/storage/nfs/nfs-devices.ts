@@ -13,7 +13,7 @@ import { createNfsTools, hasExitCode, wholeDiskMs, type NfsPlaces, type NfsTools
 
 interface NfsWork extends NfsTools {
   readonly mappings: NfsMappings;
-  /** They look like leftovers, but a call is deleting them now. */
+  /** The disks that this process is removing. They look like leftovers, but are not. */
   readonly beingRemoved: Set<string>;
 }
 
@@ -96,12 +96,12 @@ async function clone(work: NfsWork, from: Disk, name: string): Promise<Disk> {
 
 async function rename(work: NfsWork, disk: Disk, name: string): Promise<void> {
   const volume = subjectOf(name);
-  // A successor counts as its volume, whose holder would otherwise write on in vain.
+  // A successor counts as its volume, whose holder would otherwise lose its writes.
   if (name === nameSuccessor(volume)) await move(work, describeDisk(volume), volume);
   await move(work, disk, name);
 }
 
-/** Has the disk's locks meanwhile. A move to its own name only checks that it is free. */
+/** Holds the disk's locks during the rename. A move to its own name only checks that the disk is free. */
 async function move(work: NfsWork, disk: Disk, name: string): Promise<void> {
   await work
     .access(['rename', work.pathOf(disk.name), work.pathOf(name)])

@@ -64,7 +64,7 @@ export async function mountExport(tools: NfsTools): Promise<void> {
         mountMs,
       )
       .catch((error: unknown) => explainMount(source, error));
-    // The server and /etc/nfsmount.conf have a say too.
+    // The server and /etc/nfsmount.conf also affect the options.
     const unsafe = findUnsafeOption((await findMount(tools))?.options ?? []);
     if (unsafe !== undefined)
       throw new HostError(
@@ -103,7 +103,7 @@ async function findMount({ mountPoint }: NfsTools) {
   return (await readMounts()).findLast((mount) => mount.directory === directory);
 }
 
-/** As after the export was recreated on the server. */
+/** A mount becomes stale when, for example, the export is recreated on the server. */
 function isStale({ access, mountPoint }: NfsTools): Promise<boolean> {
   return access(['run', 'stat', '--cached=never', '--', mountPoint], probeMs).then(
     () => false,

@@ -11,13 +11,13 @@ import type { Disk } from '../block/block-devices.ts';
 import { requireLostLocksStayLost } from './nfs-export.ts';
 import { answerMs, hasExitCode, nfsProgram, wholeDiskMs, type NfsTools } from './nfs-tools.ts';
 
-/** Longer than the usual lease of 90 s, and the time that a server takes to notice its end. */
+/** Longer than the usual lease of 90 s, plus the time that a server takes to notice its expiry. */
 const takeoverSeconds = 150;
 
 /** Written before the disk is opened, so that an interrupted mapping can be undone. */
 interface MappingRecord {
   readonly disk: Disk;
-  /** Ends the name of its FUSE file, by which the loop device is found. That of an earlier mapping must not match. */
+  /** The suffix of its FUSE file, by which the loop device is found. It differs from that of any earlier mapping. */
   readonly suffix: string;
   readonly isReady?: true;
 }
@@ -86,7 +86,7 @@ export class NfsMappings {
     return true;
   }
 
-  /** Marks those whose process has exited, as it does when it has lost its lock. */
+  /** Marks the disks whose process has exited, which happens when it loses its lock. */
   async markSevered(tools: NfsTools, disks: readonly Disk[]): Promise<readonly Disk[]> {
     const keys = new Set(await this.#records.list());
     const mark = async (disk: Disk): Promise<Disk> => {
@@ -99,7 +99,7 @@ export class NfsMappings {
     return Promise.all(disks.map((disk) => mark(disk).catch(() => disk)));
   }
 
-  /** Returns the pool's mapped disks that are not among these. */
+  /** Returns the pool's mapped disks that are not in `disks`. */
   async listOthers(tools: NfsTools, disks: readonly Disk[]): Promise<readonly Disk[]> {
     const named = new Set(disks.map((disk) => keyOf(tools, disk)));
     const keys = (await this.#records.list()).filter(

@@ -9,7 +9,7 @@ import { encodeName } from './entry-names.ts';
 export const nfsProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-nfs');
 const exitCodes = { locked: 3, changed: 4, exists: 5 } as const;
 
-/** For a listing, which tells whether the server responds. */
+/** The timeout of a listing, which shows whether the server responds. */
 export const probeMs = 15_000;
 /** A server that has restarted grants no locks during its grace period, which is usually 90 s. */
 export const answerMs = 120_000;

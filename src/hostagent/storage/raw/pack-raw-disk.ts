@@ -9,7 +9,7 @@ import { blocksProgram } from '../../transfer/sync-blocks.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
 import type { Packing } from '../driver.ts';
 
-/** The tar entry of a device at rest, as a sparse `root.img`. The map precedes the data, so the device is read twice. */
+/** Packs an idle device as a tar entry for a sparse `root.img`. The map precedes the data, so the device is read twice. */
 export function packRawDisk(
   sessions: SessionRunner,
   device: string,

@@ -10,7 +10,10 @@ const suffix = '.raw';
 // Outside every pool: tenants cannot write here, a hung disk cannot block a lookup, and no link outlives a boot.
 const linksDirectory = '/run/muster-raw-disks';
 
-/** The cluster's feature level from which raw disks are created. An earlier release would take one for a blank disk and a stray volume. */
+/**
+ * The cluster's feature level from which raw disks are created. An earlier release would see a blank disk and a
+ * stray volume.
+ */
 export const rawDisksLevel = 4;
 
 /** An empty directory beside `rootfs/`. It distinguishes a volume that has lost its raw disk from one whose disk is a file. */

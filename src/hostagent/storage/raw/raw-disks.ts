@@ -41,7 +41,7 @@ export function unmapRawDisk(work: PoolWork, raw: Disk): Promise<void> {
   return devicesOf(work).unmap(work.pool, raw, work.signal);
 }
 
-/** Throws for a mounted file system whose raw disk is gone, which would otherwise pass for a blank disk. */
+/** Throws for a mounted file system whose raw disk is gone, which would otherwise be mistaken for a blank disk. */
 export async function requireComplete(work: PoolWork, { name, raw }: Disk): Promise<void> {
   if (raw !== undefined) return;
   const search = [directoryOf(work, name), '-maxdepth', '1', '-name', rawMarker, '-type', 'd'];
@@ -62,12 +62,12 @@ async function readDeviceBytes({ files, signal }: PoolWork, device: string): Pro
   return Number(await files.run('blockdev', ['--getsize64', device], signal));
 }
 
-/** Grows or shrinks it. */
+/** Grows or shrinks the raw disk. */
 export function resizeRawDisk(work: PoolWork, raw: Disk, diskBytes: number): Promise<void> {
   return devicesOf(work).resize(work.pool, raw, roundRawBytes(diskBytes), work.signal);
 }
 
-/** Also while it is in use. Returns the size that it had. */
+/** Works while the disk is in use. Returns its previous size. */
 export async function growRawDisk(work: PoolWork, raw: Disk, diskBytes: number): Promise<number> {
   const hadBytes = await readRawBytes(work, raw);
   if (hadBytes < diskBytes) await resizeRawDisk(work, raw, diskBytes);

@@ -4,11 +4,11 @@ import type { InstanceDisks } from '../../instance/disk/instance-disks.ts';
 interface Claim {
   readonly pool: string;
   readonly volume: string;
-  /** Asks the API, at the last moment, whether the member that holds it may be shut out. */
+  /** Asks the API, at the last moment, whether the member that holds the volume may be fenced. */
   readonly mayBreak: () => Promise<boolean>;
 }
 
-/** Attaches a volume of a shared pool, if it is there. False while another member holds it, and may. */
+/** Attaches a volume of a shared pool, if it exists. Returns false while another member holds it and may not be fenced. */
 export async function claimVolume(
   disks: Pick<InstanceDisks, 'find' | 'isShared' | 'takeOver'>,
   { pool, volume, mayBreak }: Claim,

@@ -5,8 +5,8 @@ import { hostNameOf, ownerOfVolume, parseInstanceHostName, volumeName } from '..
 import { mostStrays } from '../../member/describe-strays.ts';
 
 /**
- * The root disks of a shared pool that neither an instance nor another member accounts for, as after the forced removal of a
- * member. The pool has to be listed first: an object is there before its disk.
+ * Returns the root disks of a shared pool that no instance and no other member accounts for, as after a member's
+ * forced removal. List the pool before calling this, because an object always exists before its disk.
  */
 export async function findOrphans(
   { clusterApi, memberName }: Pick<AgentTools, 'clusterApi' | 'memberName'>,
@@ -26,7 +26,10 @@ export async function findOrphans(
   return [...left];
 }
 
-/** Whether no other member can be using a disk without an object: all are heard, and have named all their strays, and not this one. */
+/**
+ * Whether no other member can be using this orphaned disk: all are online, and have listed all their strays,
+ * without this one.
+ */
 export async function isForsaken(
   { clusterApi, memberName }: Pick<AgentTools, 'clusterApi' | 'memberName'>,
   volume: string,

@@ -1,7 +1,10 @@
 import type { StoragePool } from '../../../api/generated/storage-pool.ts';
 import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
 
-/** `owner`: the member has a pool of its own. A shared one is made, tidied and deleted by its `keeper`, and only opened by a `guest`. */
+/**
+ * `owner`: the pool is local. A shared pool is created, cleaned up and deleted by its `keeper`, and only opened
+ * by a `guest`.
+ */
 export function evaluateDuty(
   { spec, status }: StoragePool,
   memberName: string,
@@ -10,7 +13,7 @@ export function evaluateDuty(
   return status?.keeper === memberName ? 'keeper' : 'guest';
 }
 
-/** A keeper deletes nothing that others still have open. */
+/** The keeper does not delete a pool that other members still have open. */
 export function waitsForGuests(pool: StoragePool, memberName: string): boolean {
   return (
     evaluateDuty(pool, memberName) === 'keeper' &&

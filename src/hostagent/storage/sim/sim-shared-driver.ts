@@ -5,12 +5,12 @@ import { describeEntries, nameSnapshot } from '../content/tree-entries.ts';
 import type { PoolObservation, PoolRef, StorageDriver, StorageStep, VolumeOrigin } from '../driver.ts';
 
 const markFile = '.uid';
-/** While a test keeps this in the pool, no transfer into it ends. */
+/** While a test keeps this file in the pool, no transfer into it completes. */
 const stallFile = '.stalled';
 
 /**
- * A pool that simulated members with their data directories side by side have in common. Each volume and snapshot is a file, which
- * holds the name of the member that has attached it.
+ * A pool shared by simulated members whose data directories are siblings. Each volume and snapshot is a file,
+ * which holds the name of the member that has attached it.
  */
 export function createSimSharedDriver(): StorageDriver {
   return {
@@ -85,7 +85,7 @@ function applyStep(pool: PoolRef, step: StorageStep): void {
       );
       return;
     case 'deleteVolume':
-      // No lock stands in the way, so that a test sees the cluster's own mistake.
+      // Locks are not checked, so that a test detects a wrong deletion by the cluster.
       listOwn(pool, step.name).forEach((name) => rmSync(at(name)));
       return;
     case 'deleteSnapshot':

@@ -16,7 +16,7 @@ import type {
 
 const unpackMs = 30;
 
-/** Pools of empty directories: volumes are there and can be counted, and hold nothing. */
+/** Simulated pools: volumes exist and can be counted, but contain nothing. */
 export function createSimStorageDriver(
   name: StorageDriver['name'],
   store: SimStore,
@@ -186,7 +186,7 @@ async function createVolume(
 ): Promise<void> {
   if (pool.volumes[name] !== undefined) return;
   requireOrigin(pool, from);
-  // As long as a small image takes to unpack, so that giving up in the middle means something.
+  // Takes about as long as unpacking a small image, so that a cancellation can happen midway.
   await clock.sleep(unpackMs, signal);
   await store.change(() => {
     pool.volumes[name] = rootfsOf(ref, name);

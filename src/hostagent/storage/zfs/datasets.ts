@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { ask, hasSaid, topOf, type ZfsWork } from './zfs-tools.ts';
 
-/** A file system or a snapshot of ZFS. */
+/** A ZFS file system or snapshot. */
 export interface Dataset {
   readonly path: string;
-  /** The name of the disk that it is, or is a snapshot of. Absent for datasets that are not ours. */
+  /** The name of the disk that it is, or is a snapshot of. Absent for datasets that Muster did not create. */
   readonly disk?: string | undefined;
   /** The path of the snapshot that it is a clone of. */
   readonly origin?: string | undefined;
@@ -20,12 +20,12 @@ export interface DatasetListing {
 }
 
 export const markProperty = 'muster:pool';
-// Not in the path: that has no room for our longest names, and cannot change while a container has it mounted.
+// The name is a property, because a path is too short for the longest names, and cannot change while a container mounts it.
 export const nameProperty = 'muster:name';
 /** The name of every disk that was removed. */
 export const doomedName = '.old';
 
-/** What our own snapshots begin with: the origin of a clone, and what has arrived. */
+/** The prefixes of Muster's own ZFS snapshots: origins of clones, and received snapshots. */
 export const snapshotKinds = { origin: '@muster-for-', received: '@muster-in-' } as const;
 
 const columns = ['name', 'guid', 'origin', nameProperty, 'refquota', markProperty].join(',');
@@ -56,7 +56,7 @@ export async function listDatasets(work: ZfsWork): Promise<DatasetListing> {
   const mark = rows.find(([path]) => path === top)?.at(-1);
   const datasets = rows.flatMap(([path = '', guid = '', origin, name, quota]) => {
     if (!path.startsWith(`${top}/`)) return [];
-    // What somebody makes below a disk inherits its name.
+    // A dataset that a user creates below a disk inherits its name property, but is not that disk.
     const disk = path.includes('/', top.length + 1) ? undefined : name;
     return [{ path, guid, origin, disk, hasQuota: Number(quota) > 0 }];
   });
@@ -75,7 +75,7 @@ export function snapshotsOf(datasets: readonly Dataset[], fileSystem: string): r
   return datasets.filter(({ path }) => path.startsWith(`${fileSystem}@`));
 }
 
-/** The snapshots that it has come from, also through origins, newest first; a snapshot is the first of its own. */
+/** Returns the snapshots that a dataset descends from, across origins, newest first. A snapshot is its own first ancestor. */
 export function listAncestors(datasets: readonly Dataset[], path: string): readonly Dataset[] {
   const fileSystem = fileSystemOf(path);
   const all = snapshotsOf(datasets, fileSystem).toReversed();
@@ -84,7 +84,7 @@ export function listAncestors(datasets: readonly Dataset[], path: string): reado
   return origin === undefined ? own : [...own, ...listAncestors(datasets, origin)];
 }
 
-/** Also for snapshots: any of them may be handed on to any other disk. */
+/** Snapshots get random names too, because a promotion can move any of them to any other disk. */
 export function drawId(): string {
   return randomBytes(8).toString('hex');
 }

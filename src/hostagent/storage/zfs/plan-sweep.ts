@@ -11,7 +11,7 @@ import {
 } from './datasets.ts';
 import type { DatasetChange } from './predict-change.ts';
 
-/** Arguments of `zfs`, each of which could come next to free what no disk needs. After one of them, look again. */
+/** Returns `zfs` commands, any one of which could run next to free unused datasets. Plan again after running one. */
 export function planSweep(datasets: readonly Dataset[], nowMs: number): readonly DatasetChange[] {
   const clones = Map.groupBy(datasets, ({ origin }) => origin);
   const isReceived = ({ path }: Dataset): boolean => path.includes(snapshotKinds.received);
@@ -22,14 +22,16 @@ export function planSweep(datasets: readonly Dataset[], nowMs: number): readonly
     if (disk === undefined || clones.has(path)) return [];
     if (!isSnapshot(dataset))
       return isAbandoned(disk, nowMs) ? [['set', `${nameProperty}=${doomedName}`, path]] : [];
-    // The next stream builds on what has arrived. Under a volume it would hold on to all that is deleted there.
+    // A received snapshot is the base of the next stream. Under a volume, it would retain all data that is deleted there.
     const isBase = disk !== subjectOf(disk) && newest.get(fileSystemOf(path)) === dataset;
     const isSpent = path.includes(snapshotKinds.origin) || (isReceived(dataset) && !isBase);
     return isSpent ? [['destroy', path]] : [];
   });
 }
 
-/** ZFS destroys nothing that has clones. The youngest is promoted, which hands it all the others. */
+/**
+ * ZFS cannot destroy a dataset that has clones. The youngest clone is promoted, which makes it the origin of all the others.
+ */
 function planRemoval(
   datasets: readonly Dataset[],
   clones: ReadonlyMap<string | undefined, readonly Dataset[]>,
@@ -40,6 +42,6 @@ function planRemoval(
   const heir = snapshots.flatMap((one) => clones.get(one.path) ?? []).at(-1);
   // Never recursive, so that ZFS refuses if the listing has missed a dataset below it.
   if (heir === undefined) return [['destroy', snapshots.length === 0 ? path : `${path}@%`]];
-  // One that is doomed itself goes first: two would hand their snapshots back and forth.
+  // A clone that is itself being removed goes first, because two such datasets would pass their snapshots back and forth.
   return heir.disk === undefined || heir.disk === doomedName ? [] : [['promote', heir.path]];
 }

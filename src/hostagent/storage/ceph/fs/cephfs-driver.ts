@@ -10,11 +10,11 @@ import { createTreeDriver } from '../../tree-driver.ts';
 import { adaptFiles, createCephfsTrees, relinkSnapshots } from './cephfs-trees.ts';
 import { createPoolMounts } from './pool-mounts.ts';
 
-/** Its ceph-fuse has died, or Ceph has turned it out. */
+/** The errors of a mount whose ceph-fuse has died, or has been evicted by Ceph. */
 const brokenMount = /[Tt]ransport endpoint|connection abort/;
 const missing = { exists: false, volumes: [], snapshots: [], images: [], hasLeftovers: false };
 
-/** A pool of directories that every member has mounted. That is for managing them: each instance has a mount of its own. */
+/** A pool of directories that every member has mounted. That mount is only for management: each instance has its own. */
 export function createCephfsDriver({ directory, ...deps }: Omit<MountedTools, 'fileSystems'>): StorageDriver {
   const files = adaptFiles(deps.files);
   const tools = { ...deps, files, trees: createCephfsTrees(files) };
@@ -52,7 +52,7 @@ export function createCephfsDriver({ directory, ...deps }: Omit<MountedTools, 'f
       if (step.action === 'renameVolume')
         await relinkSnapshots(files, volumesOf(mounted(pool)), step.to, signal);
       if (step.action === 'closePool' || step.action === 'deletePool') await unmount(pool, signal);
-      // What has been answered must not go with this member.
+      // Synced, so that a completed step survives the failure of this member.
       else if (step.action !== 'openPool') await files.run('sync', ['--', volumesOf(mounted(pool))], signal);
     },
   };

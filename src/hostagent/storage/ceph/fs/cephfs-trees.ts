@@ -5,17 +5,18 @@ import { draftPrefix, parseSnapshot } from '../../content/tree-entries.ts';
 import type { Trees } from '../../content/trees.ts';
 import { findWayToSnapshots } from './pool-mounts.ts';
 
-// For a minute, Ceph keeps for a client that was killed what that had looked at, and whoever would change it waits.
+// Ceph keeps a killed client's capabilities for a minute, and any change to those files waits meanwhile.
 const answerMs = 90_000;
 const pageBytes = 4096;
 const objectBytes = 4 * 1024 ** 2;
 
-// CephFS keeps a snapshot inside its directory. A link beside the volume stands for it, and comes first, so that none is forgotten.
+// CephFS keeps a snapshot inside its directory. A link beside the volume represents it, and is created first, so
+// none is lost.
 const snapshotScript = `
 cd -- "$1" && ln -sT -- "$3" "$2" && chown -h -- "$4:$4" "$2" && exec mkdir -- "$3"
 `;
 
-// From what cannot change: so it is of one moment, and root follows no link that somebody puts in its way.
+// Copies from a snapshot, so that the copy is consistent, and root cannot be led astray by a symlink placed during the copy.
 const copyScript = `
 case "\${1##*/}" in *@*) exec cp -aT -- "$1/." "$2" ;; esac
 moment=$3/\${1##*/}/.snap/for\${2##*/}
@@ -35,7 +36,7 @@ fi
 exec rm -rf --one-file-system -- "$1"
 `;
 
-// The volume's own directory stays, with the snapshots in it. Nothing is renamed across the edge of a quota, which is set again later.
+// The volume's directory stays, because it holds the snapshots. The quota is lifted for the renames, and set again later.
 const exchangeScript = `
 setfattr -n ceph.quota.max_bytes -v 0 -- "$2" || exit
 # A draft is deleted after a failure, so the former files go there last.
@@ -47,7 +48,7 @@ mv -T -- "$1/rootfs" "$2/rootfs" || exit
 [ ! -e "$2/former" ] || exec mv -T -- "$2/former" "$1/former"
 `;
 
-// Not by `ln -f`: killed, that leaves a link with a random name, which would pass for a volume.
+// Avoids `ln -f`: if it is killed, it leaves a link with a random name, which would be mistaken for a volume.
 const relinkScript = `
 cd -- "$1" || exit
 for link in "$2"@*; do
@@ -57,7 +58,7 @@ for link in "$2"@*; do
 done
 `;
 
-/** Files are stored with the ids that they have inside. */
+/** Files are stored with the IDs that the instance sees. */
 export function createCephfsTrees(files: PoolFiles): Trees {
   const run = async (script: string, args: readonly string[], signal: AbortSignal): Promise<void> => {
     await files.run('sh', ['-c', script, 'cephfs', ...args], signal, wholeDiskMs);
@@ -85,7 +86,7 @@ export function createCephfsTrees(files: PoolFiles): Trees {
       );
     },
     async limit(directory, sizeBytes, signal) {
-      // To Ceph 0 is no limit, and it takes only whole pages, or from 4 MiB on whole objects.
+      // Ceph treats 0 as no limit, and accepts only whole pages or, from 4 MiB, whole objects.
       const stepBytes = (sizeBytes ?? 0) < objectBytes ? pageBytes : objectBytes;
       const bytes = sizeBytes === undefined ? 0 : Math.max(1, Math.ceil(sizeBytes / stepBytes)) * stepBytes;
       await files.run('setfattr', ['-n', 'ceph.quota.max_bytes', '-v', `${bytes}`, '--', directory], signal);
@@ -99,7 +100,7 @@ function locateWithSnapshots(volumes: string): string {
   return join(volumes, findWayToSnapshots(volumes));
 }
 
-/** With the patience that Ceph needs, and without the exchange of two names that it lacks. */
+/** Adds the longer timeout that Ceph needs, and emulates the atomic exchange that CephFS lacks. */
 export function adaptFiles(files: PoolFiles): PoolFiles {
   return {
     ...files,
@@ -110,7 +111,7 @@ export function adaptFiles(files: PoolFiles): PoolFiles {
   };
 }
 
-/** Of a volume that was renamed. */
+/** Updates the snapshot links of a renamed volume. */
 export async function relinkSnapshots(
   files: PoolFiles,
   volumes: string,

@@ -4,7 +4,7 @@ import type { PoolFiles } from '../../pool-files.ts';
 import { explainLogin } from '../ceph-login.ts';
 import { describeCephFuse, describeSnapshotFuse, locateInCephfs } from './ceph-fuse.ts';
 
-// A member mounts each pool twice. What tenants have named is written and removed only where ".snap" is a name like any other.
+// A member mounts each pool twice. Files that tenants have named are changed only in the mount where ".snap" is not special.
 const [filesMount, snapshotsMount] = ['files', 'snapshots'];
 
 const mountScript = `
@@ -20,7 +20,7 @@ umount --lazy --no-canonicalize -- "$1/${filesMount}" "$1/${snapshotsMount}" 2>/
 exec rm -df -- "$1/${filesMount}" "$1/${snapshotsMount}" "$1"
 `;
 
-/** `directory` is the member's own for pools. */
+/** `directory` is the member's directory for pools. */
 export function createPoolMounts(files: PoolFiles, directory: string) {
   const pathOf = ({ settings, source }: PoolRef): string => locateInCephfs(source, settings?.cephfs);
   const within =
@@ -32,7 +32,7 @@ export function createPoolMounts(files: PoolFiles, directory: string) {
   return {
     inFiles: within(filesMount),
     inSnapshots: within(snapshotsMount),
-    /** Also in place of one that is broken. */
+    /** Also replaces a broken mount. */
     mount: async (pool: PoolRef, signal: AbortSignal): Promise<void> => {
       const servers = { [filesMount]: describeCephFuse, [snapshotsMount]: describeSnapshotFuse };
       for (const [mount, describe] of Object.entries(servers)) {
@@ -48,7 +48,9 @@ export function createPoolMounts(files: PoolFiles, directory: string) {
   };
 }
 
-/** From the directory of a pool's volumes to itself in the other mount. It is the same on every member. */
+/**
+ * Returns the relative path from a pool's volumes directory to the same directory in the other mount. It fits every member.
+ */
 export function findWayToSnapshots(volumes: string): string {
   return join('../../..', snapshotsMount, relative(join(volumes, '../..'), volumes));
 }
