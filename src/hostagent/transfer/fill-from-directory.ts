@@ -33,7 +33,7 @@ export interface Filling extends FillOrder {
 
 const borrowedRootfs = join(borrowedDirectory, 'rootfs');
 
-// Whatever cp leaves undone, rsync does afterwards. It takes the files that are marked as changed for older ones.
+// rsync later copies whatever cp has missed. cp treats the files that are marked as changed as older, and replaces them.
 const shareFilesScript = `
 cd -- "$1"
 probe=$(mktemp -p .)
@@ -41,7 +41,7 @@ cp --reflink=always -- "$(find ${borrowedRootfs} -type f -size +8k -print -quit)
 rm -- "$probe"
 [ -z "$shared" ] || { cp -a -u --reflink=always --remove-destination -T ${borrowedRootfs} . 2>&-; echo shared; }
 `;
-// LXD keeps disks without checksums, and on btrfs such a file shares only with its like.
+// LXD stores disks as NOCOW files, and btrfs reflinks only between files with the same NOCOW flag.
 const shareDiskScript = `
 cd -- "$1"
 share() { cp --reflink=always ${borrowedRootfs}/${machineDiskFile} next.img; }
@@ -52,8 +52,9 @@ rm -f next.img
 `;
 
 /**
- * Makes a volume hold what a directory of this host holds, and answers whether the two share their data, as they can on one btrfs or XFS.
- * The directory may be that of a hostile container that runs: it is only read, without following links, and by nobody who is root of the host.
+ * Makes a volume a copy of a host directory, and returns whether the two share their data, as they can on one
+ * btrfs or XFS. The directory may belong to a hostile running container, so it is only read, without following
+ * symlinks, and never as the host's root.
  */
 export async function fillFromDirectory(
   deps: FillDeps,
@@ -71,7 +72,7 @@ export async function fillFromDirectory(
     report,
   );
   const isShared = await (filling.isDisk ? fillDisk : fillFiles)(deps, { filling, draft, source }, signal);
-  // After the last pass the original is not used again.
+  // Flushed, because the original is not used again after the last pass.
   if (filling.pass !== 'changing') await flushFiles(deps.files, draft.directory, signal);
   return isShared;
 }
@@ -102,7 +103,8 @@ async function fillFiles(deps: FillDeps, work: Work, signal: AbortSignal): Promi
     files.run('rm', ['-f', '--', join(draft.directory, indexFile)], signal);
   await requireUsualIds(deps, filling, signal);
   await requireAdoptable(files, filling, signal);
-  // Snapshots are compared by their content, and what is the same stays untouched, so that ours share what theirs have in common.
+  // Snapshots are compared by content, and identical files stay untouched, so that the copies share what the
+  // originals share.
   if (filling.pass === 'snapshot') await forgetIndex();
   else await markChanged(sessions, { draft, source, isChanging }, signal);
   const isShared = await share(deps, work, shareFilesScript, signal);
@@ -126,11 +128,11 @@ async function share(
 ): Promise<boolean> {
   const copy = asRootOf(draft, ['sh', '-c', script, 'share', filling.rootfs]);
   const shown = withBorrowed(filling, showWithoutLinks(copy, borrowedRootfs, filling, draft.ids));
-  // A file system that cannot map ids says so here, and shares nothing.
+  // A file system without idmapped mounts fails here, and then nothing is shared.
   return (await read(deps, shown, filling, signal, [1])).includes('shared');
 }
 
-/** Whoever reads the files would take them for those of "nobody", and say nothing. */
+/** Files with higher IDs would silently be copied as owned by `nobody`. */
 async function requireUsualIds(deps: FillDeps, filling: Filling, signal: AbortSignal): Promise<void> {
   const last = `+${filling.base + sharedIds.count - 1}`;
   const args = [borrowedRootfs, '(', '-uid', last, '-o', '-gid', last, ')', '-printf', '/%P', '-quit'];

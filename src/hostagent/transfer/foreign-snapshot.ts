@@ -6,7 +6,8 @@ import { findRawDevice, rawMarker } from '../storage/raw/raw-device.ts';
 import { receiveFiles, receiveState, type FilesPass } from './sync-files.ts';
 import type { ForeignOrigin } from './volume-transfer.ts';
 
-// Root of the host opens what lies beside rootfs/, and mounts rootfs/ itself. Saved memory would be read by QEMU.
+// The host's root opens the files beside rootfs/, and mounts rootfs/ itself. Saved memory is removed, because
+// QEMU would load it.
 const sealScript = `
 [ -d "$1/rootfs" ] && [ ! -L "$1/rootfs" ] || { echo 'what has arrived has no root file system' >&2; exit 1; }
 find "$1" -mindepth 1 -maxdepth 1 ! -name rootfs \\( ! -type f -o -links +1 -o -name memory -o -name memory.json -o -name ${rawMarker} \\) \\
@@ -15,8 +16,8 @@ find "$1" -mindepth 1 -maxdepth 1 ! -name rootfs \\( ! -type f -o -links +1 -o -
 `;
 
 /**
- * Makes a copy of the volume hold what the other cluster's snapshot holds. Only files travel, written with the rights of root inside:
- * a stream of btrfs or ZFS would be read by the kernel and by root, and neither is made for one that lies.
+ * Makes a copy of the volume match another cluster's snapshot. Only files are transferred, with the privileges of the
+ * container's root: the kernel and root would parse a btrfs or ZFS stream, and neither is hardened against a malicious one.
  */
 export async function receiveForeign(
   { files, sessions }: { readonly files: PoolFiles; readonly sessions: SessionRunner },

@@ -19,7 +19,7 @@ const flushMs = 30 * 60_000;
 
 export const dropIndexScript = `rm -f -- "$1"/${indexFile}* "$1"/sort* "$1"/sed*`;
 
-// The sender may delete its own once this has a name, so a power failure must lose neither the files nor the name.
+// The sender may delete its copy once this one has its name, so the files and the name must survive a power failure.
 const placeScript = `
 ${dropIndexScript} && sync -f -- "$1" && mv -T -- "$1" "$2" && exec sync -- "$2/.."
 `;
@@ -28,14 +28,14 @@ ${dropIndexScript} && sync -f -- "$1" && mv -T -- "$1" "$2" && exec sync -- "$2/
 interface Part extends Reception {
   readonly pool: PoolRef;
   readonly own: IdMap;
-  /** What the pool held before it. */
+  /** The pool's entries before this part. */
   readonly entries: readonly string[];
   readonly snapshot: string | undefined;
   /** Its name in the pool. */
   readonly entry: string;
 }
 
-/** The snapshots that are not here yet, and then the volume. Each gets its name only when it is whole. */
+/** Receives the missing snapshots, and then the volume. Each gets its name only when it is complete. */
 export async function receiveTree(
   deps: TreeTransferDeps,
   pool: PoolRef,
@@ -117,7 +117,7 @@ async function fillByFiles(
   const isFirst = !entries.includes(entry) && !entries.includes(nameArriving(entry));
   if (isFirst) await trees.make(directory, signal, part.disk !== undefined);
   else if (entries.includes(entry)) {
-    // Most of it is still right.
+    // The existing tree is reused, because most of it is still current.
     await trees.remove(directory, signal);
     await files.run('mv', ['-T', '--', join(volumesOf(pool), entry), directory], signal);
   }
@@ -127,7 +127,7 @@ async function fillByFiles(
   const draft = { directory, owner: storedAs, storedAs, ids: workerOf(own, deps.idMap) };
   const pass = { ...part, draft, isFirst, allowance: allowanceOf(own, storedAs === 0) };
   await receiveFiles(deps, pass, signal);
-  // Now, and not while the instance stands still.
+  // Flushed now, so that it does not add to the time for which the instance is stopped.
   if (part.isChanging) await files.run('sync', ['-f', '--', directory], signal, flushMs);
   else if (part.offer.hasState) await receiveState(deps.sessions, pass, signal);
 }
@@ -141,7 +141,7 @@ async function fillByStream(
 ): Promise<void> {
   const { clock, sessions, trees } = deps;
   const { pool, entry, volume, snapshot, source, entries } = part;
-  // No snapshot begins with a dot.
+  // No snapshot name begins with a dot.
   const inboxName = nameArriving(nameSnapshot({ volume, snapshot: '.streams' }));
   const inbox = join(volumesOf(pool), inboxName);
   const hasInbox = entries.includes(inboxName);
@@ -158,7 +158,7 @@ async function fillByStream(
   if (part.isChanging) return;
   if (entries.includes(nameArriving(entry))) await trees.remove(draft, signal);
   await streams.open(inbox, tag, draft, signal);
-  // The volume itself comes last.
+  // The volume itself is the last part, so the inbox is no longer needed.
   if (snapshot === undefined && part.isRepeated !== true) await streams.removeInbox(inbox, signal);
   if (entries.includes(entry)) await removeEntry(deps, pool, entries, entry, signal);
 }
@@ -180,7 +180,7 @@ async function tidy(
   }
 }
 
-/** Seldom: each new figure is a write to the API, which brings another look at the figure. */
+/** Reports the received bytes at a limited rate, because each new figure is an API write, which triggers another reconcile. */
 export function counted(
   { clock }: Pick<TreeTransferDeps, 'clock'>,
   source: VolumeSource,

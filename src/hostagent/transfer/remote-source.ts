@@ -15,14 +15,14 @@ import { HostError, isHostError } from '../exec/host-error.ts';
 import type { VolumeSource } from './volume-transfer.ts';
 import type { LiveSource } from '../instance/driver.ts';
 
-/** The disk of an Instance that moves here, or of a Snapshot, on the member that has it. */
+/** Opens the disk of an Instance that is moving here, or of a Snapshot, on the member that has it. */
 export type OpenRemoteSource = (
   member: string,
   resource: Resource<KubernetesObject>,
   object: KubernetesObject,
 ) => RemoteSource;
 
-/** The same of a linked cluster, through whichever of its members answers. */
+/** The same for a linked cluster, through any of its members that responds. */
 export type OpenLinkedSource = (
   link: string,
   resource: Resource<KubernetesObject>,
@@ -35,18 +35,18 @@ export interface RemoteSource extends Disposable {
   readonly machine: (limits: LiveLimits) => LiveSource['open'];
 }
 
-/** The trailer of each answer: `complete`, or what went wrong, percent-encoded. */
+/** The trailer of each response: `complete`, or a percent-encoded error message. */
 export const outcomeTrailer = 'muster-outcome';
 export const completeOutcome = 'complete';
-/** Precedes a failure that a retry would not fix. */
+/** The prefix of a failure that a retry would not fix. */
 export const refusedOutcome = 'refused:';
-/** A transfer may take any time, but not without a byte in either direction. */
+/** A transfer has no overall time limit, but fails after this long without data in either direction. */
 export const transferSilenceMs = 150_000;
 const mostRefusalBytes = 65_536;
 // Below the size from which malloc maps each buffer separately.
 const bufferBytes = 192 * 1024;
 
-/** Each call is one request for the sub-resource `transfer`, whose body and answer flow at the same time. */
+/** Each call is one request to the `transfer` subresource, whose request and response bodies stream concurrently. */
 export function openRemoteSource(
   endpoint: ApiEndpoint,
   resource: Resource<KubernetesObject>,
@@ -62,18 +62,19 @@ export function openRemoteSource(
     const query = new URLSearchParams({ uid, ...what });
     const path = `${resourcePath(resource, { name, namespace })}/transfer?${query.toString()}`;
     const request = connection.begin({ method: 'PUT', path, headers: {} }, signal, bufferBytes);
-    request.on('error', () => undefined); // heard below
+    request.on('error', () => undefined); // handled below
     request.setTimeout(transferSilenceMs, () => request.destroy(new Error('the member stopped responding')));
     if (input === undefined) request.end();
     else input.pipe(request).flushHeaders();
     try {
-      const [response] = (await once(request, 'response')) as [IncomingMessage]; // what the event carries
+      const [response] = (await once(request, 'response')) as [IncomingMessage]; // the argument of the 'response' event
       if (response.statusCode !== 200)
         throw refusalFrom(response.statusCode ?? 0, await readText(response, mostRefusalBytes), doing);
       for await (const chunk of response as AsyncIterable<Buffer>) {
         collectChunks(chunk);
         yield chunk;
-        // Lets the next chunk gather all that has arrived. Passing on each TLS record of 16 KiB costs twice the CPU time.
+        // Lets more data accumulate for the next chunk. Passing on each 16 KiB TLS record separately costs twice
+        // the CPU time.
         await setImmediate();
       }
       const outcome = response.trailers[outcomeTrailer] ?? 'the connection was closed';

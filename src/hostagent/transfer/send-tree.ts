@@ -62,7 +62,7 @@ async function makeOffer(
     .flatMap((entry) => parseSnapshot(entry) ?? [])
     .filter((one) => one.volume === volume);
   const directories = [directory, ...snapshots.map((one) => join(volumesOf(pool), nameSnapshot(one)))];
-  // A directory last changed when it got its name. The order saves bytes, and nothing else depends on it.
+  // A directory's ctime is when it got its name. The order only saves bytes, and nothing else depends on it.
   const answer = await files.run('sh', ['-c', offerScript, 'offer', ...directories], signal);
   const lines = answer.split('\n').map((line) => line.split(' '));
   const [own, ...others] = lines.filter(([what]) => what === '0d').map((words) => words.slice(1).map(Number));
@@ -125,7 +125,7 @@ async function openAnswer(
   const tree = equipReader(found, call.rights ?? 'usual');
   if (call.kind === 'archive') return archiveTree(sessions, tree, signal);
   if (call.kind === 'index') return run(describeIndexing(tree, call.isChanging));
-  // A receiver of an earlier release makes no survey, and would lose what needs more rights.
+  // A receiver of an earlier release makes no survey, and would lose the files that need more privileges.
   if (call.rights === undefined && tree.storedAs === 0) {
     const needs = await auditTree(files, tree, signal);
     if (needs.isPrivileged || needs.highestId >= tree.ids.count)

@@ -6,13 +6,13 @@ import type { OwnedTree } from '../storage/content/as-root-of.ts';
 import { machineDiskFile } from '../storage/content/unpack-disk.ts';
 import type { VolumeOffer } from './volume-transfer.ts';
 
-/** Ours: see `native/muster-blocks/muster-blocks.c`. */
+/** Muster's own helper: see `native/muster-blocks/muster-blocks.c`. */
 export const blocksProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-blocks');
 
-/** Prints the line `disk BYTES` where the volume in the directory `$1` has that of a machine. */
+/** Prints the line `disk BYTES` if the volume in the directory `$1` has a VM's disk file. */
 export const findDiskScript = `[ ! -f "$1/rootfs/${machineDiskFile}" ] || stat --format='disk %s' -- "$1/rootfs/${machineDiskFile}"`;
 
-/** Reads output that includes that of `findDiskScript`. */
+/** Parses output that includes that of `findDiskScript`. */
 export function readFoundDisk(output: string): Pick<VolumeOffer, 'fileBytes' | 'hasDisk'> {
   const [, bytes] = /^disk (\d+)$/m.exec(output) ?? [];
   return bytes === undefined ? { hasDisk: false } : { hasDisk: true, fileBytes: Number(bytes) };

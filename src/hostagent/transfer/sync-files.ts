@@ -17,26 +17,26 @@ import { readSurvey, type TransferCall, type VolumeOffer, type VolumeSource } fr
 
 type FilesCall = Extract<TransferCall, { kind: 'files' }>;
 
-// Everything that a file has: links, hard links, owners, devices, times, modes, ACLs, attributes (twice: also rsync's own), holes.
+// Preserves symlinks, hard links, owners, devices, times, modes, ACLs, xattrs (X twice: also rsync's own) and holes.
 const everything = '-lHogDtpAXXrS';
-// What a client of rsync 3.2 or later tells its server that it can do.
+// The capabilities that an rsync client of version 3.2 or later announces to its server.
 const abilities = 'e.iLsfxCIvu';
-// Holes travel as zeros. This level costs next to nothing, and makes nothing of them.
+// Holes are sent as zeros. This compression level costs almost nothing, and reduces them to almost nothing.
 const compression = ['--compress', '--compress-choice=zstd', '--compress-level=-5'];
-// Files went or changed while they were read.
+// The exit codes for files that vanished or changed while they were read.
 const rsyncRaces = [23, 24];
 
-// rsync wants to start its peer by a remote shell. This one joins it to our own input and output instead.
+// rsync starts its peer through a remote shell. This fake shell connects it to the script's own input and output instead.
 const receiveScript = `
 exec 3<&0 4>&1 </dev/null >&2
 exec rsync --blocking-io --rsh='sh -c "exec 5<&0; cat <&5 >&4 2>&- & exec cat <&3"' "$@"
 `;
 
-/** Lies beside `rootfs/` until the last pass. */
+/** Stays beside `rootfs/` until the last pass. */
 export const indexFile = 'index';
 
-// rsync takes a file of the same size and time for the same, and a program can keep both. It cannot keep the inode and its
-// time of change. So files whose line is not in the last index get a time that no file has, which makes rsync read them.
+// rsync skips a file with the same size and mtime, and a program can preserve both, but not the inode number and ctime. So
+// files whose line is missing from the last index get an mtime that no real file has, which makes rsync transfer them.
 const markScript = `
 set -e -o pipefail
 cd -- "$1"
@@ -54,7 +54,7 @@ sed -z -i '/^just now /d' ${indexFile}.new
 mv ${indexFile}.new ${indexFile}
 `;
 
-/** A write to a mapped page moves no time until the page has been flushed, so what changed lately counts as changing. */
+/** A write through mmap updates no timestamp until the page is flushed, so recently changed files count as still changing. */
 export function describeIndexing(tree: OwnedTree, isChanging: boolean): StreamedCommand {
   const lines = ['(', '-cmin', '-2', '-printf', 'just now ./%P\\0', '-o', '-printf', '%i %C@ ./%P\\0', ')'];
   const find = ['find', `${tree.directory}/rootfs`, '-type', 'f', ...lines];
@@ -78,7 +78,7 @@ export function describeSending(tree: OwnedTree, call: FilesCall): StreamedComma
   };
 }
 
-/** As root of the host: nobody inside an instance reaches this directory. */
+/** Runs as the host's root, which is safe because no process in an instance can reach this directory. */
 export function describePackingState(directory: string): StreamedCommand {
   return {
     program: 'tar',
@@ -94,7 +94,7 @@ export function describePackingState(directory: string): StreamedCommand {
   };
 }
 
-// What a stream or the instance has put there has owners that tar does not know, and so cannot replace.
+// Files from a stream or from the instance have owners outside tar's namespace, so tar cannot replace them.
 const replaceStateScript = 'find "$0" -maxdepth 1 -type f -delete && exec "$@"';
 
 export async function receiveState(
@@ -135,13 +135,16 @@ export interface FilesPass {
 }
 
 interface SurveyedPass extends FilesPass {
-  /** Those of the sender. */
+  /** The rights with which the sender reads the tree. */
   readonly rights?: Rights | undefined;
   /** The draft's raw disk. */
   readonly device: string | undefined;
 }
 
-/** Makes the draft hold what the source holds. Every pass refuses what cannot be kept, so the first does while the instance runs. */
+/**
+ * Makes the draft match the source. Every pass rejects files that cannot be preserved, so the first fails before
+ * any downtime.
+ */
 export async function receiveFiles(
   { files, sessions }: { readonly files: PoolFiles; readonly sessions: SessionRunner },
   pass: FilesPass,
@@ -175,19 +178,19 @@ export function refuseRawArchive(): HostError {
   );
 }
 
-/** Whether rsync can change or delete all that an earlier pass has left in the draft. */
+/** Whether rsync can change or delete everything that an earlier pass has left in the draft. */
 function canUpdate({ isHostRoot, ids }: OwnedTree, held: TreeNeeds): boolean {
   return !held.needsArchive && (isHostRoot === true || (!held.isPrivileged && held.highestId < ids.count));
 }
 
-/** Only what differs travels, and rsync checks each such file by its digest. */
+/** Transfers only the differences. rsync verifies each transferred file by its checksum. */
 async function syncFiles(sessions: SessionRunner, pass: SurveyedPass, signal: AbortSignal): Promise<void> {
   const { draft, source, snapshot, isFirst, isChanging, isUnrelated = false } = pass;
   const { device } = pass;
   const hasDisk = pass.offer.hasDisk === true || device !== undefined;
   if (snapshot === undefined && !isUnrelated && (isChanging || !isFirst))
     await markChanged(sessions, pass, signal);
-  // rsync would read its holes. It finds the size and the time right, and sees to the rest.
+  // The disk is copied first, because rsync would read its holes. rsync then finds its size and time current, and skips it.
   if (hasDisk) {
     await feedCommand(
       sessions,
@@ -196,7 +199,8 @@ async function syncFiles(sessions: SessionRunner, pass: SurveyedPass, signal: Ab
       signal,
     );
   }
-  // In place, half a file survives a kill. It would spoil names that were hard links in an earlier pass and are none now.
+  // In place, a partial file survives a kill. But it would corrupt files that were hard-linked in an earlier
+  // pass and no longer are.
   const call: FilesCall = {
     kind: 'files',
     snapshot,
@@ -214,7 +218,10 @@ async function syncFiles(sessions: SessionRunner, pass: SurveyedPass, signal: Ab
   );
 }
 
-/** Gives the files of the draft that have changed at the source since the last pass a time that rsync cannot miss. */
+/**
+ * Changes the mtime of the draft's files that have changed at the source since the last pass, so that rsync
+ * cannot skip them.
+ */
 export async function markChanged(
   sessions: SessionRunner,
   { draft, source, isChanging, rights }: Pick<SurveyedPass, 'draft' | 'isChanging' | 'rights' | 'source'>,
@@ -255,7 +262,7 @@ export async function pullFiles(
   );
 }
 
-/** Both sides need them. With a timeout, a side that is busy for long shows that it is alive. */
+/** Returns the options that both sides need. With a timeout, a side that is busy for long sends keepalives. */
 function optionsOf({ isInPlace, isCompared }: FilesCall): readonly string[] {
   return [
     ...['--numeric-ids', '--timeout=120', ...compression],

@@ -1,28 +1,29 @@
-// What transfers keep in a pool beside the volumes. Unlike a draft it outlives a restart, so that the transfer can go on.
+// Transfers keep entries in a pool beside the volumes. Unlike drafts, these survive a restart, so that a
+// transfer can resume.
 
 const dayMs = 24 * 3_600_000;
 
-/** What has arrived so far of a volume or a snapshot. */
+/** The name of a partly received volume or snapshot. */
 export function nameArriving(entry: string): string {
   return `.in-${entry}`;
 }
 
-/** A read-only copy of what was sent, against which the next stream is made. */
+/** The name of a read-only copy of what was sent, which is the base of the next stream. */
 export function nameSent(volume: string, tag: string): string {
   return `.out-${volume}@${tag}`;
 }
 
-/** The tag of one stream tells its age. */
+/** A stream's tag includes its creation time. */
 export function tagStream(tag: string, nowMs: number): string {
   return `${tag}-${Math.floor(nowMs)}`;
 }
 
-/** The volume that an entry goes with; undefined when it is not of a transfer. */
+/** Returns the volume that an entry belongs to, or undefined if it is not a transfer's entry. */
 export function volumeOfTransfer(entry: string): string | undefined {
   return /^\.(?:in|out)-([^@]+)/.exec(entry)?.[1];
 }
 
-/** Its receiver never said that it was done. If it still comes, it gets a whole stream. */
+/** Whether the receiver has not ended its transfer within a day. If it comes back later, it gets a full stream. */
 export function isAbandoned(entry: string, nowMs: number): boolean {
   return nowMs - Number(/^\.out-.*-(\d+)$/.exec(entry)?.[1]) > dayMs;
 }

@@ -9,8 +9,8 @@ import type { Rights, TreeNeeds } from '../storage/content/tree-needs.ts';
 import type { DiskSpace } from '../storage/space-for-disk.ts';
 
 /**
- * A volume on another member or in another pool. The receiver drives a transfer by calls; the sender only answers. An answer ends with an
- * error unless it is complete. `input` is the receiver's side of a conversation.
+ * A volume on another member or in another pool. The receiver drives a transfer by calls, and the sender only responds. A
+ * response ends with an error unless it is complete. `input` is the receiver's side of a two-way protocol.
  */
 export type VolumeSource = (
   call: TransferCall,
@@ -19,35 +19,38 @@ export type VolumeSource = (
 ) => AsyncIterable<Buffer>;
 
 export type TransferCall =
-  /** Answers a `VolumeOffer` as JSON. */
+  /** Returns a `VolumeOffer` as JSON. */
   | { readonly kind: 'offer' }
-  /** Answers `TreeNeeds` as JSON. The calls that follow name the `rights` that these call for. */
+  /** Returns `TreeNeeds` as JSON. The calls that follow name the `rights` that those needs require. */
   | { readonly kind: 'survey'; readonly snapshot: string | undefined }
-  /** A tarball of `rootfs/`, for what rsync cannot carry. */
+  /** Returns a tarball of `rootfs/`, for trees that rsync cannot transfer. */
   | { readonly kind: 'archive'; readonly snapshot: string | undefined; readonly rights: Rights }
-  /** Lists the files of the volume, so that the receiver can tell which have changed since its last pass. */
+  /** Lists the volume's files, so that the receiver can detect which have changed since its last pass. */
   | {
       readonly kind: 'index';
       readonly snapshot?: string | undefined;
       readonly isChanging: boolean;
       readonly rights?: Rights | undefined;
     }
-  /** The way that every driver knows: a conversation of rsync. */
+  /** Runs the rsync protocol, which every driver supports. */
   | {
       readonly kind: 'files';
       readonly snapshot: string | undefined;
       readonly isChanging: boolean;
       readonly isInPlace: boolean;
-      /** Files are compared by their digests, whatever their times say. */
+      /** Files are compared by their checksums, regardless of their times. */
       readonly isCompared?: boolean;
       /** Absent if the receiver has made no survey. */
       readonly rights?: Rights | undefined;
     }
-  /** The disk of a machine, before the other files: a conversation of `muster-blocks`. */
+  /** Runs the `muster-blocks` protocol for a VM's disk, before the other files. */
   | { readonly kind: 'blocks'; readonly snapshot: string | undefined }
-  /** A tarball of the files that lie beside `rootfs/`, such as the state of a TPM. */
+  /** Returns a tarball of the files beside `rootfs/`, such as the state of a TPM. */
   | { readonly kind: 'state'; readonly snapshot: string | undefined }
-  /** The driver's own format. The sender keeps what it sent under `tag`, and sends only what differs from `parent`. */
+  /**
+   * Returns the driver's native stream. The sender keeps what it sent under `tag`, and sends only the changes
+   * since `parent`.
+   */
   | {
       readonly kind: 'stream';
       readonly snapshot: string | undefined;
@@ -87,7 +90,7 @@ export interface ForeignOrigin {
   readonly isDisk: boolean;
   /** The volume's size limit. */
   readonly sizeBytes?: number | undefined;
-  /** It comes from this cluster, into a namespace that may have privileged containers: a shared volume takes their files. */
+  /** The source is in this cluster, and the namespace allows privileged containers, so a shared volume accepts their files. */
   readonly isTrusted?: boolean;
 }
 
@@ -103,7 +106,7 @@ export interface Reception {
   readonly sizeBytes?: number | undefined;
   /** See `VolumeSpec`. The disk gets the size that it has at the sender. */
   readonly disk?: DiskSpace | undefined;
-  /** It gets a size limit afterwards. A pool without quotas then refuses the first pass, before the disk has moved. */
+  /** The volume gets a size limit afterwards. A pool without quotas then rejects the first pass, before the disk has moved. */
   readonly isLimited?: boolean;
   /** Fetch only the snapshots, because the volume itself arrives another way. */
   readonly isLeftOut?: boolean;
@@ -113,7 +116,7 @@ export interface Reception {
   readonly isChanging: boolean;
 }
 
-// Also of a transfer that was given up, so it cannot take that one's signal.
+// The timeout of the `end` call. It also follows a cancelled transfer, so it cannot use that transfer's signal.
 const endMs = 5_000;
 const mostSurveyBytes = 4_096;
 
@@ -140,7 +143,7 @@ export async function readOffer(source: VolumeSource, signal: AbortSignal): Prom
   };
 }
 
-/** Returns undefined if the sender is of a release without surveys. It then refuses what it cannot send. */
+/** Returns undefined if the sender's release has no surveys. Such a sender rejects what it cannot send. */
 export async function readSurvey(
   source: VolumeSource,
   snapshot: string | undefined,
@@ -167,12 +170,12 @@ export async function readSurvey(
   };
 }
 
-/** Tells the sender that nothing more is wanted. One that does not hear it tidies up a day later. */
+/** Notifies the sender that the transfer is over. A sender that misses this cleans up a day later. */
 export async function endTransfer(source: VolumeSource, tag: string): Promise<void> {
   await Array.fromAsync(source({ kind: 'end', tag }, AbortSignal.timeout(endMs))).catch(() => undefined);
 }
 
-/** The same call, with a snapshot in the place of its volume. */
+/** Returns the same call for a snapshot instead of its volume. */
 export function aboutSnapshot(call: TransferCall, snapshot: string): TransferCall {
   return call.kind === 'offer' || call.kind === 'end' ? call : { ...call, snapshot };
 }
@@ -227,7 +230,7 @@ export function parseCall(text: string): TransferCall {
   }
 }
 
-/** Names become parts of paths. */
+/** Names are validated, because they become parts of paths. */
 function readName(name: unknown): string {
   if (typeof name === 'string' && /^[a-z0-9][a-z0-9._-]{0,254}$/.test(name)) return name;
   throw new HostError(

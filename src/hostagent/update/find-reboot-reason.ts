@@ -4,14 +4,14 @@ import { listDirectory } from '../exec/list-directory.ts';
 
 const mark = '/run/reboot-required';
 
-/** Why this host needs a reboot, if it does. */
+/** Returns why this host needs a reboot, or undefined. */
 export async function findRebootReason(): Promise<string | undefined> {
   const newer = findNewerKernel(release(), await listDirectory('/boot').catch(() => []));
   if (newer !== undefined) return `kernel ${newer} is installed, but ${release()} is running`;
   return (await isThere(mark)) ? `a package requested it in ${mark}` : undefined;
 }
 
-/** Debian leaves no mark for a kernel. Only one of the same flavour counts: any other is not what the host boots. */
+/** Debian writes no marker for a new kernel. Only the running flavor counts, because the host does not boot any other. */
 export function findNewerKernel(running: string, bootFiles: readonly string[]): string | undefined {
   const flavourOf = (name: string): string => name.slice(Math.max(0, name.search(/-[a-z]/)));
   const newest = bootFiles

@@ -17,7 +17,7 @@ export interface HostSystem {
 const unit = 'muster-update.service';
 const apt =
   'apt-get --yes -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold';
-// "upgrade" removes no package, and with that flag still brings new kernels. dpkg finishes what an earlier run has left.
+// "upgrade" removes no package, and with this flag still installs new kernels. dpkg first finishes an interrupted run.
 const script = `${apt} update --error-on=any && { dpkg --force-confdef --force-confold --configure --pending; ${apt} upgrade --with-new-pkgs; }`;
 
 export function createHostSystem(commands: CommandRunner): HostSystem {
@@ -41,10 +41,10 @@ export function createHostSystem(commands: CommandRunner): HostSystem {
       return { state: 'Failed', message: describeFailure(log) };
     },
     async beginUpdate(signal) {
-      // The last one stays until now, so that its end can be read.
+      // The previous unit is kept until now, so that its result can be read.
       for (const verb of ['stop', 'reset-failed'])
         await run(signal, 'systemctl', verb, unit).catch(() => undefined);
-      // A unit of its own: the package of Muster restarts musterd, which must not end dpkg.
+      // A separate unit, because upgrading Muster's package restarts musterd, which must not kill dpkg.
       const flags = [
         `--unit=${unit}`,
         '--description=Update of the packages for Muster',
@@ -66,7 +66,7 @@ export function createHostSystem(commands: CommandRunner): HostSystem {
   };
 }
 
-/** The first complaint, without the login that the address of a repository may hold. */
+/** Returns the first error, without any credentials in a repository's URL. */
 export function describeFailure(log: string): string {
   const line = /^(?:E: |dpkg: error ).*/m.exec(log)?.[0].replaceAll(/\/\/[^/\s]*@/g, '//') ?? 'apt failed';
   return `${briefLine(line, 300).replace(/[:.]$/, '')}; see "journalctl -u muster-update" on that host`;

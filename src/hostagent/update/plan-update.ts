@@ -21,7 +21,9 @@ export interface UpdateFacts {
   readonly obstacle: string | undefined;
 }
 
-/** An update is begun before it is written down, a reboot after: twice does no harm to the one, and never is better for the other. */
+/**
+ * An update is recorded after it starts, as repeating it is harmless. A reboot is recorded first, so that it never repeats.
+ */
 export type UpdatePlan =
   { readonly act?: 'reboot' | 'update'; readonly record: UpdateRecord } | { readonly wait: string };
 

@@ -21,7 +21,7 @@ const recordName = 'last';
 const busyRecheckMs = 2_000;
 const resyncMs = 60_000;
 
-/** Says whether this host needs a reboot, and carries out `spec.update` of its Member. */
+/** Reports whether this host needs a reboot, and carries out `spec.update` of its Member. */
 export function createUpdateAgent(deps: UpdateAgentDeps): Reconcile {
   let canUpdate: boolean | undefined;
   return async (name, signal) => {
@@ -63,10 +63,10 @@ async function carryOut(
 ): Promise<MemberStatusUpdate> {
   const { clusterApi, memberName, records, system } = deps;
   const record = await records.get(recordName);
-  // In this order: only once the packages are through is it known whether they want a reboot.
+  // The order matters: whether a reboot is needed is known only after the packages are installed.
   const run = await system.observeUpdate(signal);
   const needsReboot = (await deps.findRebootReason()) !== undefined;
-  // Not the cache: a member that is cut off, or whose upgrade was cancelled, must not go down.
+  // Queries the API, not the cache: a member that is cut off, or whose upgrade was cancelled, must not reboot.
   const world = await readUpgradeWorld(clusterApi, signal);
   const { spec, status } = world.members.find(({ metadata }) => metadata.name === memberName) ?? {};
   const plan = planUpdate({

@@ -1,7 +1,7 @@
 import { BlockList, isIP } from 'node:net';
 import type { HostLink } from './driver.ts';
 
-/** The interface that would get the address: the one named, or the one that has another address of its subnet. */
+/** Returns the interface for the address: the one that is named, or one that has another address in the same subnet. */
 export function chooseLink(
   address: string,
   wanted: string | undefined,
@@ -18,7 +18,7 @@ export function chooseLink(
 
 function isInSubnet(address: string, own: HostLink['addresses'][number]): boolean {
   const family = isIP(address);
-  // A single address has no neighbours, and is what the virtual address itself looks like.
+  // A /32 or /128 has no neighbors, and is the form of the virtual address itself.
   if (family !== isIP(own.address) || own.prefixLength >= (family === 6 ? 128 : 32)) return false;
   const type = family === 6 ? 'ipv6' : 'ipv4';
   const subnet = new BlockList();

@@ -14,7 +14,7 @@ export interface HostLink {
 
 /** Takes part in holding the virtual address while this member is ready. */
 export interface VirtualAddressDriver {
-  /** Whether the host has what it needs. */
+  /** Whether keepalived is installed on the host. */
   isInstalled(): Promise<boolean>;
   listLinks(signal: AbortSignal): Promise<readonly HostLink[]>;
   /** Runs the service with this configuration. Idempotent. */

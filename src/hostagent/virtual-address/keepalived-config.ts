@@ -16,12 +16,12 @@ export const keepalivedFiles = {
   vrrpPid: 'vrrp.pid',
 } as const;
 
-// musterd says it twice a second; a busy host may be late.
+// musterd signals readiness twice a second, but a busy host may be late.
 const readyForSeconds = 3;
 
 /**
- * Every member is the same to the others: whoever has the address keeps it until it is not ready any more, so that it
- * does not go to and fro. VRRP 3, which knows IPv6 and intervals below a second.
+ * All members have the same priority, and the holder keeps the address until it is no longer ready, so that the
+ * address does not flap. Uses VRRP 3, which supports IPv6 and intervals below a second.
  */
 export function renderKeepalived(spec: VirtualAddressSpec, directory: string): RenderedKeepalived {
   const { address, interface: link, routerId, memberName } = spec;

@@ -18,12 +18,12 @@ export interface KeepalivedDeps {
   readonly directory: string;
 }
 
-/** One keepalived of the member's own. It lives on when musterd ends, and is found again by its pid file. */
+/** Manages the member's own keepalived, which outlives musterd and is found by its PID file. */
 export function createKeepalivedDriver({ commands, clock, directory }: KeepalivedDeps): VirtualAddressDriver {
   const file = (name: string): string => join(directory, name);
   const configPath = (digest: string): string => file(`keepalived-${digest}.conf`);
 
-  // The digest of its definition is in its command line.
+  // The digest of its configuration is part of its command line.
   const service = {
     program: 'keepalived',
     pidFile: file(keepalivedFiles.pid),
@@ -72,9 +72,9 @@ export function createKeepalivedDriver({ commands, clock, directory }: Keepalive
   };
 }
 
-/** Reads `ip -json addr`. */
+/** Parses the output of `ip -json addr`. */
 export function parseLinks(text: string): readonly HostLink[] {
-  const links = JSON.parse(text) as readonly Partial<Link>[]; // iproute2's own form
+  const links = JSON.parse(text) as readonly Partial<Link>[]; // the format is defined by iproute2
   return links.flatMap(({ ifname, addr_info: entries = [] }) => {
     if (ifname === undefined) return [];
     const addresses = entries.flatMap(({ local, prefixlen }) =>

@@ -38,7 +38,7 @@ export function createVirtualAddressAgent(deps: VirtualAddressAgentDeps): Reconc
     try {
       await report(deps, saying, signal);
     } catch (error) {
-      // The API may be what has failed: the next look must not wait for longer because of that.
+      // Not rethrown, because the API itself may have failed, and a backoff must not delay the next check.
       deps.logger.debug({ reason: describeError(error) }, 'the virtual address could not be reported');
     }
     return { recheckMs: lookEveryMs };

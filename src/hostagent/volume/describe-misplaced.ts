@@ -2,7 +2,10 @@ import { findCondition, isTrue, type ConditionText } from '../../api/conditions.
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { cannotMoveReason } from '../../api/placement/move.ts';
 
-/** Returns `Ready` of an unused volume that is not where its spec says. One in use stays Ready, or its instances could not start. */
+/**
+ * Returns `Ready` for an unused volume that is on the wrong member. One in use stays Ready, or its instances
+ * could not start.
+ */
 export function describeMisplaced({ status }: StorageVolume): ConditionText | undefined {
   const placed = findCondition(status, 'Placed');
   if (placed?.reason !== cannotMoveReason || isTrue(status, 'InUse')) return undefined;

@@ -4,8 +4,8 @@ import { carries, type Move } from '../../api/placement/move.ts';
 import type { VolumeRecord } from './volume-record.ts';
 
 /**
- * What becomes of the files of a volume that is not this member's. `unknown`: no move explains them, and they may be the
- * last copy. `move` is that of the instance with which they came.
+ * Decides the fate of the local files of a volume that is not this member's. `unknown`: no move explains them,
+ * and they may be the last copy. `move` is that of the instance with which they arrived.
  */
 export function evaluateVolumeCopy(
   { epoch = 0, arrivesWith, isDiscarded }: VolumeRecord,
@@ -18,11 +18,11 @@ export function evaluateVolumeCopy(
   const targets = [status.member, status.move?.to, carries(move, volume) ? move?.to : undefined];
   if (targets.includes(memberName)) return 'keep';
   if ((status.epoch ?? 0) > epoch) return isTrue(status, 'Ready') ? 'remove' : 'keep';
-  // What was never handed over, its source has kept.
+  // If the volume was never handed over, its source still has it.
   return arrivesWith === undefined ? 'unknown' : 'remove';
 }
 
-/** Whether the files here are only a copy, although the volume is said to be this member's: by an old cache, or an old backup. */
+/** Whether the local files are only a copy, although a stale cache or an old backup assigns the volume to this member. */
 export function isMereCopy(record: VolumeRecord | undefined, { status }: StorageVolume): boolean {
   return (
     record?.isDiscarded === true || (record?.arrivesWith !== undefined && record.epoch !== status?.epoch)

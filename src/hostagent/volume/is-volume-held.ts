@@ -8,11 +8,11 @@ import type { Informer } from '../../runtime/informer.ts';
 export interface HeldVolumeDeps {
   readonly volumes: Informer<StorageVolume>;
   readonly placed: Pick<Informer<Instance>, 'get' | 'list'>;
-  /** The instances that move away from this member, also after their handover. */
+  /** The instances that are moving away from this member, including after their handover. */
   readonly leaving: Pick<Informer<Instance>, 'list'>;
 }
 
-/** Whether what is done to its files here would not arrive: they are being copied for the last time, or it has left. */
+/** Whether a change to the volume's local files would be lost: they are being copied for the last time, or it has left. */
 export function isVolumeHeld(deps: HeldVolumeDeps, key: string): boolean {
   const { placed, volumes } = deps;
   const volume = volumes.get(key);

@@ -23,7 +23,10 @@ export interface MoveVolumeDeps extends AgentTools {
 
 const recheckMs = 1_000;
 
-/** The source's part of a move without an instance: lets the target begin once nothing here uses or changes the volume. */
+/**
+ * The source's part of a move without an instance: lets the target start copying once nothing here uses or
+ * changes the volume.
+ */
 export async function releaseVolume(
   deps: MoveVolumeDeps,
   stored: StorageVolume,
@@ -47,7 +50,7 @@ export async function fetchVolume(
   const { arrivals, copies, memberName } = deps;
   const stored = deps.arrivingVolumes.get(key);
   const move = stored?.status?.move;
-  // Instances use their bare keys.
+  // Prefixed, because instances use their bare keys.
   const arrival = `volume ${key}`;
   if (stored === undefined || !movesAlone(stored) || move?.phase !== 'Copying') {
     await arrivals.drop(arrival);

@@ -26,8 +26,9 @@ export interface RestoreVolumeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clu
 }
 
 /**
- * What the status says when no restore is due. The spec comes before the record: a database from an older backup has an
- * older wish, which only its status calls done. Were that overwritten, the request would erase the volume once more.
+ * Returns `status.restored` when no restore is due. The spec takes precedence over the record: a database from
+ * an older backup has an older request, which only its status marks as done. Overwriting that would make the
+ * request erase the volume again.
  */
 export function lastRestoreOf(
   { spec }: Pick<StorageVolume, 'spec'>,
@@ -45,7 +46,7 @@ export interface VolumeToRestore {
   readonly wake: () => void;
 }
 
-/** Gives it the files of the snapshot once no running instance has them open; answers how far that is. */
+/** Restores the volume from the snapshot once no running instance uses it. Returns the progress as a condition. */
 export async function restoreVolume(
   deps: RestoreVolumeDeps,
   { stored, id, path, record, restore, wake }: VolumeToRestore,
@@ -66,7 +67,8 @@ export async function restoreVolume(
     const names = users.map((user) => parseInstanceHostName(user)?.name ?? user).join(', ');
     return { status: 'False', reason: 'InUse', message: `${doing}: waiting until ${names} is stopped` };
   }
-  // From then on no start with it is planned. Those that were planned before meet the gate.
+  // Once the volume is reported as not ready, no new start uses it. Starts that were planned earlier are stopped
+  // by the gate.
   if (findCondition(stored.status, readyCondition)?.status !== 'False' || awaitsStart(stored))
     return { status: 'False', reason: 'Restoring', message: doing };
   if (!(await isVolumeStillOwn(deps, stored, signal)) || isVolumeHeld(deps, keyOf(stored)))
@@ -79,13 +81,13 @@ export async function restoreVolume(
       async around(work, until) {
         using closure = deps.disks.gate.close(path, doing);
         await orAborted(closure.settled, until);
-        // One was just starting, which the next pass says.
+        // An instance was just starting, which the next reconcile reports.
         if ((await listVolumeUsers(deps.instances, path, until)).length > 0) return;
-        // One that fails or is cut off may have lifted the limit, and may be taken back at any time.
+        // A restore that fails or is interrupted may have removed the limit, and the request may be withdrawn at any time.
         const forgetLimit = () => deps.records.put(id, { ...record, sizeBytes: undefined });
         await forgetLimit();
         await work().finally(forgetLimit);
-        // It has the limit that the snapshot had.
+        // The volume now has the snapshot's limit.
         await deps.records.put(id, { ...record, sizeBytes: undefined, restored: restore });
         deps.events.record(stored, 'Normal', 'Restored', `was restored from snapshot ${restore.snapshot}`);
       },

@@ -5,7 +5,7 @@ import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { VolumeSpec } from '../storage/driver.ts';
 import { spaceForDisk, type DiskSpace } from '../storage/space-for-disk.ts';
 
-/** Of a block volume, in whole MiB. */
+/** Returns a block volume's size, rounded up to whole MiB. */
 export function diskBytesOf({ contentType, size = '0' }: StorageVolume['spec']): number | undefined {
   return contentType === 'block' ? Math.max(1, Math.ceil(parseBytes(size) / mebibyte)) * mebibyte : undefined;
 }
@@ -22,16 +22,16 @@ export function volumeShapeOf(spec: StorageVolume['spec']): Pick<VolumeSpec, 'di
   return { sizeBytes: volumeSizeOf(spec), ...(diskBytes === undefined ? {} : { disk: { diskBytes } }) };
 }
 
-// An ISO volume has no size. The largest installers are half of this.
+// An ISO volume has no size in its spec. The largest installers are half this size.
 const mostIsoBytes = 16 * 1024 ** 3;
 
-/** What an image may put into the volume. */
+/** Returns how much an image may unpack into the volume. */
 export function contentSizeOf({ contentType, size }: StorageVolume['spec']): DiskSpace | undefined {
   if (contentType === 'iso') return { diskBytes: mostIsoBytes };
   return size === undefined ? undefined : { diskBytes: parseBytes(size) };
 }
 
-/** The size of files is a limit, and that of a disk its length. */
+/** Sets a file system volume's size limit, or grows a block volume's disk. */
 export function sizeVolume(
   disks: Pick<InstanceDisks, 'grow' | 'limit'>,
   pool: string,

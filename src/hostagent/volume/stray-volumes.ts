@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { MemberStatusStrayVolume as StrayVolume } from '../../api/generated/member.ts';
 
-/** The volumes that this host has and the cluster does not know here. The member agent tells them. */
+/** The local volumes that the cluster does not expect on this host. The member agent reports them. */
 export class StrayVolumes {
   readonly #known: Map<string, StrayVolume>;
   readonly #watchers = new Set<() => void>();
 
-  /** Begins with what was told before: a request to discard one lasts only while it is told. */
+  /** Starts with the strays that were reported before, because a discard request lasts only while its stray is reported. */
   constructor(told: readonly StrayVolume[]) {
     this.#known = new Map(told.map((stray) => [stray.id, stray]));
   }

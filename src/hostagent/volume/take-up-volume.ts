@@ -17,7 +17,7 @@ interface TakeUpDeps extends Pick<AgentTools, 'clock' | 'clusterApi'> {
   readonly records: RecordStore<VolumeRecord>;
 }
 
-/** Makes a volume of a shared pool this member's, after it was another's. Answers what that waits for. */
+/** Takes over a volume of a shared pool from another member. Returns a condition while it has to wait. */
 export async function takeUpVolume(
   deps: TakeUpDeps,
   stored: StorageVolume,
@@ -30,7 +30,7 @@ export async function takeUpVolume(
   const volume = volumeIdOf(stored);
   const record = await records.get(volume);
   if (record?.epoch === epoch) return describeArrived(stored);
-  // What an earlier stay has mounted may have been taken over since. If it is still used, it has never left.
+  // A mount from an earlier placement may have been taken over since. If it is still in use, the volume never left.
   if (record !== undefined && record.isJoined !== true)
     await disks.detach(pool, volume, signal).catch((error: unknown) => {
       if (!isHostError(error, 'Busy')) throw error;
@@ -54,7 +54,7 @@ export async function takeUpVolume(
   return describeArrived(stored);
 }
 
-/** Whether a VM has used it here since its live move, for longer than the source needs to release it. */
+/** Whether a live-migrated VM has used the volume here for longer than the source should need to release it. */
 function isOverdue(
   { clock }: TakeUpDeps,
   { status }: StorageVolume,
@@ -65,13 +65,15 @@ function isOverdue(
   return isJoined && isReleaseOverdue(Date.parse(lastTransitionTime), clock.now());
 }
 
-/** While it is called `Moving` the controller may hand it on, so nothing is done to it before that word is replaced. */
+/**
+ * While the reason is `Moving`, the controller may reassign the volume, so it is not touched until that reason is replaced.
+ */
 function describeArrived({ status }: StorageVolume): ConditionText | undefined {
   if (findCondition(status, readyCondition)?.reason !== 'Moving') return undefined;
   return { status: 'False', reason: 'Arrived', message: 'has moved to this member' };
 }
 
-/** By the API itself: a member that is cut off from the cluster may still reach the pool. */
+/** Queries the API, because a member that is cut off from the cluster may still reach the pool. */
 export async function isVolumeStillOwn(
   { clusterApi }: Pick<AgentTools, 'clusterApi'>,
   { metadata, status }: StorageVolume,

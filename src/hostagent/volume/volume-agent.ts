@@ -68,7 +68,7 @@ const unreachableRecheckMs = 10_000;
 const restoreRecheckMs = 2_000;
 const resyncMs = 10 * 60_000;
 
-/** Makes each volume once, and removes it with its object when no instance names it any more. */
+/** Creates each volume once, and removes it with its object when no instance refers to it any more. */
 export function createVolumeAgent(deps: VolumeAgentDeps): Reconcile {
   return async (key, signal) => {
     const stored = deps.volumes.get(key);
@@ -76,7 +76,7 @@ export function createVolumeAgent(deps: VolumeAgentDeps): Reconcile {
     const fetching = await fetchVolume(deps, key, signal);
     if (stored === undefined) return fetching ?? tidy();
     const own = await lookAfter(deps, stored, signal).catch(async (error: unknown) => {
-      // A stray may be what fills its pool.
+      // Cleans up even after a failure, because a stray may be what fills the pool.
       await tidy();
       throw error;
     });
@@ -186,13 +186,13 @@ function describeMade(stored: StorageVolume): ConditionText {
   return describeMisplaced(stored) ?? { status: 'True', reason: 'Made', message: describeDeletion(stored) };
 }
 
-/** It serves those that use it until the last is gone, and its row says who they are. */
+/** A deleted volume keeps serving its users until the last is gone. The message lists them. */
 function describeDeletion({ status }: StorageVolume): string {
   const inUse = findCondition(status, 'InUse');
   return inUse?.reason === 'DeletionBlocked' ? inUse.message : '';
 }
 
-/** Of one that is in its pool: limits it, and takes one that a move has brought for this member's own. */
+/** For a volume that exists in its pool: applies its size, and records one that a move has brought as this member's own. */
 async function ensureRecord(
   deps: VolumeAgentDeps,
   stored: StorageVolume,
@@ -225,7 +225,7 @@ function recordSize({ events }: VolumeAgentDeps, stored: StorageVolume, reason: 
   events.record(stored, 'Normal', reason, `size in pool ${pool}: ${size}`);
 }
 
-/** Nothing, the files of an image or of a backup, or a snapshot of another volume. */
+/** Returns the volume's initial content: nothing, the files of an image or a backup, or a snapshot of another volume. */
 async function findOrigin(
   deps: VolumeAgentDeps,
   { metadata: { namespace = 'default' }, spec, status }: StorageVolume,

@@ -30,10 +30,10 @@ interface VolumeCopiesDeps extends AgentTools {
   /** Whether this host has a record of an instance of that name. */
   readonly knowsInstance: (hostName: string) => Promise<boolean>;
   readonly strays: Pick<StrayVolumes, 'list' | 'set'>;
-  /** Whether a person wants that stray removed. */
+  /** Whether a user has asked to discard that stray. */
   readonly isDiscarded: (id: string) => boolean;
   readonly isMounted: (pool: string, id: string, signal: AbortSignal) => Promise<boolean>;
-  /** Has `tidy` called. */
+  /** Schedules a call of `tidy`. */
   readonly wake: (key: string) => void;
 }
 
@@ -46,13 +46,13 @@ interface VolumeFetch {
 
 const lookEveryMs = 100;
 const announceMs = 10_000;
-// No cache of this member hears of a volume that is another's.
+// Copies are polled, because this member's caches do not include other members' volumes.
 const recheckMs = 1_000;
 
-/** The files that this host has of other members' volumes: those that moves bring here, and those that they leave. */
+/** This host's copies of other members' volumes: those that moves bring here, and those that moves leave behind. */
 export class VolumeCopies {
   readonly #deps: VolumeCopiesDeps;
-  /** A copy is never judged and removed while the next move writes to it. */
+  /** Keeps a copy from being evaluated and removed while the next move writes to it. */
   readonly #busy = new Set<string>();
 
   constructor(deps: VolumeCopiesDeps) {
@@ -102,7 +102,7 @@ export class VolumeCopies {
     });
   }
 
-  /** Removes the copies of this name that nobody needs any more. `ownId` is the volume that is this member's, and no copy. */
+  /** Removes the copies with this name that are no longer needed. `ownId` is this member's own volume, which is not a copy. */
   async tidy(key: string, ownId: string | undefined, signal: AbortSignal): Promise<WorkResult | undefined> {
     const { records, strays } = this.#deps;
     const ids = (await records.list()).filter((id) => keyOfVolumeId(id) === key && id !== ownId);
@@ -118,7 +118,7 @@ export class VolumeCopies {
     return result;
   }
 
-  /** The controller writes the move on the volume a moment after it has begun. */
+  /** The controller writes the move to the volume's status shortly after the move has begun. */
   async #awaitAnnounced(
     { metadata: { namespace = 'default' }, status }: Instance,
     name: string,
@@ -145,7 +145,8 @@ export class VolumeCopies {
     const id = volumeIdOf(volume);
     using remote = openRemoteSource(member, storageVolumes, volume);
     const { source } = remote;
-    // First: what an earlier move has left here is given up only when the source has shown that it has the volume.
+    // This comes first: the leftovers of an earlier move are discarded only after the source has shown that it
+    // has the volume.
     const offer = await readOffer(source, signal);
     await this.#ensureSpace(volume, signal);
     const record = { pool, epoch: epoch + 1, arrivesWith: carrier?.metadata.name ?? '', restored };
@@ -176,14 +177,14 @@ export class VolumeCopies {
     while (!(await this.#discard(id, record, signal))) await this.#deps.clock.sleep(lookEveryMs, signal);
   }
 
-  /** False when it has to be looked at again. */
+  /** Returns false if the copy must be checked again later. */
   async #settle(id: string, signal: AbortSignal): Promise<boolean> {
     const { clusterApi, memberName, records, strays } = this.#deps;
     const record = await records.get(id);
     if (record === undefined) return true;
     const named = parseKey(keyOfVolumeId(id));
     const { arrivesWith: name, pool } = record;
-    // In this order: a move ends only after its volumes have followed.
+    // The instance is read before the volume, because a move ends only after its volumes have followed.
     const carrier =
       (name ?? '') === ''
         ? undefined
@@ -222,7 +223,10 @@ export class VolumeCopies {
     return !isDiscarded(id) || this.#discard(id, record, signal);
   }
 
-  /** These files are newer than the copy that a healing went on with. They go when a person discards the instance that wrote them. */
+  /**
+   * Whether these files are newer than the copy that a healing continued from. They are removed when a user
+   * discards their instance.
+   */
   async #belongsToStray(
     { arrivesWith, epoch = 0 }: VolumeRecord,
     volume: StorageVolume | undefined,
@@ -234,21 +238,21 @@ export class VolumeCopies {
     );
   }
 
-  /** In a shared pool it is no copy, and is only detached. */
+  /** A volume in a shared pool is not a copy, so it is only detached. */
   async #letGo(id: string, pool: string, signal: AbortSignal): Promise<boolean> {
     if ((await this.#deps.disks.remove(id, pool, signal)) !== 'Done') return false;
     await this.#deps.records.remove(id);
     return true;
   }
 
-  /** Its member has kept what the next pass would have begun with. */
+  /** Ends the transfer, because the volume's member has kept the base for another pass. */
   async #callOff(volume: StorageVolume | undefined): Promise<void> {
     if (volume?.status?.member === undefined) return;
     using remote = this.#deps.openRemoteSource(volume.status.member, storageVolumes, volume);
     await endTransfer(remote.source, tagReceiver(this.#deps.memberName));
   }
 
-  /** True once nothing is left of it. */
+  /** Returns true once nothing is left of the copy. */
   async #discard(id: string, record: VolumeRecord, signal: AbortSignal): Promise<boolean> {
     const { disks, records, strays } = this.#deps;
     if (record.isDiscarded !== true) await records.put(id, { ...record, isDiscarded: true });

@@ -3,7 +3,7 @@ import { formatKey } from '../../api/resource.ts';
 import { uidOf } from '../agent-tools.ts';
 import { storageVolumeName, volumeName } from '../instance/names.ts';
 
-/** Its name in its pool, and that of its record. */
+/** Returns the volume's name in its pool, which is also the name of its record. */
 export function volumeIdOf(volume: StorageVolume): string {
   const { name, namespace = 'default' } = volume.metadata;
   return volumeName(storageVolumeName(namespace, name), uidOf(volume));

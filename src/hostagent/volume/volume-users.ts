@@ -4,7 +4,7 @@ import { expandInstance } from '../../api/instance/expand-instance.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
 
-/** Instances that run with a volume, by their names on this host. `path` is where its files are. */
+/** Returns the host names of the instances that run with a volume. `path` is the location of its files. */
 export async function listVolumeUsers(
   driver: Pick<InstanceDriver, 'list' | 'observe'>,
   path: string,
@@ -24,7 +24,7 @@ export async function listVolumeUsers(
     .map(({ name }) => name);
 }
 
-/** The names of those that may be running with it on any member, as the cluster knows them. */
+/** Returns the names of the instances that may be running with the volume on any member, according to the API. */
 export async function listUsersEverywhere(
   { clusterApi }: Pick<AgentTools, 'clusterApi'>,
   { metadata: { name, namespace = 'default' } }: StorageVolume,

@@ -3,7 +3,7 @@ import { systemNamespace } from '../../api/names.ts';
 import { zoneKeysSecret } from '../../api/network/zone-records.ts';
 import { HostError } from '../exec/host-error.ts';
 
-/** Of Debian's package. */
+/** The user that Debian's package creates. */
 export const knotUser = 'knot';
 
 export function buildServerConfig(directory: string, port: number): string {
@@ -25,7 +25,9 @@ include: "${directory}/*.peers"
 `;
 }
 
-/** Only its peers get an answer: every instance can send to its member, and a private network keeps its names to itself. */
+/**
+ * Only the zone's peers get answers, because every instance can reach its member, and a private network's names are private.
+ */
 export function buildPeersConfig(
   { metadata: { name: zone }, spec: { peers } }: NetworkZone,
   directory: string,
@@ -62,7 +64,7 @@ zone:
 }
 
 export function buildZoneFile({ metadata, spec, status }: NetworkZone, lines: readonly string[]): string {
-  const times = '120 60 86400 30'; // refresh, retry, expiry, and for how long a name is known to be missing
+  const times = '120 60 86400 30'; // refresh, retry, expiry, and the TTL of negative answers
   const soa = `@ SOA ${spec.nameservers[0] ?? ''}. hostmaster ${status?.serial ?? 0} ${times}`;
   return [`$ORIGIN ${metadata.name}.`, '$TTL 300', soa, ...lines, ''].join('\n');
 }

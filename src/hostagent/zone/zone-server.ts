@@ -20,13 +20,13 @@ export interface ServedZone {
 
 const startMs = 10_000;
 
-/** One Knot DNS for all zones, which runs for as long as there is one. Its callers take turns. */
+/** One Knot DNS serves all zones, and runs as long as there is a zone. Callers must not call it concurrently. */
 export class ZoneServer {
   readonly directory: string;
   readonly #commands: CommandRunner;
   readonly #clock: Clock;
   readonly #service: Service;
-  /** What this process knows the running server to have loaded, by the file's name. */
+  /** The contents that this process knows the running server to have loaded, by file name. */
   readonly #loaded = new Map<string, string>();
 
   constructor(commands: CommandRunner, clock: Clock, directory: string) {
@@ -40,7 +40,7 @@ export class ZoneServer {
     };
   }
 
-  /** False while it has nothing to serve of the zone. */
+  /** Returns false while the zone has no content to serve. */
   async serve({ name, port, peersConfig, zoneFile }: ServedZone, signal: AbortSignal): Promise<boolean> {
     const text = zoneFile ?? (await readText(join(this.directory, `${name}.zone`)));
     if (text === '') return false;
@@ -50,7 +50,7 @@ export class ZoneServer {
     if (this.#loaded.get(`${name}.peers`) !== peersConfig) {
       await this.#write(`${name}.peers`, peersConfig);
       await this.#control(['reload'], signal).catch(async (error: unknown) => {
-        // It would keep every other zone from being loaded.
+        // The file is removed, because it would keep every other zone from being loaded.
         await rm(join(this.directory, `${name}.peers`), { force: true });
         throw error;
       });
@@ -84,7 +84,7 @@ export class ZoneServer {
       throw new HostError('NotSupported', 'serving zones requires Knot DNS: apt-get install knot');
     await stopService(this.#service, this.#clock, signal);
     this.#loaded.clear();
-    // It reads what is ours, through the group that the directory hands down, and writes only below `run`.
+    // Knot reads Muster's files through the directory's setgid group, and can write only below `run`.
     const install = (...args: readonly string[]) =>
       this.#commands.run(
         { program: 'install', args: ['--directory', `--group=${knotUser}`, ...args] },
@@ -97,7 +97,7 @@ export class ZoneServer {
     await this.#untilAnswers(port, signal);
   }
 
-  /** It goes into the background before it listens. */
+  /** Knot detaches before it listens. */
   async #untilAnswers(port: number, signal: AbortSignal): Promise<void> {
     for (const untilMs = this.#clock.monotonicMs() + startMs; ;) {
       try {

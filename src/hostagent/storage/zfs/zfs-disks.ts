@@ -33,7 +33,7 @@ export interface DiskWork extends ZfsWork {
 /** Followed by the ID of the disk that was cloned from this snapshot and is never written. */
 const finalOrigin = `${snapshotKinds.origin}final-`;
 
-// The kernel has figures of a dataset for as long as any mount namespace has it.
+// The kernel keeps a dataset's kstats for as long as any mount namespace has it mounted.
 const busyScript = `
 for try in 1 2 3 4 5 6 7 8 9 10; do
   grep -qsF -- "$2" /proc/spl/kstat/zfs/"$1"/objset-* || exit 0
@@ -83,15 +83,15 @@ export function cloneDisk(work: DiskWork, from: Disk, name: string, how?: Clonin
 }
 
 /**
- * The ID of a successor follows from the disk that it replaces. A killed `zfs clone` may still take effect after the next listing,
- * and the retry must then fail: a second successor would later replace the volume again.
+ * The ID of a successor is derived from the disk that it replaces. A killed `zfs clone` may still take effect
+ * after the next listing, and the retry must then fail: a second successor would later replace the volume again.
  */
 function chooseId(datasets: readonly Dataset[], name: string): string {
   const replaced = datasets.find((one) => !isSnapshot(one) && nameSuccessor(one.disk ?? '') === name);
   return replaced === undefined ? drawId() : sha256Hex(replaced.path).slice(0, 16);
 }
 
-/** Answers its path. Only in the pool's turn, in which it has to get a clone. */
+/** Returns the snapshot's path. The caller must hold the pool's turn, and clone the snapshot before releasing it. */
 export async function takeSnapshot(
   work: DiskWork,
   { id }: Disk,
@@ -112,7 +112,7 @@ export async function cloneSnapshot(
   return { name, id };
 }
 
-/** With `volmode=dev` the kernel ignores a guest's partition table. Only pools in block mode pass it on. */
+/** With `volmode=dev`, the kernel ignores a guest's partition table. Disks inherit it only in pools in block mode. */
 export function listProperties(name: string): readonly string[] {
   return ['-o', `${nameProperty}=${name}`, ...(isRawDisk(name) ? ['-o', 'volmode=dev'] : [])];
 }
@@ -128,12 +128,15 @@ function naming({ id }: Disk, name: string): DatasetChange {
 /** Each step leaves the disk complete or gone. Only a disk that ZFS refuses to destroy is renamed, and stays as a leftover. */
 export async function removeDisk(work: DiskWork, disk: Disk): Promise<void> {
   const { datasets, mark } = await sweep(work, disk);
-  // If the pool has gone meanwhile, this reports the error.
+  // If the pool has disappeared meanwhile, the rename reports the error.
   if (mark !== work.pool.uid || datasets.some(({ path }) => path === disk.id))
     await renameDisk(work, disk, doomedName);
 }
 
-/** What ZFS refuses, as while it is being sent or somebody holds it, stays a leftover: the pool works on. Returns what is left. */
+/**
+ * Frees unused datasets, and returns what is left. One that ZFS refuses to destroy, as during a send or a hold,
+ * stays a leftover.
+ */
 export function sweep(work: DiskWork, removed?: Disk): Promise<DatasetListing> {
   return work.turns.take(work.pool.uid, work.signal, async () => {
     const refused = new Set<string>();
@@ -148,7 +151,7 @@ export function sweep(work: DiskWork, removed?: Disk): Promise<DatasetListing> {
       if (listing.mark !== work.pool.uid || next === undefined) return listing;
       await changeDataset(work, ...next).catch((error: unknown) => {
         if (!isHostError(error, 'CommandFailed', 'NoSpace')) throw error;
-        // The first failure may be due to an outdated listing, and the next one is current.
+        // The first failure may be due to an outdated listing, so it is retried with a current one.
         if (hasFailed) refused.add(next.join(' '));
         hasFailed = true;
       });
@@ -161,7 +164,7 @@ export async function requireUnused(work: ZfsWork, { id, name }: Disk): Promise<
     throw new HostError('Busy', `unmapping ${name}: ${id} is still mounted`);
 }
 
-/** Of what it holds itself: snapshots do not count. */
+/** Limits the dataset's own data. Snapshots do not count. */
 export async function limitDisk(work: DiskWork, { id }: Disk, sizeBytes: number | undefined): Promise<void> {
   const { datasets } = await readDatasets(work, 'recent');
   if (sizeBytes === undefined && !datasets.some(({ path, hasQuota }) => path === id && hasQuota === true))

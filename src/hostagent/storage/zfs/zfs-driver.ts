@@ -28,7 +28,10 @@ import { createZvol, requireDevice, requireZvolUnused } from './zvols.ts';
 type ZfsDriverDeps = Omit<MountedTools, 'fileSystems'>;
 type BeginWork = (pool: PoolRef, signal: AbortSignal) => DiskWork;
 
-/** Each volume, snapshot and image is a dataset, and copies are clones. So any snapshot can be restored, and none is lost by it. */
+/**
+ * Each volume, snapshot and image is a dataset, and copies are clones. So any snapshot can be restored without
+ * losing another.
+ */
 export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
   const named = {
     name: 'zfs',
@@ -53,7 +56,7 @@ export function createZfsDriver(deps: ZfsDriverDeps): StorageDriver {
       of(pool)
         .apply(pool, step, signal, report)
         .catch((error: unknown) => {
-          // A member without ZFS has nothing that it could delete, and must not keep the object for ever.
+          // A member without ZFS has nothing to delete, and must not block the object's deletion forever.
           if (step.action !== 'deletePool' || !isHostError(error, 'NotSupported')) throw error;
         }),
   };

@@ -17,7 +17,7 @@ import {
 } from './zfs-tools.ts';
 import { canMapIds, findImportable, parseStatus } from './zpool-status.ts';
 
-// While a file is being made or removed it has a second name, $2, by which the next try knows it for its own.
+// While the file is being created or removed, it has a second hard link, $2, by which a retry recognizes it as its own.
 const makeFileScript = `
 [ ! "$1" -ef "$2" ] || exit 0
 [ ! -e "$1" ] || { echo taken; exit; }
@@ -29,7 +29,7 @@ exec ln -T -- "$2" "$1"
 const claimFileScript = '[ ! -e "$1" ] || [ "$1" -ef "$2" ] || exec ln -T -- "$1" "$2"';
 const removeFileScript = '[ ! "$1" -ef "$2" ] || rm -- "$1"; exec rm -f -- "$2"';
 
-// ZFS gives a whole disk partitions, and the first of them a name of its own. A source, $3, that is a partition may have one from earlier.
+// ZFS partitions a whole disk, and labels the first partition. If the source, $3, is a partition, such a label may be stale.
 const destroyOnDiskScript = `
 zpool destroy "$1"
 zpool labelclear "$2"
@@ -42,7 +42,7 @@ fi
 exec dd if=/dev/zero of="$disk" bs=4M count=1 conv=fsync,nocreat status=none
 `;
 
-/** Never with force: ZFS then refuses what it knows to be in use. */
+/** Never uses force, so that ZFS refuses a disk that it knows to be in use. */
 export async function createPool(work: ZfsWork, sizeBytes: number | undefined): Promise<void> {
   const { files, pool, signal } = work;
   const versions = await ask(work, 'zfs', ['version']);
@@ -99,7 +99,7 @@ function describeTop({ settings, uid }: PoolRef): readonly string[] {
   ];
 }
 
-/** Imports a zpool that we have made, whatever its disk is called by now. One that another host uses is refused. */
+/** Imports a zpool that Muster created, even if its disk's name has changed. ZFS refuses one that another host uses. */
 export async function openPool(work: ZfsWork): Promise<void> {
   const { files, pool, signal } = work;
   if (isTakenOver(pool) || (await isThere(work))) return;
@@ -133,7 +133,7 @@ export async function deletePool(work: ZfsWork): Promise<void> {
   if (isInFile(pool)) await runScript(work, removeFileScript, pool.source, claimOf(pool));
 }
 
-/** Where somebody has added disks, nobody knows which was ours, and none is wiped. */
+/** If an operator has added disks, the original one is unknown, so none is wiped. */
 async function destroyZpool(work: ZfsWork): Promise<void> {
   const { pool } = work;
   if (isInFile(pool)) await runScript(work, claimFileScript, pool.source, claimOf(pool));
@@ -143,7 +143,7 @@ async function destroyZpool(work: ZfsWork): Promise<void> {
   else await ask(work, 'zpool', ['destroy', zpoolOf(pool)], changeMs);
 }
 
-/** Of one that was taken over, what others keep in its source counts as used. */
+/** For a pool that was taken over, other data in its source counts as used. */
 export async function measurePool(work: ZfsWork): Promise<PoolUsage> {
   const { pool } = work;
   const whole = isTakenOver(pool) ? pool.source : topOf(pool);
@@ -165,7 +165,7 @@ function isInFile(pool: PoolRef): boolean {
   return !isTakenOver(pool) && lieOn(pool.source) === 'file';
 }
 
-/** By which a zpool is known before it is imported. ZFS takes 32 characters. */
+/** The comment identifies a zpool before it is imported. ZFS allows 32 characters. */
 function commentOf({ uid }: PoolRef): string {
   return uid.replaceAll('-', '');
 }

@@ -9,7 +9,10 @@ import { drawId, listAncestors, listDatasets, snapshotKinds } from './datasets.t
 import { cloneSnapshot, listProperties, takeSnapshot, type DiskWork } from './zfs-disks.ts';
 import { topOf } from './zfs-tools.ts';
 
-/** The receiver names its parent by the guid. If the disk has not come from that one, as after a restore, all is sent. */
+/**
+ * The receiver names the parent by its GUID. If the disk does not descend from it, as after a restore, a full
+ * stream is sent.
+ */
 export async function describeSending(
   work: DiskWork,
   disk: Disk,
@@ -18,7 +21,7 @@ export async function describeSending(
   const { datasets } = await listDatasets(work);
   const ancestors = listAncestors(datasets, disk.id);
   const base = ancestors.find(({ guid }) => guid === parent);
-  // A snapshot is sent as the moment of its volume that it is a clone of, so that the next one can build on it.
+  // A snapshot is sent as the ZFS snapshot of its volume that it was cloned from, so that the next stream can build on it.
   const moment =
     snapshot === undefined ? -1 : ancestors.findIndex(({ path }) => path.endsWith(basename(disk.id)));
   const taken = base === undefined || moment < ancestors.indexOf(base) ? ancestors[moment]?.path : undefined;
@@ -31,7 +34,7 @@ export async function describeSending(
   };
 }
 
-/** Each stream becomes a disk of its own, as a clone of the one before. ZFS itself removes one that is cut off. */
+/** Each stream becomes a new disk, as a clone of the previous one. ZFS itself removes an interrupted one. */
 export async function receiveStream(
   work: DiskWork,
   sessions: SessionRunner,

@@ -9,17 +9,17 @@ export interface ZfsWork {
   readonly signal: AbortSignal;
 }
 
-// Each change waits until all that was written to the zpool is on its disks.
+// Each change waits until all pending writes of the zpool are on its disks.
 export const changeMs = 10 * 60_000;
 const noModule = /ZFS modules|\/dev\/zfs/;
 export const needs = 'it needs the packages zfsutils-linux and zfs-dkms, 2.2 or later';
 
-/** Its source is a zpool or a dataset that somebody else has made. */
+/** Whether the pool's source is a zpool or a dataset that Muster did not create. */
 export function isTakenOver({ source }: PoolRef): boolean {
   return !source.startsWith('/');
 }
 
-/** The dataset that has the pool's mark, and all its disks as children. */
+/** Returns the dataset that has the pool's marker, and all its disks as children. */
 export function topOf(pool: PoolRef): string {
   const own = `muster-${pool.name}`;
   return isTakenOver(pool) ? `${pool.source}/${own}` : (pool.settings?.zfs?.poolName ?? own);
@@ -29,7 +29,7 @@ export function zpoolOf(pool: PoolRef): string {
   return topOf(pool).replace(/\/.*/, '');
 }
 
-/** `NotSupported` only where the host has no ZFS. */
+/** Throws `NotSupported` only if the host has no ZFS. */
 export async function ask(
   { files, pool, signal }: ZfsWork,
   program: 'zfs' | 'zpool',
@@ -66,7 +66,7 @@ export function runScript(
   return files.run('sh', ['-ec', script, 'zfs', ...args], signal, changeMs);
 }
 
-/** The tools of ZFS end with 1, whatever was wrong. */
+/** Matches the error output, because the ZFS tools exit with 1 for every error. */
 export function hasSaid(error: unknown, words: RegExp): boolean {
   return isHostError(error) && words.test(error.failed?.stderrTail ?? '');
 }

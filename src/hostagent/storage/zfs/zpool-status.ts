@@ -1,6 +1,6 @@
 import type { PoolHealth } from '../driver.ts';
 
-/** Reads `zpool status -PLp`. */
+/** Parses the output of `zpool status -PLp`. */
 export function parseStatus(zpool: string, text: string): PoolHealth {
   const field = (name: string): string | undefined => new RegExp(`^ *${name}: (.*)$`, 'm').exec(text)?.[1];
   const leaves = [...text.matchAll(/^\t +(\/\S+) +[A-Z]+ +(\d+ +\d+ +\d+)/gm)].map(
@@ -19,13 +19,13 @@ export function parseStatus(zpool: string, text: string): PoolHealth {
   };
 }
 
-/** The id of the zpool with this comment, among those that `zpool import` offers. */
+/** Returns the ID of the zpool with this comment, among those that `zpool import` lists. */
 export function findImportable(text: string, comment: string): string | undefined {
   const found = text.split(/^ *pool: /m).find((one) => one.includes(`comment: ${comment}\n`));
   return /^ *id: (\d+)$/m.exec(found ?? '')?.[1];
 }
 
-/** Reads `zfs version`. Only since 2.2 can a mount show files with other owners than they are stored with. */
+/** Parses `zfs version`. ZFS supports idmapped mounts only since 2.2. */
 export function canMapIds(versions: string): boolean {
   const [, major, minor] = /^zfs-kmod-(\d+)\.(\d+)/m.exec(versions) ?? [];
   return Number(major) > 2 || (Number(major) === 2 && Number(minor) >= 2);

@@ -6,10 +6,10 @@ import { diskProgram } from '../disk-program.ts';
 import { createDisk, type DiskWork } from './zfs-disks.ts';
 import { changeMs, type ZfsWork } from './zfs-tools.ts';
 
-// After an import or a stream, ZFS makes devices in the background.
+// After an import or a receive, ZFS creates devices in the background.
 const appearSeconds = 30;
 
-/** It reserves nothing, as its clones cannot either. */
+/** The zvol is sparse, because its clones cannot reserve space either. */
 export function createZvol(work: DiskWork, name: string, sizeBytes: number): Promise<Disk> {
   const { blockMode, recordSize } = work.pool.settings?.zfs ?? {};
   // A record size that suits files would make each small write of a guest a large one.
@@ -17,7 +17,7 @@ export function createZvol(work: DiskWork, name: string, sizeBytes: number): Pro
   return createDisk(work, name, ['-s', '-V', `${sizeBytes}`, ...blocks]);
 }
 
-/** Each has its device for as long as it exists. */
+/** A zvol has its device for as long as it exists. */
 export async function requireDevice(work: ZfsWork, { id, name }: Disk): Promise<string> {
   const device = await findDevice(work, id, appearSeconds);
   if (device !== '') return device;
