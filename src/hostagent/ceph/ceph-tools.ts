@@ -31,7 +31,7 @@ export async function askCephJson<Answer>(
   words: readonly string[],
   signal: AbortSignal,
 ): Promise<Answer> {
-  return JSON.parse(await askCeph(tools, [...words, '--format=json'], signal)) as Answer; // Ceph keeps these formats stable across releases
+  return JSON.parse(await askCeph(tools, [...words, '--format=json'], signal)) as Answer; // Ceph's stable format
 }
 
 /** Runs a Ceph program that works only on this host's files, without contacting the monitors. */

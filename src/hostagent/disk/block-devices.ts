@@ -36,7 +36,7 @@ export async function listDevices(
 ): Promise<readonly BlockDevice[]> {
   const args = ['--json', '--list', '--bytes', '--output', 'PATH,TYPE,SIZE,RO,RM,TRAN,MODEL,SERIAL,PKNAME'];
   const text = await commands.run({ program: 'lsblk', args }, signal);
-  const { blockdevices = [] } = JSON.parse(text || '{}') as { blockdevices?: BlockDevice[] }; // the format is defined by util-linux
+  const { blockdevices = [] } = JSON.parse(text || '{}') as { blockdevices?: BlockDevice[] }; // util-linux's format
   const all = new Map(
     blockdevices.filter(({ path, size }) => size > 0 && !madeUp.test(path)).map((one) => [one.path, one]),
   );

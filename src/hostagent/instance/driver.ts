@@ -15,7 +15,7 @@ import type { ReportProgress } from '../jobs.ts';
 export interface InstanceDriver {
   readonly name: 'lxc';
 
-  /** Lists our instances on this host, including partly created ones. */
+  /** Lists Muster's instances on this host, including partly created ones. */
   list(signal: AbortSignal): Promise<readonly string[]>;
 
   /** Returns undefined if the instance does not exist. Cheap enough to call every second. */

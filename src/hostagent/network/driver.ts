@@ -70,7 +70,7 @@ export interface NetworkSpec extends NetworkRef {
   /** The bridge is connected to the other members' bridges, by a tunnel or by its external interfaces. */
   readonly isJoined?: boolean;
   readonly tunnel?: TunnelSpec;
-  /** No traffic is routed to our other networks, except its peers. */
+  /** No traffic is routed to other managed networks, except its peers. */
   readonly isPrivate?: boolean;
   /** The interfaces of its peers. */
   readonly peers?: readonly string[];

@@ -45,7 +45,7 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
   /** Maps each link to the bridge that it is a port of. */
   async function listLinks(signal: AbortSignal): Promise<ReadonlyMap<string, string | undefined>> {
     const text = await commands.run({ program: 'ip', args: ['-json', 'link', 'show'] }, signal);
-    const links = JSON.parse(text) as readonly { readonly ifname?: string; readonly master?: string }[]; // the format is defined by iproute2
+    const links = JSON.parse(text) as readonly { readonly ifname?: string; readonly master?: string }[]; // iproute2's format
     return new Map(links.map(({ ifname = '', master }) => [ifname, master]));
   }
 

@@ -101,7 +101,7 @@ function describe({ commands: runner }: OvnTools, facts: Omit<Switch, 'change' |
     change,
     async list(table, signal) {
       const columns = `--columns=external_ids${table === 'Open_vSwitch' ? '' : ',name'}`;
-      const { data } = JSON.parse(await change([[columns, 'list', table]], signal)) as Listing; // the format is defined by ovs-vsctl
+      const { data } = JSON.parse(await change([[columns, 'list', table]], signal)) as Listing; // ovs-vsctl's format
       return data.map(([[, marks], name = '']) => ({ name, marks: new Map(marks) }));
     },
   };

@@ -4,7 +4,7 @@ import { expandInstance } from '../../api/instance/expand-instance.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
 
-/** Returns the host names of the instances that run with a volume. `path` is the location of its files. */
+/** Returns the instances that run with a volume, by their names on this host. `path` is the location of its files. */
 export async function listVolumeUsers(
   driver: Pick<InstanceDriver, 'list' | 'observe'>,
   path: string,

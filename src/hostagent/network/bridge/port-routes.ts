@@ -110,7 +110,7 @@ export class PortRoutes {
     );
     const ofPorts = await Promise.all(files.map((file) => this.#read(file)));
     const text = await this.#ip(['-json', '-Numeric', 'route', 'show', 'table', 'all'], signal);
-    const known = JSON.parse(text) as readonly { readonly dst?: string; readonly protocol?: string }[]; // the format is defined by iproute2
+    const known = JSON.parse(text) as readonly { readonly dst?: string; readonly protocol?: string }[]; // iproute2's format
     return [
       ...ofPorts.flat(),
       ...known

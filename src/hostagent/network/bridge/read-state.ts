@@ -25,7 +25,7 @@ export async function readBridgeState(
   signal: AbortSignal,
 ): Promise<NetworkState> {
   const ask = async <T>(...words: readonly string[]): Promise<readonly T[]> =>
-    JSON.parse(await commands.run({ program: 'ip', args: ['-json', ...words] }, signal)) as readonly T[]; // the format is defined by iproute2
+    JSON.parse(await commands.run({ program: 'ip', args: ['-json', ...words] }, signal)) as readonly T[]; // iproute2's format
   const [links, neighbours, seats, lent] = await Promise.all([
     ask<CountedLink>('-statistics', 'link', 'show'),
     ask<IpNeighbour>('neighbour', 'show'),

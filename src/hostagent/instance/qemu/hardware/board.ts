@@ -65,7 +65,7 @@ export function describeBoard(
   ];
 }
 
-/** UEFI has its own driver for the card, and a BIOS needs the ROM. */
+/** UEFI has its own driver for the VGA adapter, and a BIOS needs the ROM. */
 export function describeVga({ machine }: InstanceSpec): string {
   return `VGA,addr=1,romfile=${machine?.hasBios === true ? seabios.vga : ''},xres=800,yres=600`;
 }
