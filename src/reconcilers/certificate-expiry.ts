@@ -1,14 +1,14 @@
 import type { ConditionText } from '../api/conditions.ts';
 
 const dayMs = 24 * 3_600_000;
-/** Days before its end at which people are told, the nearest first. */
+/** The number of days before expiry at which each warning starts, in ascending order. */
 const warnings = [
   { days: 1, reason: 'ExpiresInOneDay' },
   { days: 7, reason: 'ExpiresInSevenDays' },
   { days: 30, reason: 'ExpiresInThirtyDays' },
 ] as const;
 
-/** What a condition says of a certificate: its reason changes 30, 7 and 1 days before the end, and at it. */
+/** Returns the condition for a certificate. Its reason changes 30, 7 and 1 days before expiry, and at expiry. */
 export function evaluateExpiry(called: string, expiresMs: number, nowMs: number): ConditionText {
   const end = new Date(expiresMs).toISOString();
   const leftMs = expiresMs - nowMs;
@@ -20,7 +20,7 @@ export function evaluateExpiry(called: string, expiresMs: number, nowMs: number)
     : { status: 'False', reason: due.reason, message };
 }
 
-/** Whether it is time to sign a certificate again: for the last third of its life, and not before its last 90 days. */
+/** Whether a certificate is due for renewal: it is in the last third of its life, and within 90 days of expiry. */
 export function isRenewalDue(validFromMs: number, expiresMs: number, nowMs: number): boolean {
   const aheadMs = Math.min((expiresMs - validFromMs) / 3, 90 * dayMs);
   return nowMs >= expiresMs - aheadMs;

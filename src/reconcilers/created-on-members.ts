@@ -11,8 +11,8 @@ export interface MemberPart {
 }
 
 /**
- * Whether every member that is there has its part. Members that are offline are not waited for: they make
- * their part when they are back, and get no instances before.
+ * Settles when every online member has created its part. Offline members are not waited for: they create their part when they
+ * return, and get no instances until then.
  */
 export function createdOnMembers(
   parts: readonly MemberPart[],
@@ -20,7 +20,7 @@ export function createdOnMembers(
   generation = 0,
 ): Outcome {
   const partOf = new Map(parts.map((part) => [part.name, part]));
-  // A member of an earlier release does not say which generation it has carried out.
+  // A member of an earlier release does not report which generation it has applied.
   const isUpToDate = ({ observedGeneration = generation }: MemberPart): boolean =>
     observedGeneration >= generation;
   const broken = parts.filter(
@@ -45,7 +45,7 @@ export function createdOnMembers(
 // One slow or stuck member must not hold up instances for longer.
 const creationMs = 10_000;
 
-/** Whether a new pool or network is on some of the online members, and others are still at work on it. */
+/** Whether a new pool or network exists on some online members while others are still creating it. */
 export function isBeingCreated(
   {
     metadata,

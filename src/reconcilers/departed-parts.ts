@@ -9,8 +9,8 @@ interface Parted {
 }
 
 /**
- * Every member takes its own entry back, except one that has left the cluster. An entry that goes too early, since
- * a cache lags, is written again by its member.
+ * Removes the status entries of members that have left the cluster; every other member removes its own. If a stale cache
+ * causes an entry to be removed too early, its member writes it again.
  */
 export const departedParts: Step<Parted, DepartedPartsDeps> = {
   run({ status }, { hasMember }) {

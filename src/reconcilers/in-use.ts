@@ -25,7 +25,7 @@ export const protection: Step<KubernetesObject, InUseDeps> = {
   },
 };
 
-/** Says who refers to the object; when it is being deleted, also what is left to do. */
+/** Reports which objects refer to this one and, during deletion, which members still have to clean up. */
 export const inUse: Step<KubernetesObject, InUseDeps> = {
   condition: 'InUse',
   isBookkeeping: true,
@@ -47,7 +47,7 @@ export const inUse: Step<KubernetesObject, InUseDeps> = {
   },
 };
 
-/** `Ready` of what is being deleted, so that its row says what keeps it. Undefined where `inUse` has nothing to say. */
+/** Returns `Ready` for an object that is being deleted, so that listings show what blocks it. Undefined if nothing does. */
 export function summarizeDeletion({ metadata, status }: Conditioned): ConditionText | undefined {
   const condition = findCondition(status, 'InUse');
   if (!isDeleting(metadata) || condition?.status !== 'True') return undefined;
@@ -59,12 +59,12 @@ export function enumerate(names: readonly string[]): string {
   return names.length > namesShown ? `${shown} and ${names.length - namesShown} more` : shown;
 }
 
-/** Without a count, which would have each launch write to its image, its pool and its network. */
+/** Omits the count, because each launch would otherwise cause a write to its image, its pool and its network. */
 function nameSome(names: readonly string[]): string {
   return `${firstOf(names).join(', ')}${names.length > namesShown ? ' and others' : ''}`;
 }
 
-/** The first in order, without sorting thousands for the sake of three. */
+/** Returns the first names in sort order, without sorting thousands to get three. */
 function firstOf(names: readonly string[]): readonly string[] {
   let first: readonly string[] = [];
   for (const name of names) {

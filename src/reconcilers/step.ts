@@ -4,10 +4,10 @@ export type Outcome =
       readonly kind: 'settled';
       readonly reason?: string;
       readonly message?: string;
-      /** `False` where that is as good an end as any other: an Offline member, an unused image. */
+      /** `False` for an end state that is as valid as any other, such as an Offline member or an unused image. */
       readonly status?: 'False' | 'True';
     }
-  /** Nothing will announce the change we wait for, so look again after a time. */
+  /** No event will signal the awaited change, so the object is requeued after a delay. */
   | {
       readonly kind: 'waiting';
       readonly reason: string;
@@ -19,7 +19,7 @@ export type Outcome =
       readonly kind: 'blocked';
       readonly reason: string;
       readonly message: string;
-      /** A person has to change something: nothing that the cluster does will help. */
+      /** A user has to change something: the cluster cannot resolve this on its own. */
       readonly isStalled?: boolean;
     };
 

@@ -32,7 +32,7 @@ export interface RestoreDeps {
   readonly withdrawOffer: (draft: Restore, index: number, signal: AbortSignal) => Promise<void>;
 }
 
-/** As many as a member imports for one namespace: a third upload would wait, and be dropped. */
+/** The number of images that a member imports at once for one namespace: a third upload would wait, and be dropped. */
 const atOnce = 2;
 const recheckMs = 300;
 

@@ -39,7 +39,7 @@ export function planItem(facts: ItemFacts): ItemPlan {
   const { item, before, subject } = facts;
   if (subject?.metadata.uid !== item.uid)
     return before === undefined ? { state: 'Absent' } : failed('it was deleted during the restore');
-  if (item.kind === 'Image') return followImage(facts, subject as Image); // by its kind
+  if (item.kind === 'Image') return followImage(facts, subject as Image); // item.kind has been checked
   return before === undefined ? offerDisk(facts, subject) : followDisk(facts, subject);
 }
 

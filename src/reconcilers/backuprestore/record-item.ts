@@ -9,7 +9,7 @@ const longestMs: Partial<Record<Progress['state'], number>> = {
 };
 // Enough for a member that has just joined to create its pools and networks.
 const patienceMs = 2 * minuteMs;
-// The member retries for ever, and the other items wait for their turn.
+// A member retries indefinitely, which would block the items that are queued behind this one.
 const mostFailures = 3;
 // Keeps a status with 1,000 failed items well below the size limit of an object.
 const longestMessage = 400;

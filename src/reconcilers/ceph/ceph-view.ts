@@ -12,7 +12,7 @@ export interface CephDeps {
   readonly now: () => number;
 }
 
-/** Undefined unless it is what the keeper of now has last been answered. */
+/** Returns the Ceph report, or undefined unless it is the current keeper's and its last query succeeded. */
 export function findReport(cluster: CephCluster | undefined): CephClusterStatusReport | undefined {
   const { keeper, report } = cluster?.status ?? {};
   return report?.by === keeper && report?.problem === undefined ? report : undefined;

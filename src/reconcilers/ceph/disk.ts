@@ -51,7 +51,7 @@ function findFailure({ status }: Member, id: number | undefined): string | undef
   return daemons.find(({ name }) => name === `osd.${String(id)}`)?.message ?? message;
 }
 
-/** Why one that is deleted is still there. */
+/** Returns why a deleted CephDisk must keep its finalizer, or undefined if it can go. */
 function findKeeping(disk: CephDisk, deps: CephDeps): Outcome | undefined {
   const { cluster, report, osd, member, part } = look(disk, deps);
   if (cluster === undefined || cluster.status?.ending === true) return undefined;
@@ -63,7 +63,7 @@ function findKeeping(disk: CephDisk, deps: CephDeps): Outcome | undefined {
   if (report === undefined && disk.status?.osd !== undefined && !isForced)
     return blocked('NoAnswer', 'Deleting: waiting for the Ceph monitors');
   if (member === undefined || part?.state === 'Released') return undefined;
-  // Otherwise a member that leaves and its disk would wait for each other.
+  // Otherwise the removal of an offline member and the deletion of its disk would wait for each other.
   if (!isOnline(member) && isDeleting(member.metadata)) return undefined;
   if (isForced && (!isOnline(member) || part?.state === 'Failed')) return undefined;
   return blocked('CleaningUp', `Deleting: ${part?.message ?? `waiting for ${disk.spec.member} to wipe it`}`);

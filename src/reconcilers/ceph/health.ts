@@ -35,14 +35,14 @@ export const healthy: CephStep = {
     const all = [
       ...warnings,
       ...(refusal === undefined ? [] : [refusal]),
-      // Ceph itself ceases to mind one that is down once its data is elsewhere.
+      // Ceph stops warning about an OSD that is down once its data has been moved elsewhere.
       ...osds.filter(({ state }) => state === 'Down').map(({ id }) => `osd.${id} is down`),
       ...osds.filter(({ uid }) => !known.has(uid)).map(({ id }) => `osd.${id} has no CephDisk`),
       ...listMembers().filter(isOnline).flatMap(listTroubles),
     ];
     if (all.length > 0) return settledFalse('Warning', all.slice(0, warningsShown).join('; '));
     if (data !== 'Clean') return settledFalse('Moving', 'data is moving between disks');
-    // Ceph notices only after some seconds that one is away.
+    // Ceph takes some seconds to notice that a daemon is down, so the members' reports are checked too.
     const daemons = listMembers()
       .filter(isOnline)
       .flatMap(({ status }) => status?.ceph?.daemons ?? []);

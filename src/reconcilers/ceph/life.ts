@@ -16,7 +16,7 @@ export interface EndingDeps extends InUseDeps {
   readonly resetPools: (signal: AbortSignal) => Promise<void>;
 }
 
-/** New keys would open nothing of a Ceph that has run. */
+/** Creates keys only until the Ceph cluster is founded: one that has run would not accept new keys. */
 export const keys: Step<Draft<CephCluster>, KeysDeps> = {
   async run({ status }, { makeKeys, deleteKeys }, signal) {
     if (status.ending === true) await deleteKeys(signal);
@@ -25,7 +25,7 @@ export const keys: Step<Draft<CephCluster>, KeysDeps> = {
   },
 };
 
-/** No single deletion loses data: it takes those of the cluster, of every pool and of every disk. */
+/** Starts the teardown. No single deletion loses data: the cluster, every pool and every disk must all be deleted. */
 export const ending: Step<Draft<CephCluster>, EndingDeps> = {
   async run(draft, { listUsers, resetPools }, signal) {
     if (draft.status.ending === true || listUsers(draft).length > 0) return settled;
@@ -36,11 +36,11 @@ export const ending: Step<Draft<CephCluster>, EndingDeps> = {
   },
 };
 
-/** Who keeps the object from going. */
+/** Lists the objects and members that block the deletion of the CephCluster. */
 export function viewUse({ getCluster, listDisks, listMembers, listPools }: CephDeps): InUseDeps {
   return {
     listUsers: ({ metadata }) => [
-      // Those of a Ceph that is lost stay, and are recreated in the next one.
+      // After a forced deletion the pools stay, and are recreated in the next Ceph cluster.
       ...(isGivenUp(metadata) ? [] : listPools()).map((name) => `pool ${name}`),
       ...listDisks().flatMap((disk) => (isDeleting(disk.metadata) ? [] : [`disk ${disk.metadata.name}`])),
     ],

@@ -12,10 +12,10 @@ import { findReport, type CephDeps } from './ceph-view.ts';
 type Seat = CephClusterStatusMonitor;
 
 const mostSeats = 3;
-/** As long as Ceph itself waits for an OSD: a reboot takes less. */
+/** The time that Ceph itself waits for an OSD that is down. A reboot takes less. */
 const patienceMs = 10 * 60_000;
 
-/** Says who runs the monitors, and who of them is the keeper. One change at a time, and none that costs the quorum. */
+/** Chooses the members that run monitors, and the keeper. Makes one change at a time, and none that loses the quorum. */
 export const monitors: Step<Draft<CephCluster>, CephDeps> = {
   run(draft, { listMembers, now }) {
     const { status } = draft;
@@ -59,7 +59,7 @@ function isLeaving({ member: name, address }: Seat, members: readonly Member[]):
   return (member.status?.ceph?.address ?? address) !== address;
 }
 
-/** The best first: one in a failure domain that has no monitor yet. */
+/** Returns the candidates for a new monitor, starting with those in a failure domain that has no monitor yet. */
 function listSpares(seats: readonly Seat[], members: readonly Member[]): Seat[] {
   const isSeated = ({ metadata }: Member): boolean => seats.some(({ member }) => member === metadata.name);
   const domains = new Set(members.filter(isSeated).map(({ spec }) => spec.failureDomain));
@@ -68,14 +68,14 @@ function listSpares(seats: readonly Seat[], members: readonly Member[]): Seat[] 
     .filter((member) => unavailability(member) === undefined && !isSeated(member))
     .toSorted((a, b) => crowding(a) - crowding(b) || compareText(a.metadata.name, b.metadata.name))
     .flatMap(({ metadata: { name: member }, status }) => {
-      // Ceph does not take a monitor back whose data says that it was removed.
+      // A member that still has monitor data is skipped: Ceph does not readmit a monitor whose data marks it as removed.
       const { address, monitor } = status?.ceph ?? {};
       if (address === undefined || monitor !== undefined) return [];
       return [{ name: nameSeat(member, seats), member, address }];
     });
 }
 
-/** It is part of the path of a socket, has no dots, and for a metadata server begins with a letter. */
+/** A monitor's name is part of a socket path, must have no dots, and must begin with a letter for a metadata server. */
 function nameSeat(member: string, seats: readonly Seat[]): string {
   let name = member.replaceAll('.', '-').replace(/^\d/, 'm$&').slice(0, 24);
   while (seats.some((seat) => seat.name === name)) name += 'x';
@@ -88,7 +88,7 @@ function chooseKeeper({ status }: Draft<CephCluster>, members: readonly Member[]
   const inQuorum = seated.filter(({ outSince }) => outSince === undefined);
   const able = (inQuorum.length > 0 ? inQuorum : seated).map(({ member }) => member);
   const { keeper = '', report } = status;
-  // It may be the only one that Ceph does not answer.
+  // A keeper that reports a problem is replaced, because it may be the only member that cannot reach Ceph.
   const step = report?.by === keeper && report.problem !== undefined ? 1 : 0;
   return able.includes(keeper) ? able[(able.indexOf(keeper) + step) % able.length] : able[0];
 }

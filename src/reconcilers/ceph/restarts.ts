@@ -5,10 +5,10 @@ import { isOnline } from '../member/availability.ts';
 import { settled, type Step } from '../step.ts';
 import type { CephDeps } from './ceph-view.ts';
 
-/** As Ceph wants to be upgraded. */
+/** The upgrade order that Ceph requires. */
 const order = ['mon', 'mgr', 'osd', 'mds'];
 
-/** Gives one outdated daemon its turn. Its member looks itself whether Ceph can do without it at that moment. */
+/** Selects one outdated daemon to restart. Its member checks whether Ceph can spare the daemon at that moment. */
 export const restarts: Step<Draft<CephCluster>, CephDeps> = {
   run({ status }, { listMembers }) {
     const parts = listMembers()

@@ -30,14 +30,14 @@ export interface AcmeReport {
 
 export type AcmePlan =
   | { readonly kind: 'off' }
-  /** Its report is stored before the CA is asked: a leader that dies of it does not make the next one ask at once. */
+  /** The report is stored before the CA is contacted, so that if the leader crashes, the next one does not retry at once. */
   | (AcmeReport & { readonly kind: 'order' })
   | (AcmeReport & { readonly kind: 'rest'; readonly untilMs: number });
 
 const [minuteMs, hourMs] = [60_000, 3_600_000];
 // Attempts after 0, 3, 9, 21 and 45 minutes: Let's Encrypt allows five failed ones an hour.
 const pause = { firstMs: 3 * minuteMs, longestMs: 6 * hourMs };
-// Its longest limit lasts a week. Whoever says more is not believed.
+// The longest rate limit of Let's Encrypt lasts a week. A longer requested delay is capped to that.
 const longestLimitMs = 7 * 24 * hourMs;
 
 export function planAcme(world: AcmeWorld): AcmePlan {
@@ -81,7 +81,7 @@ function planAttempt(
     nowMs + Math.min(pause.firstMs * 2 ** (attempts - 1), pause.longestMs),
   );
   const next = { expiresAt, attempts, nextAttemptAt, settings: digest };
-  // A certificate that is being renewed is as good as it was.
+  // The condition is left unchanged during a renewal, because the current certificate is as valid as before.
   if (isRenewal || attempts > 1) return { kind: 'order', status: next };
   return {
     kind: 'order',
@@ -107,7 +107,7 @@ export interface AcmeFailure {
   readonly retryAfterMs?: number | undefined;
 }
 
-/** `status` is that of the order which has failed. */
+/** Returns the report for a failed order. `status` is the status that was stored for that order. */
 export function reportFailure(
   status: AcmeStatus,
   { problem, retryAfterMs }: AcmeFailure,

@@ -41,7 +41,7 @@ export interface AuthorityControl extends Pick<
   subscribe(changed: () => void): () => void;
 }
 
-/** Which step is next, and who is missing. */
+/** Returns the next step of the rotation, if it is due, and the members that have not applied the current one. */
 export function decideRotation(
   view: RotationView,
   names: readonly string[],
@@ -69,7 +69,7 @@ function chooseMove(
   isAnyOnline: boolean,
   nowMs: number,
 ): RotationMove | undefined {
-  // The leader is online; where nobody is, nothing is known yet.
+  // The leader is always online, so if no member appears online, the statuses are not known yet.
   if (finishedAt !== undefined || missing.length > 0 || !isAnyOnline) return undefined;
   switch (step) {
     case 'Trusted':
@@ -84,7 +84,7 @@ function chooseMove(
   }
 }
 
-/** Takes the exchange of the CA one step further whenever it can, and says how far it is. */
+/** Advances the CA rotation by one step when possible, and reports its progress. */
 export const caRotation: Step<Draft<Cluster>, CaRotationDeps> = {
   condition: rotationCondition,
   async run(_cluster, deps, signal) {
@@ -96,7 +96,7 @@ export const caRotation: Step<Draft<Cluster>, CaRotationDeps> = {
   },
 };
 
-/** Settled also while it waits: what else there is to say of the cluster must not wait for it. */
+/** The outcome is settled even while the rotation waits, so that it does not block the Cluster's later steps. */
 function describeRotation(view: RotationView, { missing, away }: RotationVerdict): Outcome {
   const { step, id, endsAt, finishedAt } = view;
   const isKept = step === 'Returning' || step === 'Canceled';

@@ -8,10 +8,10 @@ export interface CertificatesDeps {
   readonly listMembers: () => readonly Member[];
 }
 
-// What each member says of what it shows; the condition of the Cluster sums it up.
+// The conditions in which each member reports on the certificates that it serves.
 const memberConditions = ['CertificateValid', 'APICertificateValid'] as const;
 
-/** In one place what somebody has to look after before it expires. */
+/** Sums up the members' certificate conditions, so that an operator sees all upcoming expiries in one place. */
 export const certificates: Step<Draft<Cluster>, CertificatesDeps> = {
   condition: 'CertificatesValid',
   run(_cluster, { listMembers }) {
@@ -23,7 +23,7 @@ export const certificates: Step<Draft<Cluster>, CertificatesDeps> = {
     );
     const [first] = told;
     if (first === undefined) return settled;
-    // Members that show the same certificate say the same.
+    // Members that serve the same certificate report the same message, so they are grouped.
     const messages = new Map<string, readonly string[]>();
     for (const { member, message } of told) messages.set(message, [...(messages.get(message) ?? []), member]);
     const message = [...messages].map(([text, members]) => `${members.join(', ')}: ${text}`).join('; ');

@@ -9,8 +9,8 @@ export interface FeatureLevelDeps {
 }
 
 /**
- * Raises the cluster's level once every live member has a higher one; never lowers it. Members that are away are
- * not waited for: one that comes back too old is Blocked until it is upgraded.
+ * Raises the cluster's feature level once every online member supports a higher one, and never lowers it. Offline members are
+ * not waited for: one that returns with too old a release is Blocked until it is upgraded.
  */
 export const featureLevelStep: Step<Draft<Cluster>, FeatureLevelDeps> = {
   run({ status }, { listMembers }) {
@@ -18,7 +18,7 @@ export const featureLevelStep: Step<Draft<Cluster>, FeatureLevelDeps> = {
       .filter(isOnline)
       .map((member) => member.status?.featureLevels?.newest);
     const known = levels.filter((level) => level !== undefined);
-    // A member that has not said yet what it can do could be an old one.
+    // A member that has not reported its feature levels yet could run an old release.
     if (known.length === 0 || known.length < levels.length) return settled;
     status.featureLevel = Math.max(status.featureLevel ?? 0, Math.min(...known));
     return settled;

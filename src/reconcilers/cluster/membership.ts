@@ -15,7 +15,7 @@ export interface NodeView {
   readonly isLeader: boolean;
 }
 
-/** Shows which cluster it is, who leads, and how many there are. */
+/** Reports the cluster's ID, its leader, and the numbers of members and voters. */
 export const membership: Step<Draft<Cluster>, MembershipDeps> = {
   run({ status }, { clusterId, memberCount, nodes }) {
     status.id = clusterId;

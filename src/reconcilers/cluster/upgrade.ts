@@ -17,7 +17,7 @@ export interface UpgradePlan {
 
 type Step = NonNullable<ClusterStatusUpgrade['step']>;
 
-/** What one look at a step comes to. */
+/** The result of evaluating a step once. */
 type Move =
   | { readonly wait: string; readonly spec?: object }
   | { readonly next: Step | 'Done' }
@@ -31,10 +31,10 @@ const limitMinutes: Readonly<Record<Step | 'Between', number>> = {
   Rebooting: 30,
   Restoring: 360,
 };
-// What is said of storage may be from before the last member came back.
+// Right after a member returns, the reported storage health may still predate its return.
 const settleMs = 15_000;
 
-/** The next thing to write for an upgrade. A step is in the status before anything is done for it, so any leader can go on. */
+/** Returns the next writes of an upgrade. Each step is stored in the status before it starts, so any leader can resume. */
 export function planUpgrade({ spec, status }: Cluster, world: UpgradeWorld, nowMs: number): UpgradePlan {
   const [desired, before] = [spec?.upgrade, status?.upgrade];
   if (desired === undefined) return cancel(before);
@@ -57,7 +57,7 @@ export function planUpgrade({ spec, status }: Cluster, world: UpgradeWorld, nowM
   };
 }
 
-/** A host that is at work does not reboot then. Whether it may serve again, a person has to say. */
+/** Clears the current member's `spec.update`, so that its host does not reboot. An operator must return it to service. */
 function cancel(before: ClusterStatusUpgrade | undefined): UpgradePlan {
   const { member } = before ?? {};
   return {
@@ -66,7 +66,7 @@ function cancel(before: ClusterStatusUpgrade | undefined): UpgradePlan {
   };
 }
 
-/** One that has not ended goes on with the member that it was at, whose update is tried again. */
+/** Starts a new request. An unfinished upgrade resumes with its current member, whose update is retried. */
 function takeUp(
   { request }: ClusterUpgrade,
   before: ClusterStatusUpgrade | undefined,
@@ -124,7 +124,7 @@ const moves: Readonly<Record<Step, (member: Member, desired: ClusterUpgrade, wor
   {
     Evacuating(member, { allowDowntime }, world) {
       const { metadata, spec } = member;
-      // Before, and once more after it: an evacuation may take hours.
+      // Checked before the evacuation and again after it, because an evacuation may take hours.
       const obstacle = findUpgradeObstacle(world, metadata.name);
       if (obstacle !== undefined) return { wait: `waits: ${obstacle}` };
       if (spec.evacuated === true)

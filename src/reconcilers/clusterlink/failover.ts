@@ -31,7 +31,7 @@ export interface FailoverVerdict {
   readonly takeover?: Takeover;
 }
 
-/** Names the time during which no member answers. One that refuses us is not silent. */
+/** Returns since when no remote member has responded, or undefined. A member that rejects our key counts as responding. */
 export function findSilence({ status }: ClusterLink): string | undefined {
   const ready = findCondition(status, 'Ready');
   const isSilent = ready?.reason === 'Unreachable' && status?.identityStatus === 'active';
@@ -42,7 +42,7 @@ export function isFencing({ status }: ClusterLink): boolean {
   return findCondition(status, failoverCondition)?.reason === fencingReason;
 }
 
-/** Whether the other cluster is to be switched off now. Undefined where nobody has asked for that. */
+/** Decides whether to fence the other cluster now. Returns undefined if the link has no `spec.failover`. */
 export function evaluateFailover(link: ClusterLink, facts: FailoverFacts): FailoverVerdict | undefined {
   const { metadata, spec, status } = link;
   if (spec.failover === undefined) return undefined;
@@ -86,7 +86,10 @@ function listDevices({ metadata }: ClusterLink, member: string, { devices }: Fai
     .flat();
 }
 
-/** A cluster that may be alive is not given up for copies that are worth little. One that is held has not arrived, and does not start. */
+/**
+ * Returns why the replicas are too old to justify fencing a cluster that may be alive, or undefined. Objects with `spec.hold`
+ * are ignored, because they have not been copied completely and do not start.
+ */
 function findStale(
   namespaces: readonly KubernetesObject[],
   maxAgeSeconds: number,
@@ -100,7 +103,7 @@ function findStale(
     const isFresh = (one: KubernetesObject): boolean =>
       isMereReplica(one, since) &&
       nowMs - Date.parse(one.metadata.annotations?.[replicatedAtAnnotation] ?? '') <= maxAgeSeconds * 1_000;
-    // A volume that several instances name has a Transfer of its own, which may fail alone.
+    // A volume that several instances use has its own Transfer, which can fail independently.
     const old = all
       .filter(shouldRun)
       .flatMap((one) => [one, ...volumesOf(one).filter(({ spec }) => spec.hold === undefined)])

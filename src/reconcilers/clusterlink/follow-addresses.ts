@@ -8,8 +8,8 @@ export interface Probed extends RemoteMember {
 }
 
 /**
- * Where the other cluster is asked from now on; undefined where nobody has said. An address that works is kept until one
- * of those that were told does: they may be of no use from here, and then nothing could be learnt any more.
+ * Returns the addresses at which to probe the other cluster, or undefined if no member reported any. A working address is
+ * kept until a reported one works: the reported ones may be unreachable from here, and then no later update would arrive.
  */
 export function followAddresses(probed: readonly Probed[]): readonly string[] | undefined {
   const working = probed.filter(({ state }) => state === 'Active');

@@ -23,7 +23,7 @@ export interface Asked {
   readonly estates?: readonly Estate[];
 }
 
-/** What one look at a link has found. An inbound one asks nobody, and is `accepted`. */
+/** The result of checking a link once. An inbound link probes nothing, and is `accepted`. */
 export type Finding = Asked | Pending | { readonly kind: 'accepted'; readonly fingerprint: string };
 
 export interface LinkReport {
@@ -34,7 +34,7 @@ export interface LinkReport {
 }
 
 const [soonMs, usualMs, seldomMs] = [3_000, 10_000, 300_000];
-// A change of the link or of its Secrets wakes it anyway.
+// These can be long, because a change to the link or its Secrets triggers a reconcile anyway.
 const pendingRecheckMs = {
   Waiting: soonMs,
   Unreachable: soonMs,
@@ -73,10 +73,13 @@ export function describeLink(link: ClusterLink, finding: Finding, nowMs: number)
   };
 }
 
-/** What was said last holds through a silence. Where the members disagree, less is taken over and more is switched off. */
+/**
+ * Returns `status.estate`. The last reported value is kept while the other cluster is unreachable. If its members disagree,
+ * the result has the intersection of the namespaces to take over and the union of the members to fence.
+ */
 function followEstate({ status }: ClusterLink, finding: Finding): Pick<Status, 'estate'> {
   const [first, ...others] = (finding.kind === 'asked' ? finding.estates : undefined) ?? [];
-  // A cluster that has deleted the link can no longer take back what it has said.
+  // A cluster that has deleted the link can no longer withdraw its failover scope, so the scope is dropped.
   const isRefused =
     finding.kind === 'asked' && finding.members.some(({ state }) => state === 'Unauthenticated');
   if (first === undefined) return status?.estate === undefined || isRefused ? {} : { estate: status.estate };

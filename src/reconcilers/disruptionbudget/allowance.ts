@@ -5,7 +5,7 @@ import type { Draft } from '../draft.ts';
 import type { MaintenanceDeps } from '../maintenance/plan.ts';
 import type { Step } from '../step.ts';
 
-/** For people and for `kubectl drain`. Who interrupts an instance counts again. */
+/** Reports the allowed disruptions, for users and `kubectl drain`. Code that disrupts an instance counts them again itself. */
 export const allowance: Step<Draft<DisruptionBudget>, Pick<MaintenanceDeps, 'instancesIn'>> = {
   condition: 'DisruptionAllowed',
   isBookkeeping: true,

@@ -24,7 +24,7 @@ const good: Outcome = {
   message: 'reports the correct power state of its member',
 };
 
-/** Tries a device while its member lives, so that a wrong password or a dead controller is known before it matters. */
+/** Tests a device while its member is online, so that a wrong password or a dead controller is found before a failure. */
 export const confirmed: Step<Draft<FenceDevice>, ConfirmedDeps> = {
   condition: 'Ready',
   async run(device, deps, signal) {
@@ -46,7 +46,7 @@ export const confirmed: Step<Draft<FenceDevice>, ConfirmedDeps> = {
           : wait('WrongHost', `reports that member ${member} is off, but the member is online`),
       (error: unknown) => wait('AgentFailed', describeError(error)),
     );
-    // The member may have failed during the try, and that is when the device is needed.
+    // The member may have failed during the test. The device must then stay confirmed, because it is about to be needed.
     if (remote !== undefined && outcome !== good && isConfirmed(device)) await deps.awaitProbes(signal);
     return isAlive() ? outcome : untried;
   },
@@ -85,7 +85,9 @@ export function findGroupProblem(
   return `no other device of its member is in group ${spec.group}; add one, or remove spec.group`;
 }
 
-/** Only while every member of the other cluster answers are all their names known. */
+/**
+ * Reports an unknown remote member only while all members of the other cluster respond, since only then are all names known.
+ */
 function findUnknownMember(
   { spec: { remote } }: FenceDevice,
   { getLink }: ConfirmedDeps,
@@ -105,7 +107,7 @@ export function listAnswering(link: ClusterLink | undefined): readonly string[] 
   return (link?.status?.members ?? []).flatMap(({ name, state }) => (state === 'Active' ? (name ?? []) : []));
 }
 
-/** As its spec is now. */
+/** Whether the device has been confirmed with its current spec. */
 export function isConfirmed({ metadata, status }: FenceDevice): boolean {
   const ready = findCondition(status, 'Ready');
   return ready?.status === 'True' && ready.observedGeneration === metadata.generation;

@@ -29,7 +29,7 @@ export interface Failure {
   readonly instances: readonly (Fate & { readonly name: string })[];
 }
 
-/** What the healer would do by itself if the member fell silent now. */
+/** Predicts what automatic healing would do if the member failed now. */
 export function foreseeFailure(name: string, deps: FailureDeps): Failure {
   const quorumProblem = evaluateLoss(name, deps.listMembers());
   const planned = new Map<string, string>();
@@ -48,7 +48,7 @@ export function foreseeFailure(name: string, deps: FailureDeps): Failure {
   return { quorumProblem, instances };
 }
 
-/** Unlike an evacuated one, a member that fails hands its vote to nobody. */
+/** Returns why the member's failure would lose the quorum, if so. Unlike an evacuated member, it cannot hand over its vote. */
 function evaluateLoss(name: string, members: readonly Member[]): string | undefined {
   const voters = members.filter(({ status }) => status?.databaseRole === 'voter');
   const left = voters.filter(

@@ -43,7 +43,7 @@ function findObstacle(
     return no('StaysOnMember', `its evacuation mode is ${evacuation}, which keeps it on its member`);
   if (status?.renamedTo !== undefined)
     return no('Renaming', 'its disk is being handed over to another instance');
-  // Without a disk it would take that of whichever instance has the former name by then.
+  // Healed without a disk, it would take over the disk of whichever instance has the former name by then.
   if (spec.renamedFrom !== undefined)
     return no('Renaming', 'after the rename, remove spec.renamedFrom to allow healing');
   const [local] = [...devices].find(([, device]) => !isPortable(device, freeVolumes)) ?? [];

@@ -2,10 +2,10 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { findRunLease, runLeaseMs, watchdogResetMs, type RunLease } from '../../api/healing/run-lease.ts';
 import type { MemberStatusHealing } from '../../api/generated/member.ts';
 
-// For the guard to notice and kill, and for two clocks whose speeds differ by up to a tenth.
+// Allows for the guard to notice the expiry and kill the instance, and for clock rates that differ by up to 10%.
 const marginMs = 8_000;
 
-/** The lease that a healable instance should have, given how its member stands. */
+/** Returns the run lease that a healable instance should have, given the healing state of its member. */
 export function decideLease(instance: Instance, state: MemberStatusHealing['state'] | undefined): RunLease {
   const lease = findRunLease(instance) ?? { epoch: instance.status?.epoch ?? 0 };
   if (state === 'Quarantined') return lease;
@@ -14,8 +14,8 @@ export function decideLease(instance: Instance, state: MemberStatusHealing['stat
 }
 
 /**
- * So long after a leader has seen the revocation, the instance has stopped. A renewal that did not see it began before it was
- * written, and the host counts from that beginning.
+ * Returns how long after a leader has seen the revocation the instance is certain to have stopped. A renewal that missed the
+ * revocation began before that was written, and the host counts the lease from the start of the renewal.
  */
 export function takeoverWaitMs({ heldBy }: Pick<RunLease, 'heldBy'>): number {
   return runLeaseMs + marginMs + (heldBy === 'Watchdog' ? watchdogResetMs : 0);
@@ -30,7 +30,7 @@ export interface TakeoverFacts {
   readonly trusts: 'Guard' | 'Nothing' | 'Watchdog';
 }
 
-/** The lease is waited out also when the host is said to be off: devices and people can be wrong. */
+/** Waits for the lease to expire even if the host is reported to be off, because devices and operators can be wrong. */
 export function evaluateTakeover(
   lease: RunLease,
   { revokedMs, isOff, trusts }: TakeoverFacts,
@@ -41,7 +41,7 @@ export function evaluateTakeover(
   return isOff || isTrusted ? 'Stopped' : 'Unproven';
 }
 
-// One that cannot start must not keep the others down.
+// After this time, an instance that cannot start no longer blocks the healing of others.
 const startPatienceMs = 60_000;
 
 /** Whether it counts against the limit of instances that are healed at once. */

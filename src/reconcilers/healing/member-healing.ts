@@ -18,18 +18,18 @@ export interface MemberFacts {
   readonly listOthers: () => readonly Member[];
 }
 
-// For an election, should the leader be the one that fails, and for a start from an image that is at hand.
+// Allows for an election, in case the leader is the member that fails, and for a start from a locally stored image.
 const allowanceMs = 20_000;
-// Well above the longest wait for a lease. A tenant that turns healing off and on has that wait begin again, for ever.
+// Well above the longest lease wait. A tenant could otherwise extend that wait indefinitely by toggling healing.
 const turnMs = 120_000;
 
-/** From the last word of the member until the first of its instances run elsewhere. */
+/** Returns the maximum time from the member's last heartbeat until the first of its instances runs elsewhere. */
 function computeBoundSeconds({ spec }: Member, { thresholdMs }: HealingSettings): number {
   const heldBy = spec.watchdog === undefined ? 'Guard' : 'Watchdog';
   return (thresholdMs + takeoverWaitMs({ heldBy }) + allowanceMs) / 1_000;
 }
 
-/** How a member stands: Watched, then Waiting, Fencing and Fenced while it is away, and Quarantined when it is back. */
+/** Returns a member's healing state: Watched; Waiting, Fencing and Fenced while offline; Quarantined when it returns. */
 export function evaluateMember(member: Member, facts: MemberFacts): Healing | undefined {
   if (facts.settings.thresholdMs === 0) return undefined;
   const judged = isUnheard(member) ? evaluateAway(member, facts) : evaluatePresent(member);

@@ -1,6 +1,9 @@
 import type { Instance } from '../../api/generated/instance.ts';
 
-/** Namespaces take turns, and what is under way has had one: a tenant whose instances cannot start holds up only its own. */
+/**
+ * Orders round-robin by namespace, counting healings in progress, so a tenant whose instances cannot start delays only its
+ * own.
+ */
 export function orderByTurns<T extends { readonly instance: Instance }>(
   waiting: readonly T[],
   underWay: readonly Instance[],

@@ -16,7 +16,7 @@ export interface Rescue {
   readonly disk: Disk;
 }
 
-/** Where a healable instance goes on, and with which disk: the newest that can be had. */
+/** Returns the member on which to heal an instance, and the newest disk that is available for it. */
 export function findRescue(
   instance: Instance,
   healable: ConditionText | undefined,
@@ -35,7 +35,7 @@ export function findRescue(
   return healable?.reason === 'HasStandby' ? ask('Standby', locateCopy(standby)?.member) : ask('Image');
 }
 
-/** Gives the instance to another member. Answers what people are told. */
+/** Assigns the instance to another member. Returns the message for users. */
 export function healOn(
   { metadata, status }: Draft<Instance>,
   { member, disk }: Rescue,
@@ -56,7 +56,7 @@ export function healOn(
   }
   status.state = 'Pending';
   for (const field of ['pid', 'runsWith', 'startedAt', 'addresses'] as const) status[field] = undefined;
-  // A member that finds no word of a disk makes one.
+  // A member creates a new disk if the status has no image digest.
   if (disk === 'Image') status.imageDigest = undefined;
   const message = `member ${from} failed; on ${member} it is ${describeHealed(status.healed)}`;
   for (const type of ['Prepared', 'Running', 'Ready']) {
@@ -65,7 +65,7 @@ export function healOn(
   return message;
 }
 
-/** Strict rules hold on the member that keeps a copy too, unless the owner has named it. */
+/** Strict placement rules also apply to the member with the standby copy, unless `spec.standby.member` names it. */
 function placementRequestFor({ spec }: Instance, disk: Disk, member: string | undefined): PlacementRequest {
   const hasCopies = disk === 'Standby';
   return hasCopies && member !== undefined && member !== spec.standby?.member

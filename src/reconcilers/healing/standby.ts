@@ -37,14 +37,14 @@ export interface StandbyPlan {
   readonly problem?: string;
 }
 
-/** Which member keeps the copy of an instance, and whether the next one is due. */
+/** Chooses the member that holds an instance's standby copy, and decides whether a refresh is due. */
 export function planStandby(instance: Instance, facts: StandbyFacts): StandbyPlan {
   const { spec, status = {} } = instance;
   const { standby, move } = status;
   const resting = { standby: standby && { ...standby, next: undefined } };
   if (isBeingPromoted(instance)) return resting;
   if (spec.standby === undefined) return { standby: undefined };
-  // A healing may need the copy just where it is.
+  // The copy stays where it is, because healing may need it there.
   if (isUnheard(facts.getMember(status.member ?? '')) || (move !== undefined && move.phase !== 'Pending'))
     return resting;
   if (status.imageDigest === undefined) return { standby: undefined, problem: 'it has no disk yet' };
@@ -75,7 +75,7 @@ export function describeStandby(
     : { status: 'False', reason: 'TooOld', message: `too old: ${told}` };
 }
 
-/** The copy is all that it has until its new member has made a root disk of it. */
+/** Whether the standby copy is the instance's only disk, because its new member has not yet turned it into a root disk. */
 function isBeingPromoted(instance: Instance): boolean {
   return findPromoted(instance) !== undefined && !isTrue(instance.status, 'Prepared');
 }
@@ -88,10 +88,10 @@ function chooseMember(instance: Instance, desired: InstanceStandby, facts: Stand
   if (keeper === undefined) return chooseAgain(instance, named, facts);
   const { name } = keeper.metadata;
   const away = unavailability(keeper);
-  // It would not be healed on a member that its namespace may not use.
+  // The instance would not be healed on a member that its namespace may not use.
   if ((named ?? name) === name && isInGroups(keeper, facts.allowedGroups)) {
     if (away === undefined) return { standby };
-    // A restart of that member is not worth a whole new copy.
+    // The member may only be restarting, which does not justify a full copy to another one.
     if (facts.nowMs <= (findFreshUntilMs(instance) ?? 0))
       return { standby, problem: `member ${name} ${away}` };
   }
@@ -111,14 +111,14 @@ function chooseAgain(
     .map(({ metadata }) => metadata.name);
   const desired = { reason: 'healing', member: named, hasCopies: true } as const;
   const best = findPlace(instance, { ...desired, among: clean });
-  // A member with a stray of it says itself what would help.
+  // Fall back to a member that has a stray of the instance: that member then reports how to resolve the conflict.
   const place = best.kind === 'found' ? best : findPlace(instance, desired);
   return place.kind === 'found'
     ? { standby: { member: place.member, pool: localPool } }
     : { standby: undefined, problem: place.message };
 }
 
-/** It counts wherever it is, until the chosen member has a newer one. */
+/** Keeps the last copy in the status, wherever it is, until the chosen member has a newer one. */
 function withLastCopy(
   chosen: Standby | undefined,
   { status = {} }: Instance,
@@ -154,7 +154,7 @@ function withNextRound(
     (next === undefined && standby.former !== undefined) ||
     isSuperseded(last, instance, facts.volumes) ||
     !isDeepStrictEqual(listUids(last?.volumes), listUids(volumes));
-  // Rounds are told apart by their second.
+  // Rounds are identified by their timestamp, so they must be at least a second apart.
   const isDue = isOfNoUse ? ageSeconds >= 1 : next === undefined && ageSeconds >= everySeconds;
   if (!isDue) return standby;
   const lineage = readLineage(instance.status);

@@ -15,7 +15,7 @@ export interface ExpiryDeps {
 
 const dayMs = 24 * 3_600_000;
 
-/** Deletes an image that has expired. Runs after `inUse`, whose condition says since when nothing refers to it. */
+/** Deletes an expired image. Runs after `inUse`, whose condition records since when the image has been unused. */
 export const expiry: Step<Draft<Image>, ExpiryDeps> = {
   async run(draft, { nowMs, cacheExpiryDays, isAwaited, remove }, signal) {
     if (hasExpired(draft, nowMs(), cacheExpiryDays()) && !isAwaited()) await remove(draft, signal);
@@ -23,7 +23,7 @@ export const expiry: Step<Draft<Image>, ExpiryDeps> = {
   },
 };
 
-/** Never while an instance refers to it. */
+/** An image never expires while an instance refers to it. */
 export function hasExpired({ spec, status }: Image, nowMs: number, cacheExpiryDays: number): boolean {
   const inUse = findCondition(status, 'InUse');
   if (inUse?.status !== 'False') return false;

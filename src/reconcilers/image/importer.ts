@@ -11,7 +11,7 @@ export interface ImporterDeps {
   readonly memberOfSnapshot: (name: string) => string | undefined;
 }
 
-/** Chooses who gets an image from its url or remote, or is sent its file, and another one while that member is away. */
+/** Chooses the member that downloads the image or receives its upload, and replaces that member if it goes offline. */
 export const importer: Step<Draft<Image>, ImporterDeps> = {
   run(draft, { listOnlineMembers, memberOfSnapshot }) {
     const { spec, status } = draft;
@@ -21,7 +21,7 @@ export const importer: Step<Draft<Image>, ImporterDeps> = {
     }
     const isHad = holdersOf(draft).length > 0;
     if (spec.source.snapshot !== undefined && (!isHad || isRefreshWanted(draft))) {
-      // Only its own member can read it.
+      // Only the snapshot's member can read the snapshot.
       const member = memberOfSnapshot(spec.source.snapshot);
       if (member === undefined) delete status.importer;
       else status.importer = member;

@@ -1,7 +1,7 @@
 import type { Image } from '../../api/generated/image.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 
-/** An order of its own for each image, so that copies spread over the members. */
+/** Sorts the members in a different order for each image, so that the copies spread over the members. */
 export function rankMembers(
   { metadata: { uid, name } }: Image,
   members: readonly string[],

@@ -9,7 +9,7 @@ export interface ReadyDeps {
   readonly hasMember: (name: string) => boolean;
 }
 
-/** Instances can be made of the image as soon as one member has it: the others fetch it from there. */
+/** An image is ready as soon as one member has it, because the other members fetch it from there. */
 export const ready: Step<Draft<Image>, ReadyDeps> = {
   condition: 'Ready',
   run(draft, { hasMember }) {
@@ -42,7 +42,7 @@ export const ready: Step<Draft<Image>, ReadyDeps> = {
 function findTrouble({ metadata: { generation }, status }: Draft<Image>): string | undefined {
   const imported = findCondition(status, 'Imported');
   const hasFailed = imported?.status === 'False';
-  // What went wrong before the last change says nothing about what is tried now.
+  // A failure of an earlier generation does not apply to the current attempt.
   if (hasFailed && (imported.observedGeneration ?? generation) !== generation) return undefined;
   const failed = status.members?.find(({ state }) => state === 'Failed');
   return failed?.message ?? (hasFailed ? imported.message : undefined);

@@ -16,8 +16,8 @@ export interface ReplicasDeps {
 }
 
 /**
- * Decides which members shall have a copy. Copies are only ever added: lowering the number deletes nothing, and
- * a member that is away keeps what it has while another one steps in.
+ * Decides which members must have a copy. Copies are only added: lowering the minimum deletes nothing, and an offline member
+ * keeps its copy while another member gets one in its place.
  */
 export const replicas: Step<Draft<Image>, ReplicasDeps> = {
   condition: 'Replicated',
@@ -46,7 +46,7 @@ export const replicas: Step<Draft<Image>, ReplicasDeps> = {
   },
 };
 
-/** Who was wanted, has a copy, imports it, or needs it; without those that left the cluster. */
+/** Returns the current members that were chosen before, have a copy, import the image or run instances of it. */
 function keptMembers(draft: Draft<Image>, { hasMember, listUsingMembers }: ReplicasDeps): readonly string[] {
   const names = [
     ...holdersOf(draft),

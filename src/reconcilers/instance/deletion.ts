@@ -9,10 +9,12 @@ export interface DeletionDeps {
   readonly getMember: (name: string) => Member | undefined;
 }
 
-// At least half a second: timestamps are cut to whole ones.
+// In effect at least half a second, because timestamps are truncated to whole seconds.
 const quietMs = 1_500;
 
-/** How much longer a deletion goes untold. Most are over by then, and a status would only get in the way of the member's last write. */
+/**
+ * Returns how much longer to defer a deletion's status. Most end by then, and it would conflict with the member's last write.
+ */
 export function findQuietMs(
   { deletionTimestamp }: Pick<Instance['metadata'], 'deletionTimestamp'>,
   nowMs: number,
@@ -22,18 +24,18 @@ export function findQuietMs(
   return ageMs >= 0 && ageMs < quietMs ? quietMs - ageMs : undefined;
 }
 
-/** Says what a deletion waits for. The work is done by the agents of the members that have the instance. */
+/** Reports what a deletion waits for. The agents of the members that have the instance do the work. */
 export const deletion: Step<Draft<Instance>, DeletionDeps> = {
   condition: 'Deleted',
   run({ status }, { getMember }) {
-    // It is never True: the object is gone before it could say so.
+    // The condition is never True, because the object is gone by then.
     const { member: name, move } = status;
     const member = name === undefined ? undefined : getMember(name);
     if (member === undefined) {
       return settledFalse('Forgetting', 'the instance has no data on any member');
     }
     const source = isHandedOver(move) && move?.from !== name ? getMember(move?.from ?? '') : undefined;
-    // No source is left that could end it.
+    // The move is dropped if its source, which would have ended it, no longer exists.
     if (isHandedOver(move) && source === undefined) delete status.move;
     const away = [member, source].find((one) => one !== undefined && !isOnline(one));
     if (away === undefined)

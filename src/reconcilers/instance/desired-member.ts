@@ -4,7 +4,7 @@ import { isHandedOver } from '../../api/placement/move.ts';
 import type { Draft } from '../draft.ts';
 import type { GetMember } from './unknown.ts';
 
-/** Where the spec wants a placed instance, if it is elsewhere: the name of a member, or `@` and that of a group. */
+/** Returns where the spec wants a placed instance to move: a member's name, or `@` and a group's name. Else undefined. */
 export function findDesiredMember({
   spec,
   status = {},
@@ -15,11 +15,11 @@ export function findDesiredMember({
     return clusterGroup === undefined || clusterGroup === status.clusterGroup
       ? undefined
       : `@${clusterGroup}`;
-  // The restore of an evacuated member brings it back, within its disruption budget.
+  // An evacuated instance is not moved here: restoring its member brings it back, within its disruption budget.
   return member === status.member || member === status.evacuation?.from ? undefined : member;
 }
 
-/** Whether the spec names this member, or else a group of it. */
+/** Whether the spec names this member or, if it names no member, a group that contains it. */
 export function isRequested({ spec }: Instance, name: string, getMember: GetMember): boolean {
   const { member, clusterGroup } = spec.placement ?? {};
   if (member !== undefined || clusterGroup === undefined) return member === name;
@@ -27,7 +27,7 @@ export function isRequested({ spec }: Instance, name: string, getMember: GetMemb
   return found !== undefined && memberSettings(found.spec).groups.includes(clusterGroup);
 }
 
-/** A request for a group is carried out once: whoever regroups members does not expect instances to restart. */
+/** Records that the requested group was reached, so that regrouping members later does not restart instances. */
 export function noteGroup(draft: Draft<Instance>, getMember: GetMember): void {
   const { spec, status } = draft;
   const { member, clusterGroup } = spec.placement ?? {};

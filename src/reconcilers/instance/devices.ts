@@ -9,7 +9,7 @@ export function findRootDisk(devices: Devices): InstanceDevice['disk'] {
   return [...devices.values()].find(({ type, disk }) => type === 'disk' && disk?.path === '/')?.disk;
 }
 
-/** Of two disks with one path, one would be hidden or ignored. */
+/** Returns an error message if two disks have the same path, because one of them would be hidden or ignored. */
 export function describePathTwice(devices: Devices): string | undefined {
   const names = new Map<string, string>();
   for (const [name, { disk: { path } = {} }] of devices) {
@@ -26,7 +26,7 @@ export function poolsOf(devices: Devices): readonly string[] {
   return unique([...devices.values()].map(({ type, disk }) => (type === 'disk' ? disk?.pool : undefined)));
 }
 
-/** By name, in the namespace of whoever has the devices. */
+/** Returns the volumes' names, which are in the namespace of the object that has the devices. */
 export function volumesOf(devices: Devices): readonly string[] {
   return unique([...devices.values()].map(({ type, disk }) => (type === 'disk' ? disk?.volume : undefined)));
 }
@@ -51,7 +51,10 @@ export function reservationsOf(devices: Devices): readonly Reservation[] {
   });
 }
 
-/** The MAC addresses of the NICs that set none. They are the instance's on every member, so no other may reserve one. */
+/**
+ * The derived MAC addresses of the NICs that set none. They are the same on every member, so no other instance may reserve
+ * one.
+ */
 export function defaultHwaddrsOf(uid: string, devices: Devices): readonly Reservation[] {
   return [...devices].flatMap(([name, { nic }]) =>
     nic === undefined || nic.hwaddr !== undefined

@@ -11,8 +11,8 @@ export interface FinalizerDeps {
 }
 
 /**
- * Put before the placement, and not while none can come: so that no host ever has an instance that could vanish from the API. The host's
- * agent takes it away when nothing is left; here only where no host can have anything.
+ * Adds the finalizer before placement, so that an instance on a host cannot vanish from the API, but only once placement is
+ * possible. The host's agent removes it after cleaning up; this step does so only if no host can have any data.
  */
 export const finalizer: Step<Instance, FinalizerDeps> = {
   run(draft, { hasMember, isResolvable }) {
@@ -28,7 +28,7 @@ export const finalizer: Step<Instance, FinalizerDeps> = {
 
 const recheckMs = 100;
 
-/** What the instance refers to may have come after the finalizer was thought about: first things first. */
+/** Delays placement until the finalizer is set: a missing reference may have appeared after the finalizer step ran. */
 export const held: Step<Draft<Instance>, unknown> = {
   run({ metadata, status }) {
     if (status.member !== undefined || metadata.finalizers?.includes(instanceFinalizer) === true)

@@ -34,7 +34,7 @@ export const move: Step<Draft<Instance>, MoveDeps> = {
   },
 };
 
-/** The last step: nothing else announces that the wait before a move is over, or that the target has room now. */
+/** The last step. Schedules a recheck, because no event signals that the delay is over or that the target has capacity. */
 export const retryMove: Step<Draft<Instance>, MoveDeps> = {
   run(draft, deps) {
     const { move: current } = draft.status;
@@ -58,10 +58,10 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
   }
   if (isHandedOver(current)) return;
   const { to, phase = 'Pending', reason } = current;
-  // Once all is copied the source has done its part: it starts nothing without asking.
+  // After the copy, only the target matters: the source has done its part, and starts nothing without checking first.
   const obstacle = phase === 'Copied' ? findTargetObstacle(draft, to, deps) : findObstacle(draft, to, deps);
   if (obstacle?.kind === 'outage' && reason === 'Requested') {
-    // The instance runs again, and what was copied is kept. A controller would rather choose another member.
+    // The instance runs again, and the copied data is kept. A controller's move fails instead, so it can choose another member.
     status.move = enterPhase('controller', current, 'Pending', obstacle.message);
   } else if (obstacle !== undefined)
     end(draft, current, { result: 'Failed', message: obstacle.message }, deps);

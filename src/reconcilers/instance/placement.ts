@@ -26,7 +26,7 @@ const unfinishedRecheckMs = 250;
 const strayRecheckMs = 5_000;
 const unreportedRecheckMs = 2_000;
 
-/** Chooses a member for an unplaced instance. Moving a placed one is another matter. */
+/** Chooses a member for an unplaced instance. Moving a placed instance is handled by the `move` step. */
 export const placement: Step<Draft<Instance>, PlacementDeps> = {
   condition: 'Placed',
   run(draft, deps) {
@@ -35,7 +35,7 @@ export const placement: Step<Draft<Instance>, PlacementDeps> = {
     delete status.placement;
     const holder = deps.findStray(keyOf(draft));
     if (holder !== undefined) return describeLost(holder);
-    // One that has been placed before is fenced by its epoch.
+    // An instance that has been placed before is fenced by its epoch.
     const unreported = status.epoch === undefined ? deps.listUnreported() : [];
     if (unreported.length > 0) return describeUnreported(unreported);
     // Otherwise the member that finishes first would get all instances of the same apply.
@@ -58,7 +58,7 @@ export const placement: Step<Draft<Instance>, PlacementDeps> = {
 
 function choose(draft: Instance, { findPlace, memberOfSnapshot }: PlacementDeps): Place {
   const { from, placement: target } = draft.spec;
-  // A copy is made where its snapshot is, unless the spec says where.
+  // A copy is placed on its snapshot's member, unless the spec has a placement.
   if (from?.kind !== 'Snapshot' || Object.keys(target ?? {}).length > 0)
     return findPlace(draft, { reason: 'new' });
   const member = memberOfSnapshot(from.name);
@@ -71,7 +71,9 @@ function choose(draft: Instance, { findPlace, memberOfSnapshot }: PlacementDeps)
   return findPlace(draft, { reason: 'new', member });
 }
 
-/** As after a recovery, when manifests bring back by name what still runs: a second one would begin without its data. */
+/**
+ * After a recovery, manifests may recreate an instance that still runs as a stray. A second one would start without its data.
+ */
 function describeLost(member: string): Outcome {
   const message =
     `member ${member} has a stray instance with this name: "muster stray adopt" replaces this ` +
@@ -86,15 +88,15 @@ function describeUnreported(members: readonly string[]): Outcome {
   return { kind: 'waiting', reason: 'MembersNotReported', message, recheckMs: unreportedRecheckMs };
 }
 
-/** The reasons of the decision, unless it has moved since. */
+/** Reports the placement, with the reasons for the decision unless the instance has moved since. */
 function placed({ status: { member, placement: decision } }: Draft<Instance>): Outcome {
   const passedOver = decision?.member === member ? decision?.passedOver : undefined;
   return { kind: 'settled', reason: 'Placed', message: describePlacement({ member, passedOver }) };
 }
 
 /**
- * `Ready` of an instance that no member has yet: what keeps it from being placed. From the placement on its
- * member says it.
+ * Returns `Ready` for an instance that has no member yet, with what blocks its placement. Afterwards its member reports
+ * `Ready`.
  */
 export function summarizeUnplaced(
   stored: Instance,

@@ -1,6 +1,6 @@
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 
-/** The pool that its root disk names, if a move there leads into a shared pool or out of one. */
+/** Returns the root disk's pool if moving the disk there enters or leaves a shared pool, and otherwise undefined. */
 export function findPoolChange(
   { status = {} }: Instance,
   pool: string | undefined,
@@ -11,7 +11,7 @@ export function findPoolChange(
     : pool;
 }
 
-/** With the instance going to that member, its copy in that pool becomes the disk, and the disk a spare. Part of the same write. */
+/** Makes the copy in `pool` the instance's disk, and its former shared disk a spare, in the write that assigns it to `to`. */
 export function exchangeDisks(status: InstanceStatus, to: string, pool: string | undefined): void {
   const { member = '', sharedPool, spareDisk } = status;
   status.sharedPool = spareDisk?.member === to && spareDisk.pool === pool ? pool : undefined;
@@ -19,7 +19,7 @@ export function exchangeDisks(status: InstanceStatus, to: string, pool: string |
   if (status.sharedPool !== undefined) delete status.standby;
 }
 
-/** Nobody will give up the claim of a member that is gone, or that on a copy which a healing has made the disk. */
+/** Drops `status.spareDisk` if its member is gone or healing has made that copy the disk: no member would release it then. */
 export function dropStaleClaim(status: InstanceStatus, hasMember: (name: string) => boolean): void {
   const { sharedPool, spareDisk } = status;
   if (spareDisk !== undefined && (!hasMember(spareDisk.member) || spareDisk.pool === sharedPool))

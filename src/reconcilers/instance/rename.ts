@@ -15,7 +15,7 @@ export interface TakeOverDeps {
 const recheckMs = 1_000;
 const mostNameLength = 253;
 
-/** An instance that takes over the disk of another one goes where that disk is, whatever its placement says. */
+/** Places an instance that takes over another one's disk on the member with that disk, regardless of its placement. */
 export const takeOver: Step<Draft<Instance>, TakeOverDeps> = {
   run({ metadata, spec: { renamedFrom }, status }, { getInstance }) {
     if (renamedFrom === undefined || status.imageDigest !== undefined) return settled;
@@ -42,10 +42,10 @@ export function planRename(former: Instance, heir: Instance | undefined): Rename
   const { renamedTo, imageDigest, move } = former.status ?? {};
   if (isDeleting(former.metadata)) return undefined;
   if (heir === undefined) return renamedTo === undefined ? undefined : 'revoke';
-  // Its member gives the disk back before it lets the heir go.
+  // The member returns the disk to the former instance before it lets the deletion of the new one finish.
   if (isDeleting(heir.metadata)) return undefined;
   if (renamedTo === undefined) {
-    // The former one runs on as long as the new one lacks something.
+    // The former instance keeps running until the new one is resolved.
     const isDue =
       isHeirOf(heir, former) &&
       isTrue(heir.status, 'Resolved') &&
@@ -53,7 +53,7 @@ export function planRename(former: Instance, heir: Instance | undefined): Rename
       move === undefined;
     return isDue ? 'promise' : undefined;
   }
-  // Its spec may have stopped saying so by now.
+  // Checks the status, because `spec.renamedFrom` may have been removed by now.
   if (
     renamedTo.uid === heir.metadata.uid &&
     heir.status?.renamedFrom !== undefined &&
@@ -64,8 +64,8 @@ export function planRename(former: Instance, heir: Instance | undefined): Rename
 }
 
 /**
- * The object for a snapshot that has gone to the heir with the disk; undefined when it was never taken. `used` are the names
- * of those that the heir has: `web.a` and `a` cannot both become `shop.a`.
+ * Returns the new object for a snapshot that has moved to the renamed instance with the disk, or undefined if it was never
+ * taken. `used` holds that instance's snapshot names: `web.a` and `a` cannot both become `shop.a`.
  */
 export function renameSnapshot(
   { apiVersion, kind, metadata, spec, status }: Snapshot,
@@ -87,7 +87,7 @@ export function renameSnapshot(
       of: { kind: 'Instance', name: heir },
       renamedFrom: spec.renamedFrom ?? { name, uid, takenAt },
       description: spec.description,
-      // One that is being deleted has come along all the same, and only an object can have it removed.
+      // A snapshot that is being deleted has moved with the disk too, and needs an object, already expired, to be removed.
       expiresAt: deletionTimestamp ?? spec.expiresAt,
     },
   };

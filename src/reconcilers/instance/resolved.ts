@@ -52,7 +52,7 @@ export interface Lookup<T extends KubernetesObject = KubernetesObject> {
 
 type Blocked = Extract<Outcome, { kind: 'blocked' }>;
 
-/** Everything that the instance names is there. What is missing is named, beside what there is. */
+/** Checks that all objects that the instance refers to exist. The message names a missing one and lists the available ones. */
 export const resolved: Step<Draft<Instance>, ResolvedDeps> = {
   condition: 'Resolved',
   run(draft, deps) {
@@ -70,7 +70,7 @@ export const resolved: Step<Draft<Instance>, ResolvedDeps> = {
   },
 };
 
-/** What the instance names and is not there, or not fit for it. */
+/** Returns the first reference of the instance that is missing or unsuitable. */
 export function findProblem(instance: Instance, deps: ResolvedDeps): Blocked | undefined {
   const expansion = expandInstance(instance, deps.profiles.get);
   return (
@@ -90,7 +90,7 @@ export function findProblem(instance: Instance, deps: ResolvedDeps): Blocked | u
 function checkImage(draft: Instance, { images, snapshots }: ResolvedDeps): Blocked | undefined {
   const { from, image: name } = draft.spec;
   if (draft.spec.renamedFrom !== undefined) return undefined;
-  // The image may be gone since; once it is made, so may the snapshot.
+  // A copy needs no image, which may be gone by now. Once the copy is placed, its snapshot may be gone too.
   if (from !== undefined) {
     return draft.status?.member === undefined && from.kind === 'Snapshot'
       ? firstMissing(draft, 'snapshot', [from.name], snapshots)
@@ -246,7 +246,7 @@ function given(name: string | undefined): readonly string[] {
   return name === undefined ? [] : [name];
 }
 
-/** What is missing or wrong is somebody's to bring or to change. */
+/** Always stalled: a user has to create the missing object or fix the spec. */
 function blocked(reason: string, message: string): Blocked {
   return { kind: 'blocked', reason, message, isStalled: true };
 }

@@ -12,8 +12,8 @@ export interface AddressHolders {
 }
 
 /**
- * The first address that the instance reserves and another has. Two that reserve the same are ranked by the same rule, so
- * that exactly one of them gets it whoever is looked at first.
+ * Returns the first address that the instance reserves but another one has. Instances that reserve the same address are
+ * ranked by one rule, so exactly one of them gets it, in whichever order they are reconciled.
  */
 export function findTakenAddress(
   instance: Instance,
@@ -52,8 +52,9 @@ function rankOf(instance: Instance, reservation: Reservation): string {
 }
 
 /**
- * The holder comes first, whatever else is wrong with it. A decision about an earlier spec says nothing about an address
- * that this one asks for. One that was refused comes last, or it would take the address whenever the holder's spec changes.
+ * Returns the instance's rank for an address; lower wins. The holder comes first, even if it has other problems. `Resolved`
+ * for an earlier spec does not vouch for a newly requested address. An instance that was refused comes last, because it would
+ * otherwise take the address whenever the holder's spec changes.
  */
 function standingOf(instance: Instance, { network, address }: Reservation): number {
   const { metadata, status } = instance;

@@ -7,13 +7,13 @@ import type { Draft } from '../draft.ts';
 
 export type GetMember = (name: string) => Member | undefined;
 
-/** Whether an instance still looks as its member left it, although nobody can tell whether that holds. */
+/** Whether the instance's status still shows its last reported state although its member is offline. */
 export function looksKnown({ status }: Instance, getMember: GetMember): boolean {
   if (status?.member === undefined || status.state === 'Unknown') return false;
   return isUnheard(getMember(status.member));
 }
 
-/** Only what would be relied on. The rest is the last that is known, such as its addresses, and of use to whoever looks for it. */
+/** Marks only the state, `Running` and `Ready` as unknown. The other last known values, such as addresses, remain useful. */
 export function reportUnknown(draft: Draft<Instance>, nowMs: number): void {
   const { metadata, status } = draft;
   status.state = 'Unknown';
@@ -21,7 +21,7 @@ export function reportUnknown(draft: Draft<Instance>, nowMs: number): void {
     reportCondition(metadata, status, type, describeUnknown(draft), nowMs);
 }
 
-/** `Ready` of one of which it is said, after a change: its member cannot look at that either. */
+/** Returns `Ready` for an instance whose state is Unknown, because its offline member cannot report on a spec change. */
 export function summarizeUnknown(instance: Instance, getMember: GetMember): ConditionText | undefined {
   const { member, state } = instance.status ?? {};
   if (member === undefined || state !== 'Unknown' || !isUnheard(getMember(member))) return undefined;

@@ -78,7 +78,7 @@ export function planInPlace(situation: Situation, stored: Rollout): RolloutStep 
   const busy = steps.filter(
     ({ replica, isQueued, activity }) => !isQueued && (activity !== undefined || !isAvailable(set, replica)),
   );
-  // Changing one that stays stopped interrupts nothing.
+  // Changing a replica that stays stopped interrupts nothing.
   const idle = queued.filter(
     (one) => isStopped(one) && isStopped(targets.get(one) ?? one) && !isAvailable(set, one),
   );
@@ -171,7 +171,7 @@ function followChange(situation: Situation, replica: Instance, record: ReplicaRe
     const isProven = hasLasted(readySince, settings.minReadyMs, nowMs);
     return {
       replica,
-      // The deadline keeps its start until then, or a replica that is ready only for moments would never fail.
+      // The deadline keeps running until the replica is proven, or one that is ready only briefly would never fail.
       record: { ...(isProven ? withoutTimes(record) : record), readySince },
       ...(!isProven && { activity: `${record.name} has not been ready for minReadySeconds yet` }),
     };

@@ -22,8 +22,8 @@ export function hasLasted(since: string | undefined, durationMs: number, nowMs: 
 }
 
 /**
- * Returns the candidates to interrupt now, given the number of other replicas that are unavailable. One that is down
- * anyway goes first: the change may be what fixes it.
+ * Returns the candidates to interrupt now, given the number of other replicas that are unavailable. A replica that is already
+ * down goes first, because the change may fix it.
  */
 export function chooseNext(
   { set, settings, plan, surgeCount }: Situation,
@@ -36,9 +36,9 @@ export function chooseNext(
     .slice(0, Math.max(slots, 0));
 }
 
-/** Undefined if there is none to wait for. */
+/** Returns the outcome for waiting on the busy replicas, or undefined if there are none. */
 export function waitFor(moment: Moment, busy: readonly Instance[]): Outcome | undefined {
-  // A stopped one needs a user, but only once the others are done.
+  // A stopped replica needs a user's action, so it is reported only once the others are done.
   const replica = busy.find(isMeantToServe) ?? busy[0];
   if (replica === undefined) return undefined;
   const { metadata, status } = replica;

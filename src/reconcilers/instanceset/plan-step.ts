@@ -103,7 +103,7 @@ function planScaling(
   };
 }
 
-/** A failure is never hidden, and the set is ready only when none of the three has anything left. */
+/** Never hides a failure, and settles only when the rollout, scaling and the other replicas have nothing left to wait for. */
 function chooseOutcome(
   { outcome, rollout }: RolloutStep,
   scaling: Outcome | undefined,

@@ -36,7 +36,7 @@ export function needsRestart(replica: Instance): boolean {
   return isCurrent && prepared?.reason === 'RestartNeeded' && isMeantToServe(replica);
 }
 
-/** Why it is not ready on its current spec. An instance stays `Ready` while it runs with its former one. */
+/** Returns why the replica is not ready on its current spec. `Ready` alone stays true while it runs with its former spec. */
 export function findObstacle(replica: Instance): string | undefined {
   const { status } = replica;
   const progress = classifyProgress(replica);

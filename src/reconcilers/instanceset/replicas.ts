@@ -11,7 +11,7 @@ export interface ReplicasDeps extends Surroundings {
   readonly write: (write: Write, signal: AbortSignal) => Promise<unknown>;
 }
 
-// One large set must not hold a worker for long; what was written brings its key back.
+// One large set must not hold a worker for long. The writes requeue the set, so the rest follows in later passes.
 const writesMax = 50;
 
 export const replicas: Step<Draft<InstanceSet>, ReplicasDeps> = {

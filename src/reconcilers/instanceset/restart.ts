@@ -48,7 +48,7 @@ export function planRestarts(situation: Situation): RolloutStep {
   const find = (replica: Instance): Operation | undefined => getOperation(build(replica).metadata.name);
   const candidates = new Set(plan.restart.filter((one) => find(one) === undefined));
   const underway = new Set(plan.restart.filter((one) => !candidates.has(one)));
-  // A stopped one is marked too, or it would be restarted after its next start.
+  // A stopped replica is marked too, or it would be restarted after its next start.
   const done = kept.filter(
     (one) =>
       isRestartDue(set.spec.restartedAt, one) &&

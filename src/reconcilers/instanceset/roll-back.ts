@@ -123,7 +123,7 @@ function followRevert(situation: Situation, rollout: Rollout, { replica, record 
       object: markChanged({ ...replica, spec }, undefined),
     });
   }
-  // One that was not ready before the change is not expected to be ready now.
+  // A replica that was not ready before the change is not expected to be ready now.
   const obstacle = record.wasReady === true || needsRestart(replica) ? findObstacle(replica) : undefined;
   if (obstacle === undefined) return { replica, record: trackDeadline(situation, record, false) };
   return wait(`${record.name} is not ready: ${obstacle}`, true, planNeededRestart(situation, replica));

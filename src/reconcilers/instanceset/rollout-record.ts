@@ -38,7 +38,7 @@ export function isChangedBy({ id }: Rollout, { metadata }: Instance): boolean {
   return metadata.annotations?.[rolloutAnnotation] === id;
 }
 
-/** Also starts a replica that has exited: its former spec may be why. */
+/** Also starts a replica that has exited, because its former spec may have caused the exit. */
 export function markChanged(replica: Instance, rollout: Rollout | undefined): Instance {
   return withAnnotations(replica, {
     [rolloutAnnotation]: rollout?.id,
@@ -61,7 +61,10 @@ export function recordReplica(set: InstanceSet, replica: Instance): ReplicaRecor
   };
 }
 
-/** The replica with its recorded spec and labels. What concerns its disk stays: a former value could erase that. */
+/**
+ * Returns the replica with its recorded spec and labels. Disk-related fields stay, because a former value could erase the
+ * disk.
+ */
 export function revertReplica(set: InstanceSet, replica: Instance, record: ReplicaRecord): Instance {
   const { from, renamedFrom, rebuild, restore, moveToPool, hold, live, image } = replica.spec;
   const fields: Record<string, unknown> = {

@@ -2,7 +2,7 @@ import type { Instance, InstanceDevice, InstanceSpec } from '../../api/generated
 import type { EvacuationMode } from '../../api/placement/evacuation.ts';
 import type { Devices } from '../instance/devices.ts';
 
-/** Why an instance is not moved without being asked; undefined when it may be. */
+/** Returns why an instance must not be moved automatically, or undefined if it may be. */
 export function findTie({ spec }: Instance, mode: EvacuationMode, devices: Devices): string | undefined {
   if (isStopMode(mode)) return `its evacuation mode is ${mode}`;
   const local = mode === 'auto' ? [...devices].find(([, device]) => !isPortable(device, spec)) : undefined;
@@ -13,7 +13,7 @@ export function isStopMode(mode: EvacuationMode | undefined): boolean {
   return mode === 'stop' || mode === 'force-stop' || mode === 'stateful-stop';
 }
 
-/** A directory, a port or a NIC of the same name on another member is not the same one. Whether a volume can go along, placement says. */
+/** A directory, port or host NIC of the same name on another member is a different one. Placement checks the volumes. */
 function isPortable({ type, disk }: InstanceDevice, spec: InstanceSpec): boolean {
   // Its state is in the VM's volume.
   if (type === 'tpm') return spec.type === 'virtual-machine';

@@ -24,7 +24,7 @@ export function mustKeepOff({ status }: Instance, member: Member): boolean {
   return member.spec.evacuated === true || (isEvicted && isCordoned(member));
 }
 
-/** How an instance leaves its member. What cannot move is stopped, so that an evacuation always ends. */
+/** Plans how an instance leaves its member. An instance that cannot move is stopped, so that an evacuation always ends. */
 export function planLeave(
   instance: Instance,
   member: Member,
@@ -50,7 +50,7 @@ export function planLeave(
   });
 }
 
-/** Placement would choose the same member again: one that has just failed is tried only if there is no other. */
+/** Chooses a target. One to which a move has just failed is used only as a last resort; placement alone would repeat it. */
 function findRefuge(
   instance: Instance,
   planned: Turn['planned'],
@@ -71,7 +71,10 @@ export function waitForTurn(instance: Instance): Entry {
   return { instance, action: 'Move', stage: 'waiting', message: 'waiting for its turn' };
 }
 
-/** Nobody waits for a move that may never end: it is deleted, it cannot start on its target, or the target that its spec names is offline. */
+/**
+ * Returns the instance's move, unless that may never end: the instance is being deleted, it cannot start on its target, or
+ * the target that its spec names is offline.
+ */
 export function findActiveMove({ metadata, status }: Instance): Move | undefined {
   if (metadata.deletionTimestamp !== undefined) return undefined;
   const { move, state = '' } = status ?? {};
@@ -90,7 +93,7 @@ export function beginMove(instance: Instance, home: string, move: Move): Entry {
   return { instance, action: 'Move', to: move.to, stage: 'due', change: { move, evacuation } };
 }
 
-/** Away from home it may have spent its attempts on the way back, which says nothing about other members. */
+/** Away from home, the limit doubles: attempts may have been spent on the return, which does not rule out other members. */
 function attemptsToLeave({ status }: Instance): number {
   return status?.evacuation?.from === status?.member ? attemptsMax : 2 * attemptsMax;
 }
@@ -120,7 +123,7 @@ function hold(instance: Instance, home: string, action: Hold, message: string): 
   };
 }
 
-/** One that is evacuated a second time keeps its first home. */
+/** Returns the new `status.evacuation`. An instance that is evacuated a second time keeps its first home. */
 function note(
   { status }: Instance,
   home: string,

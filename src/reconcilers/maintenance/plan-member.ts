@@ -13,10 +13,12 @@ import { sortByPriority } from '../../api/instance/boot-sequence.ts';
 import { findPredecessor } from './boot-turn.ts';
 import { findMovingPeer } from './find-moving-peer.ts';
 
-// They share the member's disk and network: with more, each would only be down for longer.
+// Moves share the member's disk and network, so more at once would only lengthen each instance's downtime.
 const movesAtOnce = 8;
 
-/** All that is left to do for a member: who leaves it, and who returns. Follows from the objects alone, so any leader can go on. */
+/**
+ * Plans which instances still have to leave a member or return to it. Depends only on the objects, so any leader can resume.
+ */
 export function planMember(
   member: Member,
   deps: MaintenanceDeps,
@@ -58,7 +60,7 @@ export function planMember(
   return decided;
 }
 
-/** A shutdown may take an hour. So there are as many turns again, one for each namespace that has none. */
+/** A shutdown may take an hour, so the limit is doubled for namespaces that have no move in progress, at one move each. */
 function isFullFor(
   { metadata: { namespace } }: Instance,
   moving: readonly Instance[],
@@ -74,24 +76,24 @@ function planInstance(
   deps: MaintenanceDeps,
   turn: Turn,
 ): Entry | undefined {
-  // Its home is restored while its host is evacuated, and the first of the two has decided.
+  // Skip an instance that is already planned: its home may be restored while its current member is evacuated.
   if (turn.planned.has(keyOf(instance)) || !isConcerned(instance, member)) return undefined;
   const move = findActiveMove(instance);
   if (move !== undefined && !isOverruled(move, instance, member)) return followMove(instance, move);
   const isHere = instance.status?.member === member.metadata.name;
   if (mustKeepOff(instance, member)) return isHere ? planLeave(instance, member, deps, turn) : undefined;
-  // One that has stayed is let go by `planRelease`.
+  // An instance that stayed on the member is released by `planRelease`.
   return isHere ? { instance, action: 'Start', stage: 'underWay' } : planReturn(instance, member, deps, turn);
 }
 
-/** Who has all instances stopped waits for no move away, whoever has asked for it. */
+/** Whether a stop mode overrides a move away from the member. It does so for every move, whatever its reason. */
 function isOverruled({ from }: Move, instance: Instance, member: Member): boolean {
   return (
     from === member.metadata.name && mustKeepOff(instance, member) && isStopMode(member.spec.evacuation?.mode)
   );
 }
 
-/** The evacuation has stopped it, and is done with it. */
+/** Whether a requested move takes away an instance that the evacuation has stopped and no longer handles. */
 function leavesByItself(instance: Instance): boolean {
   return isParked(instance) && findActiveMove(instance)?.reason === 'Requested';
 }

@@ -50,7 +50,7 @@ export function describeEntry({ instance, action, to, message }: Entry): MemberS
   };
 }
 
-/** What the decisions of one pass have used up, which the caches do not show yet. */
+/** Tracks what the decisions of one pass have used up, because the caches do not show that yet. */
 export class Round {
   /** Where instances are going, by their keys. */
   readonly planned = new Map<string, string>();
@@ -63,7 +63,7 @@ export class Round {
     this.#deps = deps;
   }
 
-  /** Takes one interruption from each budget of the instance; or from none, and answers the name of one that is spent. */
+  /** Takes one disruption from each of the instance's budgets. If one is exhausted, takes none and returns its name. */
   charge(instance: Instance): string | undefined {
     const { namespace = defaultNamespace } = instance.metadata;
     const budgets = this.#deps.budgetsIn(namespace).filter((budget) => isChargedTo(budget, instance));

@@ -35,14 +35,14 @@ interface Load {
   percent: number;
 }
 
-/** What an instance counts for that reserves nothing: a hundred of those are a load, too. */
+/** The load assumed for an instance that reserves nothing, because many such instances also load a member. */
 const nominal: Amounts = { cpus: 0.1, memoryBytes: 128 * 2 ** 20 };
-// What a move costs besides its disks that have a size: the restart, and those that have none.
+// The fixed cost of a move, which stands for the restart and for disks without a size.
 const nominalCopyBytes = 10 * 2 ** 30;
-// Each look goes through all members: where nothing can move, the search has to end.
+// Limits the search when nothing can move, because each candidate is checked against all members.
 const looksMax = 200;
 
-/** The moves of one round, from the fullest members first. Each narrows a difference, so rounds come to an end. */
+/** Plans one round of moves, from the most loaded members first. Each move narrows a difference, so the rounds converge. */
 export function planRebalance(deps: RebalanceDeps, round = new Round(deps)): readonly Entry[] {
   const loads = measureLoads(deps);
   const { maxMoves, minimumGainPercent, thresholdPercent } = deps.rebalancing();
@@ -52,7 +52,7 @@ export function planRebalance(deps: RebalanceDeps, round = new Round(deps)): rea
   const candidates = loads
     .filter(({ percent }) => percent - lowestPercent >= thresholdPercent)
     .flatMap((source) => listMovable(source, deps).map((instance) => ({ source, instance })))
-    // Hundreds that are too small to gain enough anywhere would use up the looks, in every round.
+    // Instances that are too small to gain enough anywhere would otherwise use up `looksMax` in every round.
     .filter(({ source, instance }) => {
       const reserved = deps.reservedBy(instance);
       return weigh(reserved, source.allocatable) + weigh(reserved, smallest) >= minimumGainPercent;
@@ -84,7 +84,7 @@ export function planRebalance(deps: RebalanceDeps, round = new Round(deps)): rea
   return entries;
 }
 
-/** Since when there has been something to move without a break, and whether that is long enough. */
+/** Returns since when a rebalancing plan has existed without interruption, and whether that is long enough to act. */
 export function evaluateHold(
   sinceMs: number | undefined,
   hasPlan: boolean,
@@ -96,7 +96,7 @@ export function evaluateHold(
   return nowMs - beganMs >= holdSeconds * 1_000 ? { isDue: true } : { isDue: false, sinceMs: beganMs };
 }
 
-/** For people: the fullest and the emptiest member. */
+/** Returns a message with the loads of the most and the least loaded member. */
 export function describeBalance(deps: RebalanceDeps): string {
   const [fullest, ...others] = measureLoads(deps);
   const emptiest = others.at(-1);
@@ -107,7 +107,7 @@ function describeLoads(source: Load, target: Load): string {
   return `${source.name} has a load of ${Math.round(source.percent)}%, ${target.name} of ${Math.round(target.percent)}%`;
 }
 
-/** The fullest first. */
+/** Returns the members' loads, highest first. */
 function measureLoads({
   listMembers,
   allocatableOf,
@@ -135,7 +135,7 @@ function weigh({ cpus, memoryBytes }: Amounts, of: Amounts): number {
   return 50 * ((cpus || nominal.cpus) / of.cpus + (memoryBytes || nominal.memoryBytes) / of.memoryBytes);
 }
 
-/** First those that take away the most load for what has to be copied. */
+/** Returns the movable instances, starting with those that shed the most load per byte copied. */
 function listMovable({ name, allocatable }: Load, deps: RebalanceDeps): readonly Instance[] {
   const restedMs = deps.nowMs() - deps.rebalancing().cooldownSeconds * 1_000;
   return deps
@@ -155,7 +155,7 @@ function listMovable({ name, allocatable }: Load, deps: RebalanceDeps): readonly
     .map(({ instance }) => instance);
 }
 
-/** A machine that asks to move live is not restarted for the sake of balance. */
+/** A VM that asks for live migration is never restarted for rebalancing. */
 function canMove(instance: Instance, { devicesOf, listShared, modeOf, movesLive }: RebalanceDeps): boolean {
   const [mode, devices] = [modeOf(instance), devicesOf(instance)];
   if (findTie(instance, mode, devices) !== undefined) return false;
@@ -179,7 +179,7 @@ function findTarget(
     const before = source.percent - target.percent;
     const gain =
       before - Math.abs(before - weigh(reserved, source.allocatable) - weigh(reserved, target.allocatable));
-    // A move that only swaps two loads may seem to gain a rounding error.
+    // The lower bound keeps a move that only swaps two loads from passing on a rounding error.
     return before >= thresholdPercent && gain >= Math.max(minimumGainPercent, 1e-6);
   });
   if (worthwhile.length === 0) return undefined;

@@ -9,7 +9,7 @@ import { isStopMode } from './find-tie.ts';
 import { beginMove, findGivenUp, mustKeepOff, waitForTurn, findActiveMove } from './leave.ts';
 import type { Entry, MaintenanceDeps, Turn } from './plan.ts';
 
-/** How an instance that is elsewhere comes back to its restored member. */
+/** Plans the return of an evacuated instance to its restored member. */
 export function planReturn(
   instance: Instance,
   home: Member,
@@ -21,7 +21,7 @@ export function planReturn(
   const hindrance = findGivenUp(instance) ?? findHindrance(instance, home, deps);
   if (hindrance !== undefined) return stay(hindrance);
   if (isFull) return { ...waitForTurn(instance), to: name };
-  // As in an evacuation, those of its group that it leaves behind do not hold it back: they follow.
+  // As in an evacuation, peers of its placement group that are still elsewhere do not block the move, because they follow.
   const where = instance.spec.placement?.member === name ? { member: name } : { among: [name] };
   const place = deps.findPlace(instance, { reason: 'evacuation', planned, ...where });
   if (place.kind === 'none') return stay(place.message);
@@ -44,7 +44,7 @@ function findHindrance(
   return unavailable && `member ${home.metadata.name} ${unavailable}`;
 }
 
-/** Takes back what an evacuation has written and no longer holds; undefined when there is nothing of the kind. */
+/** Returns the status change that clears an evacuation's obsolete move or record, or undefined if there is none. */
 export function planRelease(
   instance: Instance,
   { getMember }: Pick<MaintenanceDeps, 'getMember'>,
@@ -60,14 +60,14 @@ export function planRelease(
   );
 }
 
-/** By a restore, or by somebody who cannot wait for the copy and has all instances stopped instead. */
+/** Whether an evacuation move was cancelled, by a restore or by a switch to a mode that stops all instances. */
 function isCalledOff(instance: Instance, host: Member): boolean {
   const move = instance.status?.move;
   if (move?.reason !== 'Evacuation' || isHandedOver(move)) return false;
   return !mustKeepOff(instance, host) || isStopMode(host.spec.evacuation?.mode);
 }
 
-/** It is at home and its member has taken it up again; or it has no home to return to. */
+/** Whether the evacuation is over: the instance is at home and its member has resumed it, or it has no home to return to. */
 function isOver(instance: Instance, home: Member | undefined): boolean {
   const { spec, status } = instance;
   if (home === undefined) return true;
@@ -78,7 +78,7 @@ function isOver(instance: Instance, home: Member | undefined): boolean {
   return (member ?? clusterGroup) !== undefined && !isRequested(instance, name, () => home);
 }
 
-/** Ends a hold. An eviction that has ended must not come alive with the next cordon. */
+/** Ends a hold and drops finished evictions, which the next cordon would otherwise reactivate. */
 function trimNote(
   instance: Instance,
   { from, evictedFrom = [] }: InstanceStatusEvacuation,

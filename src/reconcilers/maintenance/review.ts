@@ -26,7 +26,7 @@ interface Plan extends Pick<MaintenanceReviewStatus, 'obstacles' | 'quorumProble
 const shownMax = 1_000;
 const keptMs = 600_000;
 
-/** For clients that went away without deleting theirs. */
+/** Deletes reviews that their clients left behind. */
 export const expiry: Step<MaintenanceReview, Pick<ReviewDeps, 'nowMs' | 'remove'>> = {
   async run({ metadata: { creationTimestamp = '' } }, { nowMs, remove }, signal) {
     if (nowMs() - Date.parse(creationTimestamp) > keptMs) await remove(signal);
@@ -34,7 +34,7 @@ export const expiry: Step<MaintenanceReview, Pick<ReviewDeps, 'nowMs' | 'remove'
   },
 };
 
-/** Answers with the plan that the controllers would make. Once: a plan is of one moment. */
+/** Reports the plan that the controllers would make. It is computed once, because it describes one point in time. */
 export const answer: Step<Draft<MaintenanceReview>, ReviewDeps> = {
   condition: readyCondition,
   isBookkeeping: true,

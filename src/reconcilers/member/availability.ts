@@ -2,12 +2,12 @@ import { isTrue } from '../../api/conditions.ts';
 import { memberSettings } from '../../api/defaults.ts';
 import type { Member } from '../../api/generated/member.ts';
 
-/** Heard of within the offline threshold, evacuated or not. */
+/** Whether the member has sent a heartbeat within the offline threshold. An evacuated member can be online. */
 export function isOnline({ status }: Member): boolean {
   return isTrue(status, 'Online');
 }
 
-/** Why nothing new may be put on the member; undefined when it may. Completes "member a …". */
+/** Returns why nothing new may be placed on the member, or undefined. The text completes "member a …". */
 export function unavailability(member: Member): string | undefined {
   if (member.metadata.deletionTimestamp !== undefined) return 'is being removed';
   if (memberSettings(member.spec).evacuated) return 'is evacuated';

@@ -15,7 +15,7 @@ export interface DatabaseNodeView {
   readonly isLeader: boolean;
 }
 
-/** Shows the roles that the database gives beside those that people gave. */
+/** Reports the member's Raft roles together with the roles in its spec. */
 export const databaseRole: Step<Draft<Member>, DatabaseRoleDeps> = {
   run(draft, { nodeOf }) {
     const node = nodeOf(draft.metadata.name);

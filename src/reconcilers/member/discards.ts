@@ -4,8 +4,8 @@ import { straysOf } from '../../api/healing/strays.ts';
 import { settled, type Step } from '../step.ts';
 
 /**
- * Takes back the request to discard a stray as soon as its host has none of it. The same instance may be adopted, and be
- * lost again some day: then nobody has said that its disk may go.
+ * Removes a discard request as soon as the host no longer has the stray. The same instance may be adopted and become a stray
+ * again later, and the old request must not delete its disk then.
  */
 export const discards: Step<Member, unknown> = {
   run({ metadata, status }) {

@@ -7,10 +7,10 @@ export interface EvacuationDeps {
   readonly planOf: (member: Member) => readonly Entry[];
 }
 
-// Every member follows every Member.
+// Keeps the object small, because every member watches every Member.
 const shownMax = 50;
 
-/** Says what is left of an evacuation or a restore. The maintenance controller does it. */
+/** Reports what is left of an evacuation or a restore. The maintenance controller does the work. */
 export const evacuationProgress: Step<Draft<Member>, EvacuationDeps> = {
   run(draft, { planOf }) {
     const left = planOf(draft)
@@ -27,7 +27,7 @@ interface Standing {
   readonly message: string;
 }
 
-/** `Evacuated` is a promise that the host can be switched off. Undefined for a member without maintenance. */
+/** Returns the maintenance state, or undefined if there is none. `Evacuated` guarantees that the host can be switched off. */
 export function describeMaintenance(member: Draft<Member>, isReachable: boolean): Standing | undefined {
   const { spec, status } = member;
   const isBusy = status.evacuation !== undefined;

@@ -11,7 +11,7 @@ export interface JoinedDeps {
 
 const lookAgainMs = 1_000;
 
-/** A Member that somebody has applied is a request: it gets the token with which its host comes in. */
+/** A Member that a user has created is a request to join, so this step issues the token for its host. */
 export const joined: Step<Draft<Member>, JoinedDeps> = {
   condition: 'Joined',
   isBookkeeping: true,

@@ -22,7 +22,7 @@ export interface Silence {
   readonly isHeard: boolean;
 }
 
-/** Judges liveness, which the leader only has in memory: nothing is written while nothing changes. */
+/** Derives a member's state from its heartbeats. The leader keeps those in memory, so only a change causes a write. */
 export const online: Step<Draft<Member>, OnlineDeps> = {
   condition: 'Online',
   run(draft, { nowMs, offlineThresholdMs, silenceOf, clusterLevel }) {
@@ -49,22 +49,24 @@ export const online: Step<Draft<Member>, OnlineDeps> = {
   },
 };
 
-/** A new leader has not heard anybody yet: until the threshold has passed, what its predecessor knew holds. */
+/** A new leader has received no heartbeats yet, so the status from its predecessor holds until the threshold has passed. */
 function evaluate({ status }: Draft<Member>, { ms, isHeard }: Silence, thresholdMs: number): boolean {
   if (ms >= thresholdMs) return false;
   return isHeard || isTrue(status, 'Online');
 }
 
-/** Names the moment and not the duration, which would make every look a change. */
+/** Gives the time of the last heartbeat rather than its age, which would change the status in every pass. */
 function offlineMessage({ isHeard }: Silence, { status }: Draft<Member>, lastHeard: string): string {
   const known = findCondition(status, 'Online');
   if (known?.status === 'False') return known.message;
   if (isHeard) return `No heartbeat since ${lastHeard}`;
-  // It fell silent with the leader before this one, or was that leader.
+  // Its heartbeats stopped under the previous leader, or it was that leader.
   return known === undefined ? 'No heartbeat yet' : `No heartbeat since ${lastHeard} or earlier`;
 }
 
-/** A member that cannot work with the others keeps its instances running, and gets no new ones. */
+/**
+ * Returns why the member's feature levels do not fit the cluster's. Such a member keeps its instances, but gets no new ones.
+ */
 function levelProblem({ status }: Draft<Member>, clusterLevel: number | undefined): string | undefined {
   const { newest, oldest } = status.featureLevels ?? {};
   if (clusterLevel === undefined || newest === undefined || oldest === undefined) return undefined;
@@ -77,7 +79,7 @@ function enter(
   message: string,
   since: string,
 ): void {
-  // Of one that is to leave, `removal` says what keeps it.
+  // For a member that is being deleted, `removal` sets the state and the message.
   if (isDeleting(metadata) || status.state === state) return;
   status.state = state;
   status.message = message;
@@ -89,7 +91,7 @@ function outcome(reachable: boolean, message: string): Outcome {
   return { kind: 'settled', status: 'False', reason: 'NoHeartbeat', message };
 }
 
-/** `Ready` of a member: it is in the cluster and as its spec wants it, out of service included. */
+/** Returns a member's `Ready`, which is true if the member is in the state that its spec asks for: Online or Evacuated. */
 export function summarizeMember(
   _stored: Member,
   { status }: Member,

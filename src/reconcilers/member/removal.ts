@@ -12,7 +12,7 @@ export interface MemberFinalizerDeps {
   readonly isInDatabase: (member: string) => boolean | undefined;
 }
 
-/** A deleted Member stays until it is out of the database, so that nobody counts on a vote that is gone. */
+/** Keeps a deleted Member until it has left the database, so that nothing relies on a vote that is gone. */
 export const memberFinalizerStep: Step<Member, MemberFinalizerDeps> = {
   run({ metadata }, { isInDatabase }) {
     if (!isDeleting(metadata)) addFinalizer(metadata, memberFinalizer);
@@ -55,21 +55,20 @@ export interface RemovalManner {
 }
 
 const namedAtMost = 5;
-// Who has a vote and who is online changes without a change of the Member.
+// The voters and their online state can change without any change to this Member.
 const votesRecheckMs = 1_000;
-// Well below what the API answers to members and controllers at a time: it would refuse the same ones each time.
+// Well below the API's concurrency limit for members and controllers, which would reject the same requests in every pass.
 const deletedAtOnce = 50;
 
 /**
- * Lets a deleted Member leave the cluster, but not with something that nobody else has, unless somebody has said
- * that it is lost. Its instances are then deleted and not placed again: they would come back empty, and the host
- * may still be running them.
+ * Removes a deleted Member from the cluster. Data that only this member has blocks the removal, unless an operator has forced
+ * it. Its instances are then deleted, not placed again: they would come back empty, and the host may still run them.
  */
 export const removal: Step<Draft<Member>, RemovalDeps> = {
   condition: 'Removed',
   async run(draft, deps, signal) {
     const { metadata, status } = draft;
-    // Whether it is online is still told by the condition of that name.
+    // The `Online` condition still reports whether it is online.
     status.state = 'Leaving';
     if (metadata.deletionTimestamp !== undefined) status.since = metadata.deletionTimestamp;
     const outcome = await letGo(draft, deps, signal);
@@ -82,7 +81,7 @@ async function letGo({ metadata }: Member, deps: RemovalDeps, signal: AbortSigna
   const { name, annotations } = metadata;
   const isCompromised = annotations?.[compromisedAnnotation] === 'true';
   const isForced = isGivenUp(metadata);
-  // First: whoever is refused must not have lost anything by asking.
+  // Checked first, so that a refused removal has deleted nothing.
   const refusal = evaluateVotes(name, deps) ?? (isForced ? undefined : findDrainObstacle(name, deps));
   if (refusal !== undefined) return refusal;
   if (isForced) await deleteAll(deps.instancesOn(name), deps, signal);
@@ -94,7 +93,7 @@ async function letGo({ metadata }: Member, deps: RemovalDeps, signal: AbortSigna
   return { kind: 'settled', status: 'False', reason: 'Leaving', message: 'it is leaving the cluster' };
 }
 
-/** Why not even force takes it out now. */
+/** Returns why the member cannot be removed now even with force, or undefined. */
 export function evaluateVotes(name: string, deps: RemovalFacts): Outcome | undefined {
   if (deps.countMembers() === 1) return blocked('LastMember', 'it is the only member of the cluster');
   const voters = deps.countOtherVoters(name);
@@ -111,7 +110,7 @@ export function findDrainObstacle(name: string, deps: RemovalDeps): Outcome | un
   return obstacle ?? (lack === undefined ? undefined : blocked('HasCeph', lack));
 }
 
-/** What only it has. */
+/** Returns an obstacle for each kind of data that only this member has. */
 export function listObstacles(name: string, deps: RemovalFacts): readonly Outcome[] {
   const all = [
     ['HasInstances', 'it will leave when its instances are gone:', deps.instancesOn(name)],

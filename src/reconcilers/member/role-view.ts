@@ -75,14 +75,14 @@ export function createRoleView(holders: readonly RoleHolder[], targets: RoleTarg
   };
 }
 
-/** An even number of voters survives no more losses than the odd number below it. */
+/** Returns an odd number, because an even number of voters tolerates no more failures than the odd number below it. */
 function voterTarget(size: number, maxVoters: number): number {
   if (size < 3) return 1;
   const most = Math.min(size, maxVoters);
   return most % 2 === 0 ? most - 1 : most;
 }
 
-/** New failure domains first, then who replicates already, then by name. */
+/** Sorts candidates: uncovered failure domains first, then members that already replicate, then by name. */
 function rank(candidates: readonly RoleHolder[], holders: readonly RoleHolder[]): readonly RoleHolder[] {
   const covered = domainsOf(holders);
   const isCovered = ({ failureDomain }: RoleHolder): number => Number(covered.has(failureDomain));
@@ -102,6 +102,6 @@ export function quorumOf(count: number): number {
 }
 
 export function isOnline(holder: RoleHolder): boolean {
-  // Who decides this leads, and so is there, whatever the last heartbeat says.
+  // This code runs on the leader, so the leader is online regardless of its last heartbeat.
   return holder.isOnline || holder.isLeader;
 }

@@ -23,8 +23,8 @@ export type RoleChange =
 type Rule = (view: RoleView) => RoleChange | undefined;
 
 /**
- * What is wrong first, and one change at a time: the world after it is looked at again. Promotions come before
- * demotions, so that the number of voters never falls below what was there on the way to something better.
+ * The rules in order of priority. Only one change is made at a time, and then the state is evaluated again. Promotions come
+ * before demotions, so that the number of voters never dips during a transition.
  */
 const rules: readonly Rule[] = [
   replaceEvacuatedVoter,
@@ -43,9 +43,9 @@ const rules: readonly Rule[] = [
 ];
 
 /**
- * The next change of database roles, if any. One voter for one or two members, then as many as wanted, always
- * an odd number; then stand-bys; the rest are spares. The decision depends on its arguments only, not on their
- * order, and repeating it until there is none always ends.
+ * Returns the next change of database roles, if any. The goal is one voter for one or two members, and otherwise an odd
+ * number up to the target; then stand-bys; the rest are spares. The result depends only on the arguments, not on the members'
+ * order, and applying it repeatedly always terminates.
  */
 export function nextRoleChange(holders: readonly RoleHolder[], targets: RoleTargets): RoleChange {
   const view = createRoleView(holders, targets);
@@ -73,7 +73,7 @@ function replaceEvacuatedStandby(view: RoleView): RoleChange | undefined {
   return assign(standbyCandidates[0], 'stand-by', 'a stand-by is evacuated');
 }
 
-/** The surplus that this makes is taken from the domain with the most voters. */
+/** Adds a voter in an uncovered failure domain. A later rule demotes one in the domain with the most voters. */
 function spreadVoters({ onlineVoters, voterCandidates, voterTarget }: RoleView): RoleChange | undefined {
   const covered = domainsOf(onlineVoters);
   if (covered.size >= onlineVoters.length || onlineVoters.length < voterTarget) return undefined;
@@ -83,7 +83,7 @@ function spreadVoters({ onlineVoters, voterCandidates, voterTarget }: RoleView):
 
 function addVoter({ voters, onlineVoters, voterTarget, voterCandidates }: RoleView): RoleChange | undefined {
   if (onlineVoters.length >= voterTarget) return undefined;
-  // From an odd number of healthy voters on, only two more make the cluster survive one more loss.
+  // With an odd number of healthy voters, it takes two more to tolerate one more failure.
   const isStepUp = voters.length === onlineVoters.length && onlineVoters.length % 2 === 1;
   if (isStepUp && voterCandidates.length < 2) return undefined;
   const because = `${onlineVoters.length} of ${voterTarget} voters are online`;
@@ -107,13 +107,13 @@ function moveLeadership({ leader, onlineVoters, isEligible }: RoleView): RoleCha
 }
 
 /**
- * A voter that stops hands its vote on, and keeps it when nobody can take it: it will be back. It becomes a stand-by
- * where one is wanted, so that a restart costs two changes, and none of them copies the database.
+ * A voter that is stopping hands over its vote, or keeps it if there is no replacement, since it will return. It becomes a
+ * stand-by if one is needed, so that a restart costs two role changes and neither copies the database.
  */
 function dropLeavingVoter(view: RoleView): RoleChange | undefined {
   const { voters, onlineVoters, voterTarget, onlineStandbys, standbyTarget, isEligible } = view;
   if (onlineVoters.length < voterTarget) return undefined;
-  // The next leader takes the vote of this one.
+  // A stopping leader is demoted by the next leader.
   const leaving = voters.find((voter) => voter.isLeaving && !voter.isLeader && isOnline(voter));
   if (leaving === undefined) return undefined;
   const hasCapacity = onlineStandbys.length < standbyTarget && isEligible(leaving);
@@ -121,8 +121,8 @@ function dropLeavingVoter(view: RoleView): RoleChange | undefined {
 }
 
 /**
- * A lost voter goes once it has been replaced, or when so many are lost that a smaller quorum survives more.
- * It stays otherwise: it may come back, and would then be missed.
+ * Demotes an offline voter once it has been replaced, or when so many are offline that a smaller quorum tolerates more
+ * failures. Otherwise it keeps its vote, which is useful if it returns.
  */
 function dropOfflineVoter({
   voters,
@@ -130,7 +130,7 @@ function dropOfflineVoter({
   voterTarget,
   isControlPlaneActive,
 }: RoleView): RoleChange | undefined {
-  // All members of a cluster may be told to stop at once: then nobody is better off without the others.
+  // Stopping voters count as present: if all members stop at once, demoting some of them gains nothing.
   const present = voters.filter(isOnline);
   const offline = voters.filter((voter) => !present.includes(voter));
   const isReplaced = onlineVoters.length >= voterTarget;
@@ -144,7 +144,7 @@ function dropSurplusVoter(view: RoleView): RoleChange | undefined {
   const { onlineVoters, voterTarget } = view;
   if (onlineVoters.length <= voterTarget) return undefined;
   const [first] = onlineVoters.filter(mayLoseVote(view)).toSorted(demotionOrder(view, onlineVoters));
-  // A stand-by on its way out: dqlite stops replicating to a voter only by that step.
+  // Demoted to stand-by first, because dqlite stops replicating to a voter only by way of that role.
   return assign(first, 'stand-by', `${onlineVoters.length} voters are online, the target is ${voterTarget}`);
 }
 
@@ -157,7 +157,7 @@ function dropEvacuatedVoter(view: RoleView): RoleChange | undefined {
 
 function addStandby(view: RoleView): RoleChange | undefined {
   const { voters, onlineVoters, voterTarget, onlineStandbys, standbyTarget, standbyCandidates } = view;
-  // A leader that stops gets that place from the next one.
+  // Reserve a stand-by slot for a stopping leader, which the next leader will demote.
   const isTaken = ({ isLeaving, isLeader }: RoleHolder): boolean => isLeaving && isLeader;
   const taken = onlineVoters.length >= voterTarget ? voters.filter(isTaken).length : 0;
   if (onlineStandbys.length + taken >= standbyTarget) return undefined;
@@ -191,7 +191,7 @@ function mayLoseVote({ voters, onlineVoters, leader }: RoleView): (voter: RoleHo
   };
 }
 
-/** Evacuated first, then those outside an active control plane, then from the domain that has the most. */
+/** Demotes evacuated members first, then those outside an active control plane, then those in the most crowded domain. */
 function demotionOrder({ isControlPlaneActive }: RoleView, holders: readonly RoleHolder[]) {
   const crowd = ({ failureDomain }: RoleHolder): number =>
     holders.filter((other) => other.failureDomain === failureDomain).length;

@@ -36,7 +36,7 @@ export function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void
     ...(sharedVolumes.length > 0 ? { sharedVolumes } : {}),
     from: status.member,
     pool,
-    // A copy that was complete before the instance ran again is not complete now.
+    // A new attempt ID, because a copy that was complete before the instance ran again is outdated now.
     attempt: metadata.resourceVersion,
     startedAt: asked.startedAt ?? formatTimestamp(nowMs()),
   };
@@ -52,7 +52,7 @@ export function beginAgain(draft: Draft<Instance>, current: Move, deps: MoveDeps
   else end(draft, current, { result: 'Failed', message }, deps);
 }
 
-/** A volume was attached or detached on the way, or another pool was named. */
+/** Whether a volume was attached or detached during the move, or the target pool changed. */
 export function hasOtherDisks(
   draft: Instance,
   { volumes = [], sharedVolumes = [], pool }: Move,
@@ -68,7 +68,7 @@ function namesOf(volumes: readonly StorageVolume[]): string[] {
   return volumes.map(({ metadata }) => metadata.name);
 }
 
-/** An evacuation stops what does not move: a restart is the shorter outage. */
+/** An evacuation or a restore falls back to a cold move: it would otherwise stop the instance, which is the longer outage. */
 function needsRestart({ cold, reason }: Move, burden: string | undefined): boolean {
   return cold === true || (burden !== undefined && (reason === 'Evacuation' || reason === 'Restore'));
 }

@@ -6,7 +6,7 @@ import { findDesiredMember, noteGroup } from '../instance/desired-member.ts';
 import type { MoveDeps } from './move-deps.ts';
 import { findTarget, retryMs } from './obstacles.ts';
 
-/** Lets the condition of the placement also say where the instance is going, or why it is not. */
+/** Extends the placement step so that its condition also reports where the instance is moving, or why it cannot move. */
 export function withMove<Deps>(
   placement: Step<Draft<Instance>, Deps>,
 ): Step<Draft<Instance>, Deps & MoveDeps> {
@@ -14,7 +14,7 @@ export function withMove<Deps>(
     ...placement,
     async run(draft, deps, signal) {
       const outcome = await placement.run(draft, deps, signal);
-      // It may have got its first member in this very pass.
+      // The instance may have been placed in this same pass.
       noteGroup(draft, deps.getMember);
       return describeMove(draft, deps) ?? outcome;
     },

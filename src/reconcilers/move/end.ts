@@ -25,10 +25,10 @@ export function findEnding(draft: Draft<Instance>, current: Move, deps: MoveDeps
     : undefined;
 }
 
-/** The source made both conditions false when it stopped the instance, so a true one is the word of the target. */
+/** The source set `Running` and `Ready` to false when it stopped the instance, so a true value comes from the target. */
 function findArrival(draft: Draft<Instance>, deps: MoveDeps): Ending | undefined {
   const { status } = draft;
-  // The move is all that tells its volumes to follow.
+  // The move must stay until its volumes have followed, because only `status.move` reassigns them.
   if (status.move?.volumes?.some(({ name }) => carries(status.move, deps.getVolume(name))) === true)
     return undefined;
   // An evacuated source must not be switched off before it has released the disks.
@@ -36,17 +36,17 @@ function findArrival(draft: Draft<Instance>, deps: MoveDeps): Ending | undefined
   if (isTrue(status, 'Running') || isTrue(status, 'Ready'))
     return isArriving ? undefined : { result: 'Moved' };
   if (findGraceMs(draft, deps) > 0) return undefined;
-  // One that cannot start there has to be able to move on, or back.
+  // An instance that cannot start on the target must be able to move on, or back.
   const next = isRequested(draft, status.member ?? '', deps.getMember) ? undefined : findTarget(draft, deps);
   if (typeof next !== 'string') return undefined;
   return { result: 'Failed', message: `it was redirected to ${next} before it had started` };
 }
 
-/** What is left of the target's time to start it. Sent on without a start, it leaves a stray on its source. */
+/** Returns how much longer the target has to start the instance. Moving it on before a start leaves a stray on the source. */
 export function findGraceMs({ status }: Draft<Instance>, { nowMs }: MoveDeps): number {
   const { handedOverAt } = status.move ?? {};
   if (handedOverAt === undefined) return 0;
-  // The clock of the leader before may have been hours ahead.
+  // The previous leader's clock may have been hours ahead.
   return Math.max(0, startGraceMs - Math.abs(nowMs() - Date.parse(handedOverAt)));
 }
 

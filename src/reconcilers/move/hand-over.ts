@@ -9,7 +9,7 @@ import type { MoveDeps } from './move-deps.ts';
 
 export function handOver({ status }: Draft<Instance>, current: Move, deps: MoveDeps): void {
   const { to } = current;
-  // Its source has never said that it stopped: see `findArrival`.
+  // In a live move the source never reports a stop, so the conditions that `findArrival` reads are reset here.
   if (current.live === true)
     status.conditions = status.conditions?.map((known) =>
       ['Ready', 'Running'].includes(known.type)
@@ -22,7 +22,7 @@ export function handOver({ status }: Draft<Instance>, current: Move, deps: MoveD
           }
         : known,
     );
-  // A healing has used that copy up. Seen from the target it would look like one to fall back on.
+  // Healing has consumed that standby copy. After the move it would look like a valid copy on another member.
   if (locateCopy(status.standby)?.member === status.member) delete status.standby;
   if (current.pool !== undefined) exchangeDisks(status, to, current.pool);
   status.member = to;

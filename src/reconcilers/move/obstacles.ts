@@ -11,15 +11,15 @@ import { findDesiredMember, isRequested } from '../instance/desired-member.ts';
 import type { MoveDeps } from './move-deps.ts';
 
 interface Obstacle {
-  /** An `outage` of a member passes by itself, `unavailable` by its operator; `unfit` is the business of the instance's owner. */
+  /** An `outage` of a member ends by itself, `unavailable` needs an operator, and `unfit` needs the instance's owner. */
   readonly kind: 'outage' | 'unavailable' | 'unfit';
   readonly message: string;
 }
 
-// Each try may stop the instance.
+// Long, because each attempt may stop the instance.
 export const retryMs = 5 * 60_000;
 
-/** A change of the spec may have removed the cause, so it ends the wait. */
+/** Returns the time until a failed move may be retried. A spec change ends the wait, because it may have removed the cause. */
 export function findRetryMs(draft: Draft<Instance>, { getMember, nowMs }: MoveDeps): number {
   const { lastMove } = draft.status;
   if (
@@ -31,12 +31,12 @@ export function findRetryMs(draft: Draft<Instance>, { getMember, nowMs }: MoveDe
   return Math.max(0, Date.parse(lastMove.endedAt) + retryMs - nowMs());
 }
 
-/** The member that the spec sends it to, or what is in the way; undefined when it is where it should be. */
+/** Returns the member to which the spec sends the instance, or the obstacle. Undefined if no move is needed. */
 export function findTarget(draft: Draft<Instance>, deps: MoveDeps): Obstacle | string | undefined {
   const desired = findDesiredMember(draft);
   if (desired === undefined) return undefined;
   const { member = '', lastMove } = draft.status;
-  // Its owner has had a try, and could name one target after the other.
+  // One attempt has been made. The owner could otherwise block the evacuation by naming one target after another.
   if (lastMove?.from === member && isAwaited(draft, deps))
     return { kind: 'unavailable', message: `the evacuation of member ${member} takes precedence` };
   if (!desired.startsWith('@')) return findObstacle(draft, desired, deps) ?? desired;
@@ -62,7 +62,10 @@ export function findObstacle(draft: Draft<Instance>, to: string, deps: MoveDeps)
   };
 }
 
-/** A guest can make a live move last for hours, and its owner can ask for the next. */
+/**
+ * Whether a live move would delay an evacuation in a stop mode. A guest can drag one out for hours, and its owner can repeat
+ * it.
+ */
 function holdsUpStop(draft: Draft<Instance>, { getMember, movesLive }: MoveDeps): boolean {
   const { member = '', move: current, state } = draft.status;
   const { evacuated, evacuation } = getMember(member)?.spec ?? {};
@@ -84,12 +87,12 @@ export function findTargetObstacle(
   return kind === 'found' ? undefined : { kind: awaitsNetwork(draft, name) ? 'outage' : 'unfit', message };
 }
 
-/** Whatever else keeps a member from taking instances passes, as the quarantine after a healing does. */
+/** Whether the member is evacuated or being removed. Other causes, such as the quarantine after a healing, are temporary. */
 function isTakenOut(member: Member): boolean {
   return !isUnheard(member) && (isDeleting(member.metadata) || member.spec.evacuated === true);
 }
 
-/** Whether an evacuation waits for it to leave or to stop. */
+/** Whether an evacuation is waiting for the instance to leave or to stop. */
 export function isAwaited(draft: Draft<Instance>, { getMember }: MoveDeps): boolean {
   const member = getMember(draft.status.member ?? '');
   return member !== undefined && mustKeepOff(draft, member) && !isParked(draft);

@@ -17,7 +17,7 @@ export interface AllocationDeps {
   readonly listHostAddresses: () => readonly string[];
 }
 
-/** Gives a network its addresses once; `auto` keeps what it got. No two networks have a subnet in common. */
+/** Allocates a network's subnets, which must not overlap another network's. With `auto`, it keeps those that it has. */
 export const allocation: Step<Draft<Network>, AllocationDeps> = {
   condition: 'Allocated',
   run(draft, deps) {
@@ -41,7 +41,10 @@ export const allocation: Step<Draft<Network>, AllocationDeps> = {
   },
 };
 
-/** Two can get the same when both are looked at before either is known to have it. */
+/**
+ * Releases a subnet that another network has won. Two can get the same one if both are reconciled before either write is
+ * seen.
+ */
 function giveUpLost(draft: Draft<Network>, others: readonly SubnetClaim[], deps: AllocationDeps): void {
   for (const field of ['ipv4Address', 'ipv6Address'] as const) {
     const subnet = draft.status[field];
@@ -61,7 +64,7 @@ function chooseIpv4(
   if (draft.status.ipv4Address !== undefined) return draft.status.ipv4Address;
   if (bridge.mode === 'fan') return fanSubnet;
   const taken = [...others.map(({ subnet }) => subnet), ...deps.listForeignSubnets()];
-  // One subnet has to do for the instances of all members.
+  // A network that spans members gets a larger subnet, which has to hold the instances of all of them.
   return chooseIpv4Subnet(seedOf(draft), taken, spansMembers(draft) ? 20 : 24);
 }
 
@@ -102,7 +105,7 @@ function refuse(
   return { kind: 'blocked', reason: 'SubnetOfMembers', message, isStalled: true };
 }
 
-/** A bridge with the members' own subnet takes every packet for them: nobody would reach the cluster any more. */
+/** A bridge whose subnet contains a member's address would capture that traffic and make the cluster unreachable. */
 function findMemberIn(subnet: string, { listHostAddresses }: AllocationDeps): string | undefined {
   return listHostAddresses().find((address) => containsSubnet(subnet, address));
 }
@@ -115,7 +118,7 @@ function findRivalOf(
   return findRival(claim, others, ({ isHeld, subnet }) => isHeld || findMemberIn(subnet, deps) === undefined);
 }
 
-/** By name: a network that is deleted and made again keeps its subnet, and guests their addresses. */
+/** Seeded by name, so that a recreated network keeps its subnet and its guests keep their addresses. */
 function seedOf({ metadata }: Network): string {
   return `network/${metadata.name}`;
 }

@@ -4,8 +4,8 @@ import { formatIpv4, type Ipv4Range } from '../../base/net/ipv4-ranges.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 
 /**
- * The gateway of a free subnet of `10.0.0.0/8`, in CIDR form. The search starts at a place that the seed alone decides,
- * so that a network gets its subnet back when it is made again. Undefined when all are taken.
+ * Returns the gateway of a free subnet of `10.0.0.0/8` in CIDR form, or undefined if all are taken. The start of the search
+ * depends only on the seed, so that a recreated network gets its subnet back.
  */
 export function chooseIpv4Subnet(
   seed: string,
@@ -26,7 +26,7 @@ export function chooseIpv4Subnet(
   return undefined;
 }
 
-/** The gateway of a unique local `/64`; its 48 bits of the seed make a search for a free one pointless. */
+/** Returns the gateway of a unique local `/64`. With 48 bits from the seed, no search for a free one is needed. */
 export function chooseIpv6Subnet(seed: string): string {
   const digest = sha256Hex(seed);
   return `fd42:${digest.slice(0, 4)}:${digest.slice(4, 8)}:${digest.slice(8, 12)}::1/64`;

@@ -8,13 +8,13 @@ export interface Claim {
   readonly value: string;
 }
 
-/** Neither can be the name of a network. */
+/** Neither scope is a valid network name. */
 export const tunnelScope = '#tunnels';
 export const routeScope = '#routes';
 
 /**
- * Who holds what, in the whole cluster. What was just given out is here before it is stored, and nothing waits: two who ask at
- * the same time cannot get the same. Of two that were stored with the same, the first that was seen holds it.
+ * Tracks which object holds which value, cluster-wide. An allocation is recorded synchronously, before it is stored, so
+ * concurrent requests cannot get the same value. If two stored objects have the same value, the first one seen holds it.
  */
 export class Claims {
   readonly #holders = new Map<string, Map<string, string>>();
@@ -26,7 +26,7 @@ export class Claims {
     return holders.entries().every(([subnet, other]) => other === holder || !overlaps(subnet, value));
   }
 
-  /** Besides what it holds: until the write is seen, nobody knows which of the two is stored. */
+  /** Adds claims and keeps the holder's earlier ones: until the write is observed, either set may be the stored one. */
   add(holder: string, claims: readonly Claim[]): void {
     for (const claim of claims) {
       const holders = this.#holders.get(claim.scope) ?? new Map<string, string>();
@@ -38,7 +38,10 @@ export class Claims {
     }
   }
 
-  /** As it is stored now. A write that is still under way was made for an earlier version, and will be refused. */
+  /**
+   * Replaces the holder's claims with the stored ones. A write still in flight is for an earlier version, and will be
+   * rejected.
+   */
   set(holder: string, claims: readonly Claim[]): void {
     for (const { scope, value } of this.#held.get(holder) ?? []) {
       const holders = this.#holders.get(scope);

@@ -9,12 +9,14 @@ import { validateNicRequests } from '../../api/network/nic-grants.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import type { Devices } from '../instance/devices.ts';
 
-/** To its heir, when it is renamed. Not while it runs with them: they could be a stranger's next. */
+/**
+ * Whether a renamed instance has released its addresses to its successor. Not while it runs: another instance might get them.
+ */
 export function hasLeftItsAddresses({ status }: Pick<Instance, 'status'>): boolean {
   return status?.renamedTo !== undefined && (status.state ?? 'Stopped') === 'Stopped';
 }
 
-/** One for each NIC on a network that spans the members. */
+/** Returns one port for each NIC on a network that spans members. */
 export function listDesiredPorts(
   instance: Instance,
   devices: Devices,

@@ -4,8 +4,8 @@ import { parseIpv4, usableRange, type Ipv4Range } from '../../base/net/ipv4-rang
 export const fanSubnet = '240.0.0.1/8';
 
 /**
- * The 256 addresses that follow from the member's own: its last bits move up by one octet, so that 10.20.3.7 has 240.3.7.0/24.
- * They are where it looks first and no more than that, since an instance takes its address along.
+ * Returns the block of 256 addresses derived from the member's address, whose last bits move up by one octet: 10.20.3.7 gets
+ * 240.3.7.0/24. The block is only a preference for allocation, because an instance keeps its address when it moves.
  */
 export function findFanBlock(subnet: string, memberAddress: string | undefined): Ipv4Range | undefined {
   if (memberAddress === undefined || !isIPv4(memberAddress)) return undefined;

@@ -2,7 +2,7 @@ import type { Network } from '../../api/generated/network.ts';
 import { formatIpv4, isInRanges, parseRange, usableRange } from '../../base/net/ipv4-ranges.ts';
 import { hostOfCidr } from '../../base/net/subnets.ts';
 
-/** What of its spec cannot work in this IPv4 subnet. The schema cannot tell: the subnet may be chosen later. */
+/** Returns what in the spec does not fit this IPv4 subnet. The schema cannot check that: the subnet may be chosen later. */
 export function findMisfit({ spec }: Network, subnet: string): string | undefined {
   const usable = usableRange(subnet);
   if (!isInRanges([usable], hostOfCidr(subnet))) {

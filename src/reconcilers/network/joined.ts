@@ -25,8 +25,8 @@ export interface JoinedDeps {
 const tunnelIds = 2 ** 24 - 1;
 
 /**
- * The mesh of a bridge that spans the members: an id for its tunnels, and for each member where they end and addresses of its
- * own. Members that are offline keep their place. One that lacks something says so in its part, and holds nobody up.
+ * Plans the mesh of a bridge that spans members: a tunnel ID, and each member's tunnel endpoint and node addresses. Offline
+ * members keep their entries. A member that lacks something reports that in its part, and does not block the others.
  */
 export const joined: Step<Draft<Network>, JoinedDeps> = {
   run(draft, deps) {
@@ -71,7 +71,7 @@ function listNodes(network: Draft<Network>, deps: JoinedDeps): NetworkStatusNode
     claims.isFreeFor(scope, { scope, value });
   const used = new Set([...nodes.map((node) => node.ipv4Address), ...listInstanceAddresses()]);
   const isNew = (value: string | undefined): boolean => fits(value) && !used.has(value);
-  // From the top, which people seldom choose for an instance.
+  // Allocated from the top of the range, which users rarely choose for an instance.
   const free = walkRangesDown(ranges).filter(isNew);
   return listMembers()
     .toSorted((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1))
@@ -95,7 +95,7 @@ function nodeHwaddr(networkUid: string, { metadata }: Member): string {
   return `0e${digest.slice(0, 10).replaceAll(/../g, ':$&')}`;
 }
 
-/** A member that is reached by a name, and has several addresses, has to be told which. */
+/** Returns the member's tunnel endpoint. A member that has a host name and several addresses needs an explicit one. */
 function findTunnelAddress({ spec }: Network, member: Member): string | undefined {
   const given = spec.members?.find(({ name }) => name === member.metadata.name)?.tunnelAddress;
   const host = withoutPort(member.status?.address ?? member.spec.address);

@@ -7,7 +7,7 @@ export interface PeeringDeps {
   readonly getNetwork: (name: string) => Network | undefined;
 }
 
-/** A peer that does not answer keeps nothing else from working. */
+/** Reports the peerings. Always settles, so that a pending peer does not block the rest of the network. */
 export const peering: Step<Draft<Network>, PeeringDeps> = {
   condition: 'Peered',
   isBookkeeping: true,

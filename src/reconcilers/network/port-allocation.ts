@@ -33,7 +33,7 @@ interface Asking {
 
 type Choice = Outcome | string | undefined;
 
-/** Gives a port its addresses, which stay for as long as they fit the network and its wishes. */
+/** Allocates a port's addresses, which it keeps for as long as they fit the network and the port's spec. */
 export const portAllocation: Step<Draft<NetworkPort>, PortAllocationDeps> = {
   condition: 'Allocated',
   isBookkeeping: true,
@@ -49,14 +49,14 @@ export const portAllocation: Step<Draft<NetworkPort>, PortAllocationDeps> = {
       !gateways.includes(value) && claims.isFreeFor(keyOf(port), { scope: spec.network, value });
     const asking = { port, network, isFree };
     status.routes = chooseRoutes(port, deps);
-    // Two that were stored with the same, as by a restore: the other holds it.
+    // If two ports were stored with the same address, as after a restore, the one without the claim gives it up.
     for (const field of ['hwaddr', 'ipv4Address', 'ipv6Address'] as const)
       if (!isFree(status[field] ?? '')) status[field] = undefined;
     const refusal = takeAddresses(port, asking, deps.listSeenAddresses());
     claims.add(keyOf(port), claimsOfPort(port));
     const trouble = refusal ?? findLostRoute(port);
     if (trouble === undefined) return { kind: 'settled', message: addressesOfPort(port).join(', ') };
-    // The instance repeats it, and may have several NICs.
+    // The message names the NIC, because the instance repeats it and may have several NICs.
     return { ...trouble, message: `NIC ${spec.device}: ${trouble.message ?? ''}` };
   },
 };
@@ -111,7 +111,7 @@ function chooseIpv6({ port, network, isFree }: Asking): Choice {
   return isFree(desired) ? desired : taken(desired, name);
 }
 
-/** Members route it for all their networks, so it has to be one port's in the whole cluster. */
+/** Members route a subnet for all their networks, so a route must belong to one port in the whole cluster. */
 function chooseRoutes(port: NetworkPort, { claims, listNetworks }: PortAllocationDeps): string[] | undefined {
   if (port.spec.routes === undefined) return undefined;
   const subnets = listNetworks().flatMap(({ status }) => [

@@ -5,7 +5,7 @@ import type { Draft } from '../draft.ts';
 import { enumerate } from '../in-use.ts';
 import { blocked, type Step } from '../step.ts';
 
-/** A firewall is only judged from its rules, and may be meant as it is: it is told, and the network is ready all the same. */
+/** A blocking firewall is reported but leaves the network ready: it is only inferred from its rules, and may be intentional. */
 export const readiness: Step<Draft<Network>, ReadyDeps> = {
   condition: 'Ready',
   run(draft, { listOnlineMembers }) {

@@ -11,7 +11,7 @@ export interface SubnetClaim {
   readonly rank: string;
 }
 
-/** The subnets that the network has, and those that it names and has not got. */
+/** Returns the subnets that the network has, and those that it requests but does not have. */
 export function claimsOf(network: Network): readonly SubnetClaim[] {
   const { ipv4, ipv6 } = networkSettings(network);
   const { ipv4Address, ipv6Address } = network.status ?? {};
@@ -25,15 +25,15 @@ export function claimsOf(network: Network): readonly SubnetClaim[] {
   ];
 }
 
-/** Who has a subnet comes before who asks for it, then the older network, then the name: nobody is robbed of what works. */
+/** Ranks a holder before a requester, so that no network loses a working subnet; then the older network; then by name. */
 export function buildClaim({ metadata }: Network, subnet: string, isHeld: boolean): SubnetClaim {
   const rank = `${isHeld ? 0 : 1} ${metadata.creationTimestamp ?? ''} ${metadata.name}`;
   return { network: metadata.name, subnet, isHeld, rank };
 }
 
 /**
- * The claim of another network to which this one has to give way. All are judged by the same order, so that exactly
- * one gets the subnet whoever is looked at first; and one that is refused itself stands in nobody's way.
+ * Returns another network's claim that takes precedence over this one. All claims are ranked alike, so exactly one network
+ * gets the subnet, in whichever order they are reconciled. A claim that is itself refused blocks no other.
  */
 export function findRival(
   claim: SubnetClaim,

@@ -11,12 +11,15 @@ export interface PublishedDeps {
   readonly nowMs: () => number;
 }
 
-/** One serial for each content, so that a secondary may ask any member. What is missing keeps nothing else from being served. */
+/**
+ * Gives each content one serial, so that a secondary may query any member. A missing network does not block the other
+ * records.
+ */
 export const published: Step<Draft<NetworkZone>, PublishedDeps> = {
   condition: 'Published',
   run({ spec, status }, { buildContent, getNetwork, nowMs }) {
     const { digest, lines } = buildContent();
-    // Not below the time: a zone that is made again has to be newer than what secondaries have of the old one.
+    // At least the current time, so that a recreated zone is newer than the secondaries' copies of the old one.
     if (status.digest !== digest)
       status.serial = Math.max((status.serial ?? 0) + 1, Math.floor(nowMs() / 1_000));
     Object.assign(status, { digest, recordCount: lines.length });

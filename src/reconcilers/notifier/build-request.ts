@@ -25,7 +25,7 @@ const keyPrefix = 'whsec_';
 const linesOfText = 10;
 const longestMessage = 1_024;
 
-/** Returns the problem instead, if there is one. It never quotes the Secret. */
+/** Returns the webhook's settings, or an error message. The message never quotes the Secret. */
 export function readWebhook(
   { secretName, url: named }: Notifier['spec'],
   secret: Secret | undefined,

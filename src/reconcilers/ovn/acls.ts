@@ -12,13 +12,13 @@ import { families, familyOf, hashOf, matchAny, pairs, present, row, type Row } f
 
 const actions = { Allow: 'allow-related', Drop: 'drop', Reject: 'reject' } as const;
 const firstPriority = 30_000;
-/** Of one NIC and direction, when the rules of the network are multiplied with those of the namespace. */
+/** The limit for one NIC and direction, after the network's rules are multiplied by the namespace's. */
 const mostRules = 5_000;
 const longestName = 63;
 
 /**
- * Egress is judged where the sender is and ingress where the receiver is, and the other side always by its address: a
- * chassis knows only the ports of a group that are its own.
+ * Egress is filtered on the sender's chassis and ingress on the receiver's. The other side is always matched by address,
+ * because a chassis knows only its own ports of a port group.
  */
 export function renderAcls(
   logical: LogicalNetwork,
@@ -53,7 +53,7 @@ export function renderAcls(
         }),
       );
     });
-    // OVN tracks connections only on a switch that has a rule of this kind, and answers have to pass.
+    // OVN tracks connections only on a switch that has an `allow-related` rule, and replies must be able to pass.
     const tracking = row('ACL', `${group.name} tracking`, {
       direction: 'to-lport',
       priority: 0,
@@ -69,7 +69,7 @@ export function renderAcls(
   return [...sets, ...groups];
 }
 
-/** A set holds one family. */
+/** One set per address family, because a set cannot mix them. */
 export function renderAddressSets(prefix: string, subnets: readonly string[]): readonly Row[] {
   return families.map((family) => {
     const name = `${prefix}_${family}`;

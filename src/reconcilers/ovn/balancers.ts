@@ -4,13 +4,13 @@ import { parseKey } from '../../api/resource.ts';
 import { gatewaysOf, proberOf, type LogicalNetwork } from './logical-network.ts';
 import { familyOf, pairs, row, type Row } from './rows.ts';
 
-/** OVN knows no ranges: each port is an entry with all targets. */
+/** OVN has no port ranges: each port is an entry with all targets. */
 const mostEntries = 10_000;
-/** Forwards that share an address could bring a hundred thousand more for each. */
+/** The limit per namespace. Forwards that share an address could otherwise add 100,000 entries for each address. */
 const mostOfNamespace = 50_000;
 const droppedAddresses = { ip4: '0.0.0.1', ip6: 'ff0e::1' } as const;
 
-/** One for each forward and protocol. */
+/** Returns one load balancer for each forward and protocol. */
 export function renderBalancers(logical: LogicalNetwork, problems: string[]): readonly Row[] {
   const spent = new Map<string | undefined, number>();
   return logical.forwards.flatMap((forward) => {

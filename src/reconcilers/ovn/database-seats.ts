@@ -33,7 +33,7 @@ export function isConnected(seat: Seat, members: readonly Member[]): boolean {
   return holder !== undefined && isOnline(holder) && holder.status?.ovn?.database?.since === seat.since;
 }
 
-/** Who runs OVN's databases: three members where there are so many, else one. One change at a time, as Raft needs it. */
+/** Chooses the members that run OVN's databases: three if there are enough, else one. Raft needs one change at a time. */
 export function planSeats({ seats, members, isLost, isAnswering, now }: SeatFacts): SeatPlan {
   const able = members
     .filter((member) => unavailability(member) === undefined)
@@ -46,7 +46,7 @@ export function planSeats({ seats, members, isLost, isAnswering, now }: SeatFact
       return { seats, retired: [], isFounding: false };
     return { seats: [{ ...founder, isFounder: true }], retired: [], isFounding: true };
   }
-  // A founder that lost its files would make second databases of the same id.
+  // Clear `isFounder`: a founder that lost its files would otherwise create a second set of databases with the same ID.
   const present = seats.map(({ isFounder: _founder, ...seat }) => ({
     ...seat,
     member: findHolder(seat, members)?.metadata.name ?? seat.member,
@@ -64,7 +64,7 @@ export function planSeats({ seats, members, isLost, isAnswering, now }: SeatFact
   const leaving = present.find((seat) => {
     const holder = findHolder(seat, members);
     if (holder === undefined) return true;
-    // One that is online and stays out begins again with nothing.
+    // A server that stays disconnected although its member is online is removed, and starts again with empty databases.
     if (!isConnected(seat, members)) return isLost(seat) && (isOnline(holder) || spares.length > 0);
     return connected.length === mostSeats && unavailability(holder) !== undefined && spares.length > 0;
   });
@@ -84,7 +84,7 @@ function toSeat({ metadata, status }: Member, since: string): readonly Seat[] {
     : [{ member: metadata.name, address, since }];
 }
 
-/** The voters of the cluster's own database are spread over its failure domains already. */
+/** Prefers the voters of the cluster's own database, which are already spread over the failure domains. */
 function byPreference(seats: readonly Seat[], members: readonly Member[]): readonly Seat[] {
   const voters = new Set(
     members.filter(({ status }) => status?.databaseRole === 'voter').map(({ metadata }) => metadata.name),

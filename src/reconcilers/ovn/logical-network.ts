@@ -43,12 +43,12 @@ export function subnetsOf({ network, ports }: Segment): readonly string[] {
   return [...gatewaysOf(network).map(canonicalSubnet), ...ports.flatMap(({ routes }) => routes)];
 }
 
-/** OVN answers for the names that it knows on the way to any server. */
+/** OVN intercepts queries for the names that it knows, whichever server they are sent to. */
 export function nameserversOf({ network, way }: LogicalNetwork): readonly string[] {
   return way?.nameservers ?? gatewaysOf(network).map(hostOfCidr);
 }
 
-/** The source of health checks. OVN answers for it, so it cannot be the router's; the first of a subnet is nobody's. */
+/** The source address of health checks. OVN answers for it, so it is the subnet's unused first address, not the router's. */
 export function proberOf(gateway: string): string {
   return hostOfCidr(canonicalSubnet(gateway));
 }

@@ -13,8 +13,8 @@ export type Operation = Readonly<Record<string, unknown>>;
 export const keyMark = 'muster-key';
 
 /**
- * What makes the rows of one owner as wanted, in one transaction; nothing where they are. `marks` go into the external_ids
- * of each new row, and are how it is found again.
+ * Returns the operations of one transaction that bring an owner's rows to the desired state; none if they already match.
+ * `marks` go into the external_ids of each new row, and identify it later.
  */
 export function planTransaction(
   roots: readonly Row[],
@@ -52,7 +52,7 @@ export function planTransaction(
       ? []
       : [{ op: 'update', table, where: whereIs(there), row: Object.fromEntries(changed) }];
   });
-  // Also the second of two with one key, which a write that was given up can leave.
+  // This includes a second row with the same key, which an abandoned write can leave behind.
   const stale = found.filter((one) => !wanted.has(idOf(one)) || known.get(idOf(one)) !== one);
   return [...stale.map((one) => ({ op: 'delete', table: one.table, where: whereIs(one) })), ...writes];
 }
@@ -74,10 +74,10 @@ function whereIs({ uuid }: FoundRow): unknown {
   return [['_uuid', '==', ['uuid', uuid]]];
 }
 
-/** One spelling for each value: the database keeps no order, and writes a set of one as that one. */
+/** Returns a canonical form for comparison: the database keeps no order, and writes a set of one as the bare element. */
 function spell(datum: unknown): string {
   const isMany = Array.isArray(datum) && (datum[0] === 'set' || datum[0] === 'map');
-  const items = isMany ? (datum[1] as readonly unknown[]) : [datum]; // as RFC 7047 says
+  const items = isMany ? (datum[1] as readonly unknown[]) : [datum]; // as RFC 7047 specifies
   return items
     .map((item) => JSON.stringify(item))
     .toSorted()

@@ -8,7 +8,7 @@ import { blocked, settled, type Step } from '../step.ts';
 export const programmedCondition = 'Programmed';
 const passingReasons = ['NoDatabase', 'NoGateway'];
 
-/** A network of type ovn is not ready before the writer of OVN's database has said so. */
+/** Keeps an OVN network unready until the controller that writes OVN's database reports it as programmed. */
 export const programmed: Step<Draft<Network>, ReadyDeps> = {
   run(draft, { listOnlineMembers }) {
     if (!isOvn(draft)) return settled;
@@ -16,7 +16,7 @@ export const programmed: Step<Draft<Network>, ReadyDeps> = {
     if (said === undefined || said.observedGeneration !== draft.metadata.generation)
       return blocked('Creating', 'waiting for OVN');
     if (said.status === 'True') return settled;
-    // A member that lacks something tells more than that a database is missing for it.
+    // A member's own error is more informative than the missing database that it causes.
     const parts = createdOnMembers(
       draft.status.members ?? [],
       listOnlineMembers(),

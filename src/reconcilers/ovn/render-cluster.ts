@@ -35,7 +35,7 @@ export interface RenderedCluster {
   readonly problems: ReadonlyMap<string, readonly string[]>;
 }
 
-/** All that the northbound database is to hold of this cluster. */
+/** Returns all rows that the northbound database must hold for this cluster. */
 export function renderCluster(world: OvnWorld): RenderedCluster {
   const { networks, members } = world;
   const ways = planWays(networks, members, world.listenAddresses);
@@ -79,7 +79,7 @@ export function renderCluster(world: OvnWorld): RenderedCluster {
   return { rows, ways, problems };
 }
 
-/** None before it has its addresses, and none that would pose as the router. */
+/** Returns no port until its addresses are allocated, or if it has the router's MAC address. */
 function toLogicalPort(
   network: Network,
   port: NetworkPort,

@@ -12,7 +12,7 @@ export interface RenderedNetwork {
   readonly problems: readonly string[];
 }
 
-/** All that the northbound database holds of one network. */
+/** Returns all northbound rows of one network. */
 export function renderNetwork(logical: LogicalNetwork): RenderedNetwork {
   const { network } = logical;
   const problems: string[] = [];

@@ -36,7 +36,7 @@ export function renderRouter(logical: LogicalNetwork, balancers: readonly Row[])
     options: pairs({
       // Otherwise each router on an uplink has flows for each other one.
       ...{ always_learn_from_arp_request: 'false', dynamic_neigh_routers: 'true' },
-      // Seconds. OVN would keep the hardware address of the uplink's router for ever, also when that is replaced.
+      // In seconds. OVN would otherwise keep the MAC address of the uplink's router even after that is replaced.
       mac_binding_age_threshold: 60,
     }),
   });
@@ -81,7 +81,7 @@ function renderOutside(logical: LogicalNetwork, { uplink, vlan, legs, gateways }
   const { network } = logical;
   const settings = networkSettings(network);
   const name = portNameOf(network, 'outside');
-  // Without a member in its group the port would be nobody's in some releases, and everybody's in others.
+  // With an empty group, some OVN releases bind the port to no chassis and others to all, hence the placeholder.
   const chassis = (gateways.length > 0 ? gateways.map((one) => one.chassis) : ['nowhere']).map((one, index) =>
     row('HA_Chassis', one, { chassis_name: one, priority: 100 - index }),
   );
@@ -109,7 +109,7 @@ function renderOutside(logical: LogicalNetwork, { uplink, vlan, legs, gateways }
     const subnet = gatewaysOf(network).find((one) => familyOf(one) === familyOf(own));
     const { routing, nat, natAddress } = familyOf(own) === 'ip4' ? settings.ipv4 : settings.ipv6;
     if (subnet === undefined) return [];
-    // Addresses of fc00::/7 lead nowhere outside.
+    // NAT is the default for fc00::/7, which is not routable outside.
     return [
       {
         subnet: canonicalSubnet(subnet),
@@ -138,7 +138,7 @@ function renderOutside(logical: LogicalNetwork, { uplink, vlan, legs, gateways }
   };
 }
 
-/** What must not pass the uplink: who poses as an insider, and other networks of the cluster where one of both is private. */
+/** Drops uplink traffic with a spoofed internal source, and traffic with other cluster networks if either side is private. */
 function renderBorder(logical: LogicalNetwork, legs: Way['legs'], closed: readonly string[]): readonly Row[] {
   const outside = `"${portNameOf(logical.network, 'outside')}"`;
   const isIncoming = `inport == ${outside}`;
@@ -148,7 +148,7 @@ function renderBorder(logical: LogicalNetwork, legs: Way['legs'], closed: readon
     families.map((family) => `${family}.${side} == $${logical.barredSet}_${family}`).join(' || ');
   const isClosed = closed.length === 0 ? undefined : `(${closed.join(' || ')})`;
   const nextHops = legs.map(({ next }) => hostOfCidr(next));
-  // The first that matches decides. The next hop stays open where routing is off: it answers DNS.
+  // The first match decides. The next hop stays reachable even if routing is off, because it serves DNS.
   const rules = [
     ['drop', isIncoming, matchAny('src', insiders)],
     ['allow', isIncoming, matchAny('src', nextHops)],
@@ -171,7 +171,7 @@ function renderBorder(logical: LogicalNetwork, legs: Way['legs'], closed: readon
   );
 }
 
-/** The routers are joined directly, so that nothing is translated or passes a gateway. */
+/** Connects the routers directly, so that peered traffic is not translated and passes no gateway. */
 function renderPeering(network: Network, peer: Segment): RouterParts {
   const other = logicalName(peer.network.metadata);
   const name = portNameOf(network, other);
@@ -187,7 +187,7 @@ function renderPeering(network: Network, peer: Segment): RouterParts {
   return { ports: [port], routes: subnetsOf(peer).flatMap((subnet) => renderRoute(subnet, shared, name)) };
 }
 
-/** None where there is no next hop of its family. */
+/** Returns no route if there is no next hop of the subnet's family. */
 function renderRoute(subnet: string, nextHops: readonly string[], port: string): readonly Row[] {
   const nexthop = nextHops.find((one) => familyOf(one) === familyOf(subnet));
   if (nexthop === undefined) return [];

@@ -37,7 +37,7 @@ export function row(table: Table, key: string, columns: Row['columns']): Row {
   return { table, key, columns };
 }
 
-/** Without those that are undefined. */
+/** Builds an OVSDB map, omitting undefined values. */
 export function pairs(entries: Readonly<Record<string, number | string | undefined>>): Pairs {
   return new Map(
     Object.entries(entries).flatMap(([key, value]) =>
@@ -57,7 +57,7 @@ export function familyOf(address: string): Family {
   return address.includes(':') ? 'ip6' : 'ip4';
 }
 
-/** For a match: any of the subnets, of either family. Undefined where there is none. */
+/** Returns a match expression for any of the subnets, of either family, or undefined if there are none. */
 export function matchAny(side: 'dst' | 'src', subnets: readonly string[]): string | undefined {
   const parts = [...Map.groupBy(subnets, familyOf)].map(
     ([family, some]) => `${family}.${side} == {${some.join(', ')}}`,

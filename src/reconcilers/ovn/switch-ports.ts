@@ -7,7 +7,7 @@ import { nameserversOf, type LogicalNetwork, type LogicalPort, type Segment } fr
 import { familyOf, pairs, present, row, type Row } from './rows.ts';
 import { routerHwaddr } from './uplinks.ts';
 
-/** By the ids of the NICs. */
+/** Returns the switch ports by NIC ID. */
 export function renderPorts(logical: LogicalNetwork): ReadonlyMap<string, Row> {
   const rows = new Map<string, Row>();
   for (const [namespace, ports] of Map.groupBy(logical.ports, (port) => port.namespace)) {
@@ -20,23 +20,23 @@ export function renderPorts(logical: LogicalNetwork): ReadonlyMap<string, Row> {
 function renderPort({ network }: LogicalNetwork, port: LogicalPort, dhcp: Row['columns']): Row {
   const { id, hwaddr, addresses, routes, isUnfiltered, chassis } = port;
   const { dhcpStateful } = networkSettings(network).ipv6;
-  // Unless DHCPv6 hands out addresses, a NIC makes one for itself whatever is reserved for it.
+  // Without stateful DHCPv6, a NIC configures a SLAAC address in addition to any that is reserved for it.
   const own = [
     ...new Set([...addresses, ...present(!dhcpStateful && deriveIpv6(network.status?.ipv6Address, hwaddr))]),
   ];
-  // With a MAC address alone it could send with any other.
+  // Port security with only a MAC address would let the NIC send from any IP address.
   const bound = own.length === 0 ? [linkLocalAddress(hwaddr)] : own;
   return row('Logical_Switch_Port', id, {
     name: logicalPortName(network.metadata, id),
     addresses: present([hwaddr, ...own].join(' '), isUnfiltered && 'unknown'),
     port_security: present(!isUnfiltered && [hwaddr, ...bound, ...routes].join(' ')),
-    // No chassis has this name: without the option any could claim the port.
+    // No chassis is named `nowhere`. Without the option, any chassis could claim the port.
     options: pairs({ 'requested-chassis': chassis.join() || 'nowhere' }),
     ...dhcp,
   });
 }
 
-/** For each namespace, since an instance looks for a name in its own. */
+/** DHCP options are per namespace, because an instance's search domain is that of its namespace. */
 function renderDhcp(logical: LogicalNetwork, namespace: string): Row['columns'] {
   const { network } = logical;
   const { bridge, ipv4, ipv6, dns } = networkSettings(network);
@@ -75,7 +75,7 @@ function renderDhcp(logical: LogicalNetwork, namespace: string): Row['columns'] 
   };
 }
 
-/** The names of its own instances, and of its peers'. */
+/** Returns the DNS records of the network's instances and of its peers' instances. */
 export function renderNames(logical: LogicalNetwork): readonly Row[] {
   const records = new Map<string, string>();
   for (const { network, ports } of [logical, ...logical.peers] satisfies Segment[]) {
@@ -92,8 +92,8 @@ export function renderNames(logical: LogicalNetwork): readonly Row[] {
 }
 
 /**
- * OVN passes on a question that it has no address for. On a closed network that ends in an error, over which resolvers drop
- * the answer that they did get; so there the IPv4 address is also told in its IPv6 form.
+ * OVN forwards a query for which it has no address. On a network without an uplink that fails, and resolvers then discard the
+ * answer that they did get. So the IPv4 address is also served in its IPv4-mapped IPv6 form.
  */
 function withBothFamilies(addresses: readonly string[]): readonly string[] {
   const isEnough = addresses.some((one) => familyOf(one) === 'ip6');

@@ -22,7 +22,7 @@ export interface Way {
 
 export type WayVerdict = Way | { readonly problem: string };
 
-// Each chassis watches each gateway of its networks.
+// Limited because each chassis monitors every gateway of its networks.
 const mostGateways = 5;
 
 export function routerHwaddr(network: Network): string {
@@ -30,7 +30,7 @@ export function routerHwaddr(network: Network): string {
   return networkSettings(network).bridge.hwaddr ?? ['02', ...bytes.slice(0, 5)].join(':');
 }
 
-/** Of each network that names an uplink. A router keeps its address; of two with the same, the older does. */
+/** Plans the route of each network that has an uplink. A router keeps its address; if two have the same, the older one does. */
 export function planWays(
   networks: readonly Network[],
   members: readonly Member[],
@@ -62,7 +62,7 @@ export function describeWay({ uplink, legs, gateways }: Way): NetworkStatusOvn {
 }
 
 function findUnfitness(uplink: Network): string | undefined {
-  // There the gateway has another MAC address on each member, which a router that changes members would not learn.
+  // Such a gateway has a different MAC address on each member, which a router that changes members would not learn.
   if (isJoinedBridge(uplink)) return 'spans the members; use a bridge in the mode standard';
   return uplink.spec.uplink === undefined
     ? 'has no spec.uplink, which defines the addresses for routers'
@@ -106,7 +106,7 @@ function planWay(
   };
 }
 
-/** In an order of the network's own, so that the networks spread. Who is alive is for OVN to see: it is faster. */
+/** Orders the gateways differently for each network, to spread the load. Liveness is left to OVN, which detects it faster. */
 function chooseGateways({ metadata }: Network, uplink: string, members: readonly Member[]): Way['gateways'] {
   const marked = members.filter(({ spec }) => spec.roles?.includes('ovn-chassis') === true);
   return (marked.length > 0 ? marked : members)

@@ -13,7 +13,7 @@ import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import type { PartsOf } from './fitness.ts';
 import type { Filter } from './sieve.ts';
 
-/** Reservations against what a member has, never what is in use at the moment: the answer holds tomorrow as well. */
+/** Compares reservations, never current usage, with a member's capacity, so that the result stays valid. */
 export function buildCapacityFilter(
   { cpus, memoryBytes, memoryPercent: share, pool, diskBytes }: Demand,
   settings: ClusterPlacement,
@@ -53,7 +53,9 @@ export interface AttachedVolume {
   readonly namesakes: readonly StorageVolume[];
 }
 
-/** One for each volume: its name is free, and its pool has room for all that the instance brings into it. */
+/**
+ * Returns a filter per volume: its name must be free, and its pool must have space for all that the instance brings into it.
+ */
 export function buildVolumeFilters(
   attachedVolumes: readonly AttachedVolume[],
   demand: Demand,

@@ -23,7 +23,7 @@ export function traitsOf({ metadata, spec: { placement = {} } }: Instance): Trai
   return { namespace, labels, group: placement.placementGroup, repels };
 }
 
-/** Where which kinds of instances are. No question reaches beyond one namespace. */
+/** Counts instances by traits and member. Every query is limited to one namespace. */
 export class Cohorts {
   readonly #byTraits = new Map<string, Cohort>();
   readonly #index = new Map<string, Set<Cohort>>();

@@ -29,13 +29,13 @@ export interface Need {
   }[];
 }
 
-/** The parts of a pool or network that are created, by member. */
+/** Returns the created parts of a pool or network, by member. */
 export type PartsOf = (
   kind: 'network' | 'pool',
   name: string,
 ) => ReadonlyMap<string, { readonly totalBytes?: number | undefined }>;
 
-/** Why the member cannot have such an instance; completes "member a …". */
+/** Returns why the member cannot run an instance with these needs, or undefined. The text completes "member a …". */
 export function unfitness(member: Member, need: Need, partsOf: PartsOf): string | undefined {
   return (
     unavailability(member) ??

@@ -4,7 +4,10 @@ import { hostnameLabel, zoneLabel } from '../../api/label-selector.ts';
 import type { Host, Ledger } from './ledger.ts';
 import type { Rules, Score } from './sieve.ts';
 
-/** LXD's four combinations, by member or by failure domain. Those on `abandoned` are leaving too, and hold nobody back. */
+/**
+ * Implements LXD's four combinations of policy and rigor, by member or failure domain. Instances on `abandoned` are leaving
+ * too, so they do not attract others.
+ */
 export function buildGroupRules(
   { metadata, spec }: PlacementGroup,
   ledger: Ledger,
@@ -40,7 +43,7 @@ export function buildGroupRules(
   return { filters: [(host) => (first.cost(host) > 0 ? taken : undefined)], scores: [second] };
 }
 
-/** Ties by name, so that every decision agrees. */
+/** Breaks ties by name, so that every decision agrees. */
 function findFullest(counts: ReadonlyMap<string, number>): string | undefined {
   const [first] = [...counts].toSorted(([a, countA], [b, countB]) => countB - countA || (a < b ? -1 : 1));
   return first?.[0];

@@ -4,7 +4,7 @@ import { labelOf, selects, type AffinityTerm } from '../../api/label-selector.ts
 import type { Host, Ledger } from './ledger.ts';
 import type { Filter, Rules, Score } from './sieve.ts';
 
-/** Without a weight it is required. */
+/** A term without a weight is required. */
 interface Term {
   readonly weight?: number | undefined;
   readonly holds: (host: Host) => boolean;
@@ -15,7 +15,7 @@ interface Scene {
   readonly ledger: Ledger;
   /** Members that could have the instance if they were empty. */
   readonly fit: readonly Host[];
-  /** A member whose instances are all leaving: they attract nobody. */
+  /** A member whose instances are all leaving, so that they do not count for affinity. */
   readonly abandoned: string | undefined;
 }
 
@@ -81,7 +81,7 @@ function attract(
     ledger.cohorts.selectedBy(own.namespace, labelSelector),
     abandoned,
   );
-  // Of those that want to be with one another, one has to be the first.
+  // The first of a group of instances with affinity to one another has none to join, so it may go anywhere.
   const isFirst = counts.size === 0 && selects(labelSelector, own.labels);
   return {
     weight,
@@ -104,7 +104,7 @@ function repel(
   };
 }
 
-/** What those that are there already require of this one: one term for each topology. */
+/** Returns the anti-affinity of existing instances against this one, as one term for each topology key. */
 function listRepelling({ namespace, labels }: Traits, ledger: Ledger): readonly Term[] {
   const found = ledger.cohorts
     .repelling(namespace)

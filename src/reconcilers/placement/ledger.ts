@@ -25,7 +25,10 @@ export interface Host extends Readonly<Load> {
   readonly reserved: Readonly<Reserved>;
 }
 
-/** What every decision asks of every member, once more as small integers in the host itself: following pointers was most of its time. */
+/**
+ * Values that every decision reads for every member, copied into the host as small integers: pointer chasing dominated the
+ * time.
+ */
 interface Load {
   instanceCount: number;
   reservedMebibytes: number;
@@ -33,7 +36,7 @@ interface Load {
 }
 
 interface Residents {
-  /** With those that are on their way there. */
+  /** Includes instances that are moving to the member. */
   count: number;
   readonly keys: Set<string>;
 }
@@ -43,14 +46,14 @@ export interface Booking extends Claim {
 }
 
 interface Supposition {
-  /** The key of an instance that is nowhere. */
+  /** The key of an instance to leave out. */
   readonly without: string;
   /** Where instances are moving, by their keys. */
   readonly targets: ReadonlyMap<string, string>;
   readonly volumes: readonly Claim[];
 }
 
-/** What is reserved on which member, kept up to date change by change: no decision has to go through all instances. */
+/** Tracks the reservations on each member incrementally, so that no decision has to iterate over all instances. */
 export class Ledger {
   readonly cohorts = new Cohorts();
   /** Volumes are counted here directly, instances by `book`. */
@@ -62,7 +65,7 @@ export class Ledger {
   #strays: ReadonlyMap<string, string> | undefined;
   #unreported: readonly string[] | undefined;
 
-  /** By name. */
+  /** Sorted by name. */
   get hosts(): readonly Host[] {
     return (this.#sorted ??= [...this.#hosts.values()].toSorted((a, b) => compareText(a.name, b.name)));
   }
@@ -80,7 +83,7 @@ export class Ledger {
     return [...(this.#residents.get(member)?.keys ?? [])].toSorted();
   }
 
-  /** The member that has an instance of this key which the cluster has lost. */
+  /** Returns the member that has a stray instance with this key. */
   findStray(key: string): string | undefined {
     this.#strays ??= new Map(
       this.hosts.flatMap(({ name, member }) =>
@@ -90,14 +93,14 @@ export class Ledger {
     return this.#strays.get(key);
   }
 
-  /** The members whose hosts may have lost instances that they have not reported yet. */
+  /** Returns the members that may have strays which they have not reported yet. */
   listUnreported(): readonly string[] {
     return (this.#unreported ??= this.hosts
       .filter(({ member }) => mayHideStrays(member))
       .map(({ name }) => name));
   }
 
-  /** Adds up counts by member to counts by the members' value of a label. */
+  /** Sums the per-member counts by the members' value of a label. */
   countBy(
     topologyKey: string,
     cohorts: readonly { readonly counts: ReadonlyMap<string, number> }[],
@@ -131,7 +134,7 @@ export class Ledger {
     }
   }
 
-  /** Answers a question as if that were so. Afterwards all is as it was. */
+  /** Runs `ask` with the supposition applied, and then restores the ledger. */
   supposing<T>({ without, targets, volumes }: Supposition, ask: () => T): T {
     const real = new Map([without, ...targets.keys()].map((key) => [key, this.#bookings.get(key)]));
     for (const [key, booking] of real)

@@ -43,7 +43,7 @@ export type Place = (
   { readonly kind: 'found'; readonly member: string } | { readonly kind: 'none'; readonly reason: string }
 ) & { readonly message: string; readonly passedOver?: readonly Verdict[] };
 
-/** Where an instance could go. It changes nothing, and the same input gives the same answer. */
+/** Returns where an instance could go. It has no side effects, and the same input gives the same result. */
 export type FindPlace = (instance: Instance, desired: PlacementRequest) => Place;
 
 /** The facts about the cluster and one instance that placement uses. */
@@ -81,7 +81,7 @@ export function place(instance: Instance, desired: PlacementRequest, situation: 
       ? undefined
       : refusePoolChange(instance, desired, situation);
   if (barrier !== undefined) return { kind: 'none', reason: 'PoolChange', message: barrier };
-  // It is never in its own way.
+  // The instance's own reservation must not count against it.
   const supposed = {
     without: keyOf(instance),
     targets: desired.planned ?? new Map<string, string>(),
@@ -130,7 +130,7 @@ function checkNamed(
   };
 }
 
-/** Every filter, then the scores in their order: a later one only decides between those that the earlier ones found equal. */
+/** Applies all filters, then the scores in order: a later score only breaks the ties of the earlier ones. */
 function choose(instance: Instance, desired: PlacementRequest, situation: Situation): Place {
   const { ledger, need, demand, group } = situation;
   const groupName = instance.spec.placement?.placementGroup;
@@ -166,7 +166,7 @@ function choose(instance: Instance, desired: PlacementRequest, situation: Situat
     : { kind: 'found', member, message, passedOver };
 }
 
-/** One that could as well stay gives up nothing that its owner prefers. */
+/** A rebalancing move is optional, so the target must not score worse than the current member on the owner's preferences. */
 function keepPreferences({ status }: Instance, rules: readonly Rules[], ledger: Ledger): readonly Filter[] {
   const present = ledger.getHost(status?.member ?? '');
   const scores = rules.flatMap((rule) => rule.scores);
@@ -181,7 +181,7 @@ function listCapacityFilters(
   const { isPoolShared, ledger, attachedVolumes, settings, partsOf } = situation;
   const isStaying =
     status?.sharedPool !== undefined && (reason === 'healing' || status.sharedPool === situation.demand.pool);
-  // A disk that is in a shared pool has its room, however full that is.
+  // A disk that stays in a shared pool needs no more space, however full the pool is.
   const demand = isStaying ? { ...situation.demand, diskBytes: 0 } : situation.demand;
   return [
     buildCapacityFilter(
@@ -201,7 +201,7 @@ function listRequestFilters({ status }: Instance, { reason, among }: PlacementRe
   return [...(reason === 'new' ? [] : [elsewhere]), ...(among === undefined ? [] : [asked])];
 }
 
-/** Seeded by the instance: a plan that was shown, and a decision that another leader repeats, come out the same. */
+/** Breaks ties with a hash seeded by the instance, so that a previewed plan and a decision by another leader agree. */
 function drawLots(instance: Instance): Score {
   const seed = crc32(instance.metadata.uid ?? keyOf(instance)) | 0;
   return {

@@ -15,7 +15,9 @@ export type Program = (instance: Instance, demand: Demand, reason: PlacementReas
 
 const longestProblem = 200;
 
-/** The administrator's expressions. A filter that fails for a member keeps it out; a score that fails puts it last. */
+/**
+ * Compiles the administrator's expressions. An error in a filter excludes the member, and an error in a score ranks it last.
+ */
 export function compileProgram(
   { filters = [], scores = [] }: ClusterPlacement,
   compile: CompileExpression,

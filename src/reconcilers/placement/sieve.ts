@@ -1,6 +1,6 @@
 import type { Host } from './ledger.ts';
 
-/** Why the instance must not go there; undefined when it may. Completes "member a …". */
+/** Returns why the instance must not go to the host, or undefined. The text completes "member a …". */
 export type Filter = (host: Host) => string | undefined;
 
 /** A preference, which keeps the remaining members with the lowest cost. */
@@ -30,12 +30,12 @@ export interface Sifted {
   readonly verdicts: readonly Verdict[];
 }
 
-// Verdicts are stored with the instance.
+// Limited because verdicts are stored in the instance's status.
 const mostNames = 32;
 const mostReasons = 16;
 
 export function applyFilter(sifted: Sifted, filter: Filter): Sifted {
-  // Most filters find nothing, and then need no new list.
+  // Most filters reject no member, and then need no new list.
   const first = sifted.hosts.findIndex((host) => filter(host) !== undefined);
   if (first < 0) return sifted;
   const verdicts = new Map<string, Verdict>();
@@ -66,7 +66,7 @@ export function applyScore(sifted: Sifted, { cost, against }: Score): Sifted {
   return { hosts, verdicts: [...sifted.verdicts, verdict] };
 }
 
-/** Keeps out the members that these scores, in their order, rank below the given one. */
+/** Rejects the members that these scores, applied in order, rank below the given one. */
 export function buildNoWorseFilter(present: Host, scores: readonly Score[]): Filter {
   return (host) => {
     const deciding = scores.find(({ cost }) => cost(host) !== cost(present));

@@ -3,8 +3,8 @@ import { sortByPriority } from '../../api/instance/boot-sequence.ts';
 import { compareText } from '../../base/compare-text.ts';
 
 /**
- * Who gets room first. The oldest does; but each turn of a namespace goes to its instance with the highest priority, so
- * that no tenant gets ahead of another by a number that is its own to choose.
+ * Orders the instances that wait for capacity, oldest first. Priority only reorders instances within a namespace, so that a
+ * tenant cannot get ahead of another with a number that it chooses itself.
  */
 export function orderWaiting(waiting: readonly Instance[]): readonly Instance[] {
   const byAge = waiting.toSorted((a, b) =>

@@ -28,7 +28,7 @@ export interface AcceptanceDeps {
   readonly getZonePort: () => number;
 }
 
-/** Gives a forward its listen address. Who has one keeps it; of two that want it at once the older gets it. */
+/** Grants a forward its listen address. An accepted forward keeps it; of two new ones, the older wins. */
 export const acceptance: Step<Draft<NetworkForward>, AcceptanceDeps> = {
   condition: acceptedCondition,
   run(draft, deps) {
@@ -69,7 +69,7 @@ function findHolder(forward: NetworkForward, own: Network, deps: AcceptanceDeps)
   const { listenAddress } = forward.spec;
   const hasIt = (subnet: string | undefined): boolean =>
     subnet !== undefined && containsSubnet(subnet, listenAddress);
-  // The addresses of an OVN network's forwards are usually of its uplink, as are those of the routers there.
+  // An OVN network's listen addresses are usually in its uplink's subnet, so only the uplink's router addresses count as taken.
   const other = deps.listNetworks().find(({ metadata, status = {} }) => {
     const isUplink = metadata.name === own.spec.ovn?.uplink;
     const subnets = isUplink ? [] : [status.ipv4Address, status.ipv6Address];
@@ -104,7 +104,7 @@ function findApiPort({ spec }: NetworkForward, deps: AcceptanceDeps): number | u
   return deps.listClusterAddresses().find(({ address }) => containsSubnet(address, spec.listenAddress))?.port;
 }
 
-/** Who got the port of a tunnel would get the packets of all networks in it. Also those that no network uses yet. */
+/** The ports that no forward may take, even if still unused. A forward on a tunnel port would get all its networks' packets. */
 function listClusterPorts(api: number, deps: AcceptanceDeps): readonly ForwardedPorts[] {
   const tunnels = deps.listNetworks().map((network) => networkSettings(network).bridge.tunnelPort);
   const databases = Object.values(ovnDatabases).flatMap(({ port, raftPort }) => [port, raftPort]);

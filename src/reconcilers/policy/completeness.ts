@@ -21,7 +21,7 @@ export interface GuardedDeps {
 
 const directions = ['ingress', 'egress'] as const;
 
-/** Members fail closed by themselves. This tells people why. */
+/** Members fail closed on their own. This step only reports the cause to users. */
 export const aclReady: Step<Draft<NetworkACL>, AclDeps> = {
   condition: 'Ready',
   run(draft, { getAddressSet }) {
@@ -74,7 +74,7 @@ export const addressSetReady: Step<Draft<NetworkAddressSet>, unknown> = {
   },
 };
 
-/** Keeps a network from being Ready. */
+/** Keeps a network from being Ready while one of its ACLs is missing. */
 export const guarded: Step<Draft<Network>, GuardedDeps> = {
   run({ spec: { acls = [] } }, { hasAcl }) {
     const missing = acls.filter((name) => !hasAcl(name));

@@ -17,7 +17,7 @@ export interface TargetsDeps extends DrainingDeps {
 
 const mostTargets = 100;
 
-/** Says which instances a forward leads to now. */
+/** Reports the instances that are a forward's current targets. */
 export const targets: Step<Draft<NetworkForward>, TargetsDeps> = {
   condition: readyCondition,
   run(draft, deps) {
@@ -46,7 +46,7 @@ export const targets: Step<Draft<NetworkForward>, TargetsDeps> = {
   },
 };
 
-/** Also while its spec changes or it moves: it serves until its member says otherwise. */
+/** Ignores spec changes and moves: an instance serves until its member reports otherwise. */
 export function takesConnections({ metadata, status }: Instance): boolean {
   return (
     metadata.deletionTimestamp === undefined && status?.state === 'Running' && isTrue(status, readyCondition)

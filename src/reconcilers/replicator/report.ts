@@ -3,7 +3,7 @@ import type { Replicator, ReplicatorStatus } from '../../api/generated/replicato
 import type { Transfer } from '../../api/generated/transfer.ts';
 
 const minuteMs = 60_000;
-// For the copying itself.
+// The time allowed for the copying itself.
 const allowanceMs = 5 * minuteMs;
 
 export interface RunReport {
@@ -42,13 +42,13 @@ function failed(reason: string, message: string): RunReport {
   return { lastRunStatus: 'Failed', ready: { status: 'False', reason, message, isStalled: true } };
 }
 
-/** The moment that the oldest copy holds; undefined while there is one that has none. */
+/** Returns the time of the oldest copy, or undefined if any transfer has no copy yet. */
 export function findOldestCopy(transfers: readonly Transfer[]): string | undefined {
   const times = transfers.map(({ status }) => status?.copiedAt ?? '');
   return times.toSorted()[0] || undefined;
 }
 
-/** One run may fail or be slow before anybody is warned. `earlierDueMs` is the last time but one that it was due. */
+/** Tolerates one failed or slow run before it warns. `earlierDueMs` is the second to last time that a run was due. */
 export function evaluateLag(
   { metadata, spec: { maxLagSeconds } }: Replicator,
   transfers: readonly Transfer[],
@@ -56,7 +56,7 @@ export function evaluateLag(
 ): ConditionText {
   const leastMs =
     maxLagSeconds === undefined ? (earlierDueMs ?? -Infinity) - allowanceMs : nowMs - maxLagSeconds * 1_000;
-  // What never had a copy has lacked one since somebody wanted it.
+  // An object that has never been copied lags since its Transfer was created.
   const ages = transfers.map(({ metadata: { creationTimestamp }, spec, status }) => ({
     since: status?.copiedAt ?? creationTimestamp ?? '',
     name: spec.of.name,

@@ -20,7 +20,7 @@ export interface ComplianceDeps extends Omit<RestrictionContext, 'allowed'> {
 
 const mostListed = 100;
 
-/** Lists what was there before the Restriction, or before it was tightened. It changes none of that. */
+/** Reports the violations by objects that predate the Restriction or its tightening. It does not change those objects. */
 export const compliance: Step<Draft<Restriction>, ComplianceDeps> = {
   condition: 'Compliant',
   run({ spec: allowed, status }, { listObjects, ...lookups }) {
@@ -49,7 +49,7 @@ function evaluatePlace(
   object: KubernetesObject,
   { allowed, getMember }: RestrictionContext,
 ): readonly Violation[] {
-  const member = (object as Partial<Instance>).status?.member; // a volume says it in the same way
+  const member = (object as Partial<Instance>).status?.member; // a volume has the same field
   return member === undefined || isInGroups(getMember(member), allowed.clusterGroups)
     ? []
     : [{ rule: 'clusterGroups', asked: `its placement on member ${member}` }];

@@ -10,12 +10,12 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
 
 const minuteMs = 60_000;
-// What was due while another member took over the lead is made up for; after a longer absence it would only surprise.
+// A snapshot missed during a leader change is still taken. After a longer outage, a late one would only be surprising.
 const graceMs = 10 * minuteMs;
 
 export type Scheduled = Instance | StorageVolume;
 
-/** When a snapshot was last due, by the schedule; undefined when none is to be taken now. */
+/** Returns when a scheduled snapshot was last due, or undefined if none is to be taken now. */
 export function findDue(source: Scheduled, nowMs: number): number | undefined {
   const { metadata, spec } = source;
   const schedule = spec.snapshots?.schedule;
@@ -28,7 +28,7 @@ export function findDue(source: Scheduled, nowMs: number): number | undefined {
   return undefined;
 }
 
-/** Its name tells the minute, so that nobody takes a second one for the same. */
+/** The name contains the due minute, so that no second snapshot can be created for the same minute. */
 export function buildScheduled(source: Scheduled, dueMs: number): Snapshot {
   const { metadata, spec } = source;
   const { name, namespace = '' } = metadata;
@@ -47,7 +47,8 @@ export function buildScheduled(source: Scheduled, dueMs: number): Snapshot {
 }
 
 function isWorthKeeping(source: Scheduled): boolean {
-  // A copy has no whole disk yet. Of a machine that moves live, a snapshot would end the move, or travel while it stands still.
+  // A held copy has no complete disk yet. During a live move, a snapshot would abort the move or be copied while the VM is
+  // paused.
   if (source.spec.hold !== undefined) return false;
   // A volume on another member than its spec names still has its files.
   if (isVolume(source))

@@ -7,10 +7,10 @@ export interface ExpiryDeps {
   readonly remove: (snapshot: Snapshot, signal: AbortSignal) => Promise<void>;
 }
 
-// No timer runs for longer than a few weeks.
+// Caps the recheck, because a timer cannot run for longer than a few weeks.
 const longestWaitMs = 3_600_000;
 
-/** Deletes a snapshot when its time has come. */
+/** Deletes a snapshot when it expires. */
 export const expiry: Step<Draft<Snapshot>, ExpiryDeps> = {
   async run(draft, { nowMs, remove }, signal) {
     const { expiresAt } = draft.spec;

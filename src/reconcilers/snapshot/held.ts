@@ -11,7 +11,7 @@ export interface HeldDeps {
   readonly hasMember: (name: string) => boolean;
 }
 
-/** Ties a snapshot to the very object that it is of, with which it goes, and holds it until its member has removed it. */
+/** Makes the snapshot's source its owner, by UID, and keeps a finalizer until the member has removed the snapshot. */
 export const held: Step<Snapshot, HeldDeps> = {
   run(draft, { getSource, hasMember }) {
     const { metadata, spec, status } = draft;

@@ -27,7 +27,7 @@ export const following: Step<Draft<Snapshot>, PlacementDeps> = {
   },
 };
 
-/** A snapshot is where the disk is that it is of. */
+/** Places a snapshot on the member that has its source disk. */
 export const placement: Step<Draft<Snapshot>, PlacementDeps> = {
   condition: 'Placed',
   run(draft, { getSource }) {
@@ -39,7 +39,7 @@ export const placement: Step<Draft<Snapshot>, PlacementDeps> = {
       const reason = of.kind === 'Instance' ? 'InstanceNotFound' : 'VolumeNotFound';
       return blocked(reason, `${nameSource(of)} does not exist`, true);
     }
-    // What a host has, it must hear of again.
+    // Wait for the owner reference, so that the host learns when the snapshot has to be removed.
     if (findSource(draft) === undefined) {
       const message = 'waiting for its owner reference';
       return { kind: 'waiting', reason: 'NotHeldYet', message, recheckMs: heldRecheckMs };

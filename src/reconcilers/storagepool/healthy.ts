@@ -7,7 +7,7 @@ interface Parted {
   readonly status: { readonly members?: readonly StoragePoolStatusMember[] | undefined };
 }
 
-/** Settled either way: a pool with a warning is still used. The Events are those of the members. */
+/** Always settles, because a pool with a warning is still used. The members record the Events. */
 export const healthy: Step<Parted, ReadyDeps> = {
   condition: 'Healthy',
   isBookkeeping: true,

@@ -6,7 +6,7 @@ import type { ReadyDeps } from '../created-on-members.ts';
 import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';
 
-/** Chooses the member that does for all what has to be done once in a shared pool, and another while that one cannot. */
+/** Chooses the member that performs a shared pool's one-time work, and replaces it if it becomes unable to. */
 export const keeper: Step<Draft<StoragePool>, ReadyDeps> = {
   run(draft, { listOnlineMembers }) {
     const { spec, status } = draft;
@@ -14,7 +14,7 @@ export const keeper: Step<Draft<StoragePool>, ReadyDeps> = {
     const online = listOnlineMembers();
     if (status.members?.some(({ state }) => state === 'Created') === true) status.made = true;
     const isEnding = mayTearDown(draft);
-    // The keeper deletes it when no other part is left. Those that are away let go of it when they are back.
+    // The keeper deletes the pool when no other part is left. Offline members release theirs when they return.
     if (isEnding) status.members = status.members?.filter(({ name }) => online.includes(name));
     const able = online.filter((name) =>
       isEnding ? status.members?.some((part) => part.name === name) : isCreatedOn(draft, name),

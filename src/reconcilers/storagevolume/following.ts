@@ -13,7 +13,7 @@ export interface FollowingDeps {
   readonly nowMs: () => number;
 }
 
-/** The hand-over of an instance decides for the volumes that it carries; this repeats it on each of them. */
+/** Reassigns a volume when the instance that carries it is handed over. The instance's handover is the deciding write. */
 export const following: Step<Draft<StorageVolume>, FollowingDeps> = {
   run(draft, { listInstances, getInstance, nowMs }) {
     const { status } = draft;
@@ -36,7 +36,7 @@ export function handVolumeTo(
 ): void {
   status.member = member;
   status.epoch = (status.epoch ?? 0) + 1;
-  // From here on a true one is the word of the target, at which the source deletes its copy.
+  // From here on a true `Ready` comes from the target, and makes the source delete its copy.
   const saying = { status: 'False', reason: 'Moving', message: `moving to member ${member}` } as const;
   reportCondition(metadata, status, readyCondition, saying, nowMs);
 }

@@ -12,7 +12,7 @@ import { handVolumeTo, type FollowingDeps } from './following.ts';
 
 export interface MovingDeps extends Pick<FollowingDeps, 'listInstances' | 'nowMs'> {
   readonly getMember: (name: string) => Member | undefined;
-  /** Of the cluster; one that has just been founded has none yet. */
+  /** The cluster's feature level. A newly created cluster has none yet. */
   readonly featureLevel: number | undefined;
   readonly pool: StoragePool | undefined;
   /** Set if all members share the pool. */

@@ -20,7 +20,7 @@ export interface VolumeDeps {
   readonly memberOfSnapshot: (name: string) => string | undefined;
 }
 
-/** Held before any member has it; let go here only where none can have anything. */
+/** Adds the finalizer before any member has the volume. Removes it here only if no member can have any data. */
 export const held: Step<StorageVolume, VolumeDeps> = {
   run({ metadata, status }, { hasMember }) {
     const member = status?.member;
@@ -30,7 +30,7 @@ export const held: Step<StorageVolume, VolumeDeps> = {
   },
 };
 
-/** Nobody has to know beforehand where an instance goes: its volume is made there. */
+/** By default a volume is created on its instance's member, so users need not know that member in advance. */
 export const placement: Step<Draft<StorageVolume>, MovingDeps & VolumeDeps> = {
   condition: 'Placed',
   run(draft, deps) {
@@ -69,7 +69,7 @@ function chooseMember(
     );
   }
   const user = listInstances().find((instance) => instance.status?.member !== undefined);
-  // Its files have to be kept before anybody uses it.
+  // A transferred volume needs a member to store its files even before any instance uses it.
   const keeper = from?.kind === 'Transfer' && listInstances().length === 0 ? findAnyMember() : undefined;
   // Written by a restore in a namespace whose Restriction forbids spec.member.
   const restored = status?.requestedMember === '' ? undefined : status?.requestedMember;

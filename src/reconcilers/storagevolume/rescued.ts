@@ -4,7 +4,7 @@ import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';
 import { handVolumeTo, type FollowingDeps } from './following.ts';
 
-/** The healing of an instance from its standby copy decides for the volumes in that copy; this repeats it on each of them. */
+/** Reassigns a volume when its instance is healed from a standby copy that includes it. The instance's write decides. */
 export const rescued: Step<Draft<StorageVolume>, FollowingDeps> = {
   run(draft, { listInstances, nowMs }) {
     const { status } = draft;

@@ -3,7 +3,7 @@ import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';
 import type { SharingDeps } from './sharing.ts';
 
-/** Marks the volumes that every member has to hear of. */
+/** Marks the volumes that every member has to watch. */
 export const scope: Step<Draft<StorageVolume>, Pick<SharingDeps, 'sharedPool'>> = {
   run({ status }, { sharedPool }) {
     if (sharedPool?.spec.driver === 'cephfs') status.scope = 'Cluster';

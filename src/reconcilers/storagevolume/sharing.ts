@@ -15,7 +15,7 @@ export interface SharingDeps extends Pick<FollowingDeps, 'listInstances' | 'nowM
   readonly getMember: (name: string) => Member | undefined;
 }
 
-/** A volume in a shared pool goes where its users are, however they got there. Its lock makes the new member wait for the old one. */
+/** Assigns a volume in a shared pool to its users' member. The volume's lock makes the new member wait for the old one. */
 export const sharing: Step<Draft<StorageVolume>, SharingDeps> = {
   run(draft, { sharedPool, getMember, listInstances, nowMs }) {
     const { status } = draft;
@@ -23,12 +23,12 @@ export const sharing: Step<Draft<StorageVolume>, SharingDeps> = {
     if (sharedPool === undefined || member === undefined || path === undefined) return settled;
     if (isTrue(status, readyCondition)) delete status.formerMembers;
     const users = listInstances();
-    // One that has moved live is writing to it already.
+    // A user that has moved live is already writing to the volume.
     const arrived = users.filter((user) =>
       isJoinedBy(user.status?.move, draft.metadata.name, user.status?.member),
     );
     const wanted = (arrived.length > 0 ? arrived : users).flatMap((user) => user.status?.member ?? []);
-    // Somebody has to be there to resize it, or to delete it.
+    // An unused volume on a lost member goes to the pool's keeper, so that it can still be resized or deleted.
     const [to = isWrittenOff(getMember(member)) ? sharedPool.status?.keeper : undefined] = wanted;
     if (wanted.includes(member) || to === undefined || to === member) return settled;
     // A joined disk cannot be replaced, so a restore that is waiting for its VM to stop would never end on the source.
@@ -40,8 +40,8 @@ export const sharing: Step<Draft<StorageVolume>, SharingDeps> = {
 };
 
 /**
- * A restore or a resize puts a new disk in its place, and no lock holds meanwhile: of two members that finish that, the later
- * deletes the new disk. So its member first has to say that it has done all that the spec wants.
+ * Whether a restore or resize may be replacing the disk. No lock is held meanwhile, and if two members both finished that,
+ * the later one would delete the new disk. So the current member must first report that it has applied the spec.
  */
 function mayBeReplaced({ metadata, status }: Draft<StorageVolume>): boolean {
   const ready = findCondition(status, readyCondition);

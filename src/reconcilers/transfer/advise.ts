@@ -1,7 +1,10 @@
-// The words may be another cluster's, and end up in a command: so nothing but a plain name is taken from them.
+// The message may come from another cluster and ends up in a command, so only a plain name is extracted from it.
 const refusedLink = /User "(system:link:([a-z0-9][a-z0-9.-]{0,62}))" cannot /;
 
-/** A link begins without rights, and the refusal names a resource that nobody has asked for by name. */
+/**
+ * Returns advice on granting access. A new link has no rights, and the refusal names a resource that the user never asked
+ * for.
+ */
 export function adviseOnRights(message: string, namespace: string): string | undefined {
   const [, user, link] = refusedLink.exec(message) ?? [];
   if (user === undefined || link === undefined) return undefined;

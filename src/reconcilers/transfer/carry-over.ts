@@ -23,7 +23,7 @@ export function carryMarks({ labels = {}, annotations = {} }: Marks): Required<M
   return { labels: keep(labels), annotations: keep(annotations) };
 }
 
-/** The settings of the original. What names members, and what was done once to one disk, stays that of the copy. */
+/** Returns the copy's spec: the original's settings, but the copy's own placement and one-shot disk requests. */
 export function carryInstance(
   { spec }: Instance,
   { existing, member, pool }: Destination<Instance>,

@@ -23,7 +23,7 @@ export function describeDisk({ kind, metadata }: Pick<Disk, 'kind' | 'metadata'>
   return `${kind === 'Instance' ? 'instance' : 'volume'} ${metadata.name}`;
 }
 
-/** The names of the instances that name each volume. */
+/** Maps each volume to the names of the instances that use it. */
 export function mapUsers({ instances, getProfile }: Origin): ReadonlyMap<string, readonly string[]> {
   const uses = instances.flatMap((instance) =>
     volumesOf(expandPresent(instance, getProfile).devices).map((volume) => ({ volume, instance })),
@@ -36,7 +36,9 @@ export function mapUsers({ instances, getProfile }: Origin): ReadonlyMap<string,
   );
 }
 
-/** A replicator makes a transfer of its own for a volume that several instances name. */
+/**
+ * Returns the volumes that go with an instance. A replicator creates a separate Transfer for one that several instances use.
+ */
 export function listVolumesAlong({ of, withoutVolumes }: TransferSpec, origin: Origin): readonly string[] {
   const leftOut = new Set(withoutVolumes);
   if (of.kind !== 'Instance') return [];
@@ -45,7 +47,7 @@ export function listVolumesAlong({ of, withoutVolumes }: TransferSpec, origin: O
     .map(([volume]) => volume);
 }
 
-/** Why an original cannot travel in this way. */
+/** Returns why the original cannot be transferred in this mode, or undefined. */
 export function evaluateOriginal(
   { of, mode }: TransferSpec,
   original: Disk,
@@ -74,7 +76,7 @@ function evaluateLeaving(original: Instance, { getProfile }: Origin): string | u
     : undefined;
 }
 
-/** Why what has the name of the copy cannot be overwritten. */
+/** Returns why the existing object with the copy's name cannot be overwritten, or undefined. */
 export function evaluateExisting(
   { of, mode }: TransferSpec,
   original: Disk,
@@ -104,7 +106,7 @@ export function isMade(disk: Disk): boolean {
   return (isInstance(disk) ? disk.status?.imageDigest : disk.status?.path) !== undefined;
 }
 
-/** Its member has said so of the spec as it is now. One that is offline says nothing, and may run it. */
+/** Whether its member has reported it as stopped for the current spec. An offline member reports nothing, and may run it. */
 export function isAtRest({ metadata, status }: Instance): boolean {
   if (status?.member === undefined) return true;
   const running = findCondition(status, 'Running');

@@ -4,8 +4,8 @@ import type { Profile } from '../../api/generated/profile.ts';
 import { asObject, valueAt } from '../../base/json-object.ts';
 import type { Origin } from './evaluate-plan.ts';
 
-// No schema has judged what another cluster answers. To lay profiles over one another takes the product of these numbers,
-// on the one thread of the member that leads, and then on that of the next. The first two are above what the schemas allow.
+// Limits for another cluster's objects, which no schema has validated. Merging profiles costs the product of these numbers,
+// and would block the only thread of one leader after another. The first two limits are above what the schemas allow.
 const most = { profiles: 50, settings: 1_000, layered: 2_000_000 };
 
 const layered = [
@@ -23,7 +23,7 @@ const layered = [
   'snapshots',
 ] as const;
 
-/** Where a map is copied, each letter of a text would become an entry: gigabytes, for one answer. */
+/** Rejects a string in place of a map: copying it would create an entry per character, and use gigabytes for one response. */
 export function evaluateShape(object: unknown): string | undefined {
   const { metadata, spec } = asObject(object);
   const { labels, annotations } = asObject(metadata);

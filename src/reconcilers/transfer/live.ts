@@ -9,7 +9,7 @@ type GetProfile = Origin['getProfile'];
 
 const restart = 'without --live it is shut down, and started on the target';
 
-/** Why it cannot move live. */
+/** Returns why the instance cannot move live, or undefined. */
 export function evaluateLive(original: Instance, getProfile: GetProfile): string | undefined {
   const what = describeDisk(original);
   if (instanceType(original.spec) !== 'virtual-machine')
@@ -20,13 +20,13 @@ export function evaluateLive(original: Instance, getProfile: GetProfile): string
   return burden && `${what} cannot move live: ${burden} cannot be transferred with its memory; ${restart}`;
 }
 
-/** Another cluster reaches neither its shared pool nor its volumes. */
+/** Another cluster can reach neither the instance's shared pool nor its volumes. */
 function findBurden({ status = {} }: Instance, volumes: readonly string[]): string | undefined {
   if (status.sharedPool !== undefined) return `its disk in the shared pool ${status.sharedPool}`;
   return volumes.length > 0 ? `its volumes (${volumes.join(', ')})` : undefined;
 }
 
-/** A guest that runs on keeps its MAC addresses, and those that nobody has set follow from a uid that stays behind. */
+/** Pins the MAC addresses in the spec. A running guest keeps them, but default ones derive from the UID, which changes. */
 export function withHwaddrs(
   carried: InstanceSpec,
   original: Instance,

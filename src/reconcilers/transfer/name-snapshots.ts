@@ -5,7 +5,7 @@ import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { nameVolumeSnapshot } from '../../api/storage/snapshot-source.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 
-/** On a Snapshot of what a transfer has overwritten. It stays where it is. */
+/** Marks a Snapshot of a disk that a transfer has overwritten. That snapshot is not transferred. */
 export const overwrittenLabel = 'muster.dev/overwritten';
 
 export function digestOf(...words: readonly (string | undefined)[]): string {
@@ -16,7 +16,7 @@ export function nameOwnSnapshot({ kind, name }: SnapshotOf, own: string): string
   return kind === 'Instance' ? `${name}.${own}` : nameVolumeSnapshot(name, own);
 }
 
-/** Those that people and schedules have taken, as far as they are there and will be for a while. */
+/** Returns the manual and scheduled snapshots, without those that are broken, expired or being deleted. */
 export function listHistory(all: readonly Snapshot[], of: SnapshotOf, nowMs: number): readonly Snapshot[] {
   return all.filter(
     ({ metadata: { labels = {}, deletionTimestamp }, spec, status }) =>
@@ -36,7 +36,7 @@ export function renameSnapshot(name: string, original: SnapshotOf, copy: Snapsho
   return nameOwnSnapshot(copy, name.startsWith(prefix) ? name.slice(prefix.length) : name);
 }
 
-/** `a` and `web.a` both ask for `shop.a`. Who came first keeps it, and each copy keeps its name in later runs. */
+/** `a` and `web.a` both map to `shop.a`. The first one gets the name, and each copy keeps its name in later runs. */
 export function createCopyNames(
   originals: readonly Snapshot[],
   copies: readonly Snapshot[],

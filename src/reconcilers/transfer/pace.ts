@@ -3,8 +3,8 @@ import type { TransferStatus } from '../../api/generated/transfer.ts';
 const look = { soonestMs: 500, latestMs: 10_000 };
 
 /**
- * When to look again at a transfer that waits. Nothing tells of the other cluster, so it is asked: seldom once the copying has
- * lasted, since a replicator has a transfer for each instance. Never while a move keeps its instance stopped.
+ * Returns the delay before a waiting transfer is checked again. The other cluster has to be polled, less often as the copy
+ * goes on, since a replicator has a transfer per instance. The delay stays minimal while a move keeps its instance stopped.
  */
 export function findPauseMs({ phase, final, passAt }: TransferStatus, nowMs: number): number {
   const isCopying = final !== true && (phase === 'Copying' || phase === 'Snapshots');
