@@ -36,7 +36,7 @@ Examples:
 
 Exit codes: 0 success, 1 failure, 2 usage error, 3 this member is no longer part of the cluster.`;
 
-/** Prepares a member, and then runs it unless `--no-run` was given. */
+/** The flags of a command that prepares a member, and then runs it unless `--no-run` was given. */
 type Preparing<Flags> = Flags & RunFlags & { readonly run: boolean };
 
 interface JoinCommandFlags extends Preparing<Omit<JoinFlags, 'token'> & TrustFlags> {
@@ -282,7 +282,7 @@ function checkAddress(value: string): string {
   return value;
 }
 
-/** The rest is judged by the API, once there is one. */
+/** Checks only the driver. The API server validates the rest once it runs. */
 function readPoolSpec(text: string): object {
   const spec = parseJson(text);
   if (isJsonObject(spec) && typeof spec['driver'] === 'string') return spec;

@@ -4,7 +4,7 @@ import { acmeHooksDirectory } from '../api/cluster/acme.ts';
 import { hostDirectories } from '../hostagent/host-places.ts';
 import { listMemberFiles, type DataDir } from '../membership/files/data-dir.ts';
 
-/** What people put there, or want to keep; it is there before a member, and stays after it. */
+/** Entries that the administrator creates or wants to keep. They may exist before a member, and survive its removal. */
 const peoplesEntries = [
   'import',
   acmeHooksDirectory,
@@ -15,8 +15,8 @@ const peoplesEntries = [
 ];
 
 /**
- * What must not be taken over. Images may wait in `import/` before there is a member, and the small files of an
- * attempt that was interrupted are written again; a database, or what other programs put there, is not ours to touch.
+ * Returns an entry that prevents using the directory for a new member, such as a database or another program's file. Images
+ * waiting in `import/` are allowed, and so are the small files of an interrupted attempt, which are rewritten.
  */
 export async function findForeignEntry(
   dataDir: DataDir,
@@ -26,15 +26,15 @@ export async function findForeignEntry(
   const files = [...listMemberFiles(dataDir), adminKubeconfig, lockSocket, version].map((file) =>
     path.basename(file),
   );
-  // What the host agent made outlives a member that is lost with its database, and finds its objects again.
+  // The host agent's files survive the loss of a member and its database, and are matched to their objects again.
   const kept = mayHoldInstances ? [...peoplesEntries, ...hostDirectories] : peoplesEntries;
   const harmless = new Set([...kept, ...files, ...files.map((file) => `${file}.new`)]);
   return (await readdir(root)).find((name) => !harmless.has(name));
 }
 
 /**
- * Removes every file that a member makes, the configuration and the keys last: until then a start goes on where this
- * was cut short. Answers what is left, which is not ours.
+ * Removes every file that a member creates, and returns the foreign entries that remain. The configuration and keys go last,
+ * so that the next start can resume an interrupted reset.
  */
 export async function clearDataDir(dataDir: DataDir): Promise<readonly string[]> {
   const { root, lockSocket } = dataDir;
@@ -42,7 +42,7 @@ export async function clearDataDir(dataDir: DataDir): Promise<readonly string[]>
   for (const name of await readdir(root)) {
     const entry = path.join(root, name);
     if (last.includes(entry)) continue;
-    // Whoever made an instance or a pool has removed it; a directory that is still in these is somebody's.
+    // Drivers have already removed their instances and pools, so a remaining subdirectory is foreign data and is kept.
     if (name === 'instances' || name === 'pools') await removeFilesAndSelf(entry);
     else if (hostDirectories.includes(name) || ownEntry.test(name))
       await rm(entry, { recursive: true, force: true });

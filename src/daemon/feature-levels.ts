@@ -1,8 +1,8 @@
 import { ownFeatureLevels, type FeatureLevels } from '../api/cluster/feature-level.ts';
 
 /**
- * What this release can do. The variable, such as "2" or "3 from 2", makes it pass for another one, so that an
- * upgrade can be tried out with one release only; LXD has LXD_ARTIFICIALLY_BUMP_API_EXTENSIONS for it.
+ * Returns the feature levels of this release. The variable, such as "2" or "3 from 2", simulates another release, so that an
+ * upgrade can be tested with only one. LXD's equivalent is LXD_ARTIFICIALLY_BUMP_API_EXTENSIONS.
  */
 export function readFeatureLevels(): FeatureLevels {
   const given = /^(?<newest>\d+)(?: from (?<oldest>\d+))?$/.exec(

@@ -18,5 +18,5 @@ try {
 } catch (error) {
   process.exitCode = report(error);
 }
-// Connections that clients keep open, and threads of a start that failed, must not hold what has ended.
+// Exit explicitly: open client connections, or threads left by a failed start, would keep the process alive.
 process.exit();

@@ -1,4 +1,4 @@
-/** Progress for the person at the terminal: on standard error, because standard output carries results. */
+/** Prints progress to standard error, because standard output carries results. */
 export function report(progress: string): void {
   console.error(`musterd: ${progress}`);
 }

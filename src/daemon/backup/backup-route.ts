@@ -27,8 +27,8 @@ export interface BackupRouteDeps {
 export const authorityFiles = { certificate: 'cluster.crt', key: 'cluster.key' };
 
 /**
- * Streams everything that the cluster has stored, as it was when the request came. Whoever may have it has all: it
- * holds every Secret, and the key with which members and users are certified. RBAC decides, by the path.
+ * Streams a snapshot of the whole store. RBAC authorizes the request by its path. Access amounts to full control of the
+ * cluster: the backup holds every Secret, and the CA key that signs the certificates of members and users.
  */
 export function createBackupRoute(deps: BackupRouteDeps): ExtraRoute {
   return {
@@ -41,10 +41,10 @@ export function createBackupRoute(deps: BackupRouteDeps): ExtraRoute {
   };
 }
 
-/** The store as it is now, with the CA. */
+/** Packs the current contents of the store, and the CA. */
 export async function packStore(deps: Omit<BackupRouteDeps, 'logger'>, signal: AbortSignal): Promise<Backup> {
   const { store, authority, clusterId, memberName, version, featureLevel, clock } = deps;
-  // Nothing that was acknowledged before may be missing, also on a member that is behind.
+  // The backup must include every acknowledged write, even on a member that lags behind.
   await store.readBarrier(signal);
   const { revision, entries } = store.range('');
   const nowMs = clock.now();
@@ -72,6 +72,6 @@ async function sendBackup(deps: BackupRouteDeps, exchange: Exchange): Promise<vo
     [backupHeader]: JSON.stringify(summary),
   });
   deps.logger.info({ ...summary, sizeBytes, user: exchange.log.user }, 'writing a backup');
-  // HTTP/2 responses are streams as well; only their common type does not say so.
+  // HTTP/2 responses are streams too, but the type that they share with HTTP/1.1 does not declare that.
   await pipeline(Readable.from(chunks), exchange.response as ServerResponse);
 }

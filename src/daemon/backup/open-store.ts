@@ -2,7 +2,7 @@ import { findLevelProblem } from '../../api/cluster/feature-level.ts';
 import { readBackup, type ReadBackup } from '../../consensus/backup/read-backup.ts';
 import { readFeatureLevels } from '../feature-levels.ts';
 
-/** The store of a backup, if it is whole and this release understands it; else throws one sentence. */
+/** Reads the store of a backup. Throws if it is incomplete, or if this release does not support its feature level. */
 export function openStore(archive: Buffer): ReadBackup {
   const backup = readBackup(archive);
   const { version, featureLevel } = backup.manifest;

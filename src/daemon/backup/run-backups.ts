@@ -28,7 +28,7 @@ export interface RunBackupsDeps extends Pick<BackupDeps, 'events' | 'member'> {
   readonly store: Store;
 }
 
-/** Carries out the BackupSchedules that name this member, or where it leads those that name none. */
+/** Runs the BackupSchedules that name this member and, while it is the Raft leader, those that name no member. */
 export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Promise<void> {
   const { context, endpoint, membership, store, events, member } = deps;
   const { config, clock, random, version } = context;
@@ -49,7 +49,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
     logger: context.logger.child({ part: 'backups' }),
     packStore: async (until) =>
       (await packStore({ ...own, authority: context.identity.authority }, until)).chunks,
-    // One at a time, and always in the same place: what a crash leaves there goes with the next one.
+    // Trials run one at a time in the same directory, so the next trial removes the leftovers of a crash.
     tryStore: (archive) => inTurn(() => tryStore(context, trialDirectory, archive)),
   };
   const restoreDeps: RestoreDeps = {
@@ -65,7 +65,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
   ]);
 }
 
-/** Loads it into a new database as a restore does, and opens that again as a member would. */
+/** Tests a backup: loads it into a new database as a restore does, and reopens that database as a member would. */
 async function tryStore(
   { dataDir, paths, clock, logger }: MemberContext,
   dir: string,
@@ -84,7 +84,7 @@ async function tryStore(
   try {
     await withOfflineStore(offline, async ({ load, beginNewHistory }) => {
       await load(entries);
-      // Where a restore writes its new epoch, something has to be written.
+      // A restore writes its new epoch at this point, so the trial has to write something too.
       await beginNewHistory(entries.slice(0, 1).map(({ key, value }) => ({ kind: 'put', key, value })));
     });
     const lost = await withOfflineStore(offline, ({ state }) =>

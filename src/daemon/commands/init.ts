@@ -21,7 +21,7 @@ export interface InitFlags extends PrepareFlags {
 // The member that bootstraps a dqlite cluster always has this id.
 const firstNodeId = '1';
 
-/** Makes the first member of a new cluster. */
+/** Creates the first member of a new cluster. */
 export async function initMember(flags: InitFlags): Promise<void> {
   const problem = findNameProblem(flags.name);
   if (problem !== undefined) throw new OperatorError(problem);

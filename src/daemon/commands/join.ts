@@ -29,14 +29,14 @@ export async function joinMember(flags: JoinFlags): Promise<void> {
     try {
       await join(dataDir, flags, token);
     } catch (error) {
-      // The key stays: with it, and only with it, an answer that was lost on its way can be asked for again.
+      // The key is kept, because a join whose response was lost can be repeated only with the same key.
       await removeMember(dataDir);
       throw error;
     }
   });
 }
 
-/** Prints as JSON what `--member-config` can answer. Does not join, and writes nothing. */
+/** Prints as JSON the keys that `--member-config` accepts. Does not join, and writes nothing. */
 export async function printQuestions(flags: JoinFlags): Promise<void> {
   const token = await readToken(flags);
   const keyPem = await findKey(describeDataDir(flags.dataDir));

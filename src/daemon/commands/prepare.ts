@@ -17,7 +17,7 @@ export interface PrepareFlags {
   readonly clientAddress?: readonly string[];
 }
 
-/** As the member's configuration has it. */
+/** Converts the listen flags to fields of the member's configuration. */
 export function describeListening({
   listen,
   clientAddress = [],
@@ -33,7 +33,7 @@ export interface PrepareOptions {
   readonly mayHoldInstances: boolean;
 }
 
-/** Makes sure that a new member may be made here, then lets `make` write it; nobody else can start meanwhile. */
+/** Checks that a new member may be created here, then calls `make` to write it. Holds the data directory's lock meanwhile. */
 export async function prepareMember(
   { dataDir: directory, drivers = 'real', address }: PrepareFlags,
   options: PrepareOptions,

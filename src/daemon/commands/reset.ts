@@ -23,7 +23,7 @@ export interface ResetFlags {
 
 const resetLimitMs = 300_000;
 
-/** After a removal in order: nothing here is of use to anybody, and the host is to be as it was before it joined. */
+/** After a graceful removal, resets the host to its state before it joined. Returns the error to exit with. */
 export async function resetReleased(flags: ResetFlags, expelled: ExpelledError): Promise<Error> {
   const dataDir = describeDataDir(flags.dataDir);
   const logger = createLogger({ level: flags.logLevel, name: 'musterd' }).child({ part: 'reset' });
@@ -39,7 +39,7 @@ export async function resetReleased(flags: ResetFlags, expelled: ExpelledError):
   return new ExpelledError(expelled.because, advice);
 }
 
-/** What a person asks for: after a forced removal, or to be rid of the last member of a cluster. */
+/** `musterd reset`: cleans a host after a forced removal, or removes the last member of a cluster. */
 export async function resetMember(flags: ResetFlags & { readonly yes?: true }): Promise<void> {
   await withStoppedMember(flags.dataDir, async (member) => {
     const { dataDir, config, logger } = member;
@@ -54,7 +54,7 @@ export async function resetMember(flags: ResetFlags & { readonly yes?: true }): 
   });
 }
 
-/** Completes "…; ". Refuses where the cluster counts on this member. */
+/** Returns a clause that describes the consequence of a reset. Throws if the cluster still depends on this member. */
 async function evaluateReset({ config, identity, peers, logger }: StoppedMember): Promise<string> {
   const others = peers.filter(({ id }) => id !== config.id);
   if (others.length === 0) return `it is the only member, so the cluster ${config.clusterId} is lost with it`;

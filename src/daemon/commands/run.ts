@@ -25,10 +25,10 @@ export interface RunFlags {
   readonly drivers: DriverFamily;
 }
 
-// Of the last, instances stop with the member: an init that says so itself sends it when the power goes.
+// SIGPWR also stops the instances. An init system sends it when the host is about to lose power.
 const stopSignals = ['SIGINT', 'SIGTERM', 'SIGPWR'] as const;
 
-/** Runs the member until it is told to stop. A second signal does not wait any more. */
+/** Runs the member until it gets a stop signal. A second signal exits at once. */
 export async function runUntilSignal(flags: RunFlags): Promise<void> {
   const dataDir = describeDataDir(flags.dataDir);
   // First, because a newer release may have changed the configuration's format.
@@ -43,12 +43,12 @@ export async function runUntilSignal(flags: RunFlags): Promise<void> {
   logger.info({}, 'stopped');
 }
 
-// As container engines have it: ended only when next to nothing else is left.
+// An `oom_score_adj` like that of container engines: the OOM killer picks this process almost last.
 const memoryScore = -900;
 
 /**
- * When memory runs out, the kernel ends other processes before this one and the database's, which inherits it. The
- * command broker gives it up, so that nothing else has it.
+ * Protects this process from the OOM killer, and the database helper, which inherits the score. The command broker resets
+ * its own score, so that no other process inherits it.
  */
 async function surviveLackOfMemory(logger: Logger): Promise<void> {
   try {
@@ -64,7 +64,7 @@ interface Running {
   readonly logger: Logger;
 }
 
-/** Answers whether to start all over, under another name: the instances do not notice. */
+/** Runs the member once. Returns true if it was renamed and must restart; its instances keep running. */
 async function runOnce(flags: RunFlags, { dataDir, stop, logger: root }: Running): Promise<boolean> {
   const { manifests, drivers } = flags;
   const written = await requireConfig(dataDir);
@@ -111,15 +111,15 @@ async function runOnce(flags: RunFlags, { dataDir, stop, logger: root }: Running
 
 interface StopRequest {
   readonly requested: Promise<undefined>;
-  /** Whether it was said that the host goes down, too. */
+  /** Whether the signal means that the host is shutting down too. */
   endsInstances(): boolean;
-  /** From here on a signal stops the member in order. */
+  /** From now on, a signal stops the member gracefully. */
   started(): void;
-  /** The member starts again: a signal ends the process until it has. */
+  /** The member is restarting: until `started` is called, a signal exits the process at once. */
   starting(): void;
 }
 
-/** While it starts, a member has nothing to hand over: then, and at a second signal, the process just ends. */
+/** A signal during startup, when the member has no duties to hand over, exits the process at once. So does a second signal. */
 function catchSignals(logger: Logger): StopRequest {
   const { promise, resolve } = Promise.withResolvers<undefined>();
   const state = { isOrderly: false, endsInstances: false };

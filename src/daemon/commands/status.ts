@@ -18,7 +18,7 @@ interface Status extends MemberConfig {
   readonly problem?: string;
 }
 
-/** The exit code says whether the member runs and its API answers. */
+/** Returns the exit code: 0 if the member is running and its API answers. */
 export async function printStatus({ dataDir: directory, output }: StatusFlags): Promise<number> {
   const dataDir = describeDataDir(directory);
   const config = await requireConfig(dataDir);

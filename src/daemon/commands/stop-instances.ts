@@ -14,7 +14,7 @@ export interface StopInstancesFlags {
   readonly force?: true;
 }
 
-/** What the package's shutdown unit runs. It needs neither the database nor the API. */
+/** Run by the package's shutdown unit. It needs neither the database nor the API. */
 export async function stopHostInstances(flags: StopInstancesFlags): Promise<void> {
   const dataDir = describeDataDir(flags.dataDir);
   const { name } = await requireConfig(dataDir);

@@ -9,7 +9,7 @@ import { requireConfig } from '../../membership/files/config.ts';
 import { describeDataDir } from '../../membership/files/data-dir.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 
-/** Prints the token alone, so that a script can take it. */
+/** Prints only the token, so that a script can capture it. */
 export async function printToken(directory: string, name: string): Promise<void> {
   const dataDir = describeDataDir(directory);
   await requireConfig(dataDir);

@@ -12,7 +12,7 @@ export interface TrustFlags {
   readonly fingerprint?: string;
 }
 
-/** Gets a join token for the trust password, once it is sure who asks for it. */
+/** Exchanges the trust password for a join token. The password is sent only to a server with the confirmed fingerprint. */
 export async function fetchTokenForPassword({
   name,
   addressOfMember,
@@ -30,7 +30,7 @@ export async function fetchTokenForPassword({
   return fetchToken({ addressOfMember, fingerprint, name, password }, systemClock);
 }
 
-/** Typed or pasted in whatever form other tools print it. */
+/** Accepts a fingerprint as other tools print it: in either case, with or without colons. */
 function readFingerprint(text: string): string {
   const fingerprint = text.replaceAll(':', '').trim().toLowerCase();
   if (/^[0-9a-f]{64}$/.test(fingerprint)) return fingerprint;

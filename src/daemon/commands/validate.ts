@@ -9,15 +9,15 @@ import { toJson } from '../../documents/to-json.ts';
 import { findReleasePaths } from '../run/paths.ts';
 
 /**
- * Reads a JSON list of objects, and prints for each what a new cluster would refuse in it: a JSON list of lists of causes. Like
- * `muster init`, it merges an object into an earlier or a default one of the same name.
+ * Reads a JSON list of objects, and prints a JSON list with each object's validation errors in a new cluster. Like `muster
+ * init`, it merges an object into an earlier or a default one of the same name.
  */
 export async function validateObjects(): Promise<void> {
   const { crds, defaultManifests } = findReleasePaths();
   const objects = (await json(process.stdin)) as readonly JsonObject[]; // from `muster init`
   const kinds = new Set(objects.map((object) => String(object['kind'])));
   const validate = createOfflineValidator(readObjects(crds, kinds));
-  // The pool "local" is created as the preseed says, not changed.
+  // The pool "local" is created from the preseed, not merged into the default.
   const defaults = readObjects(defaultManifests, kinds).filter((object) => object['kind'] !== 'StoragePool');
   const stored = new Map(defaults.map((object) => [identify(object), object]));
   const causes = objects.map((object) => {

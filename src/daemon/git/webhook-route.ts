@@ -18,11 +18,11 @@ interface WebhookDeps {
   readonly clock: Clock;
 }
 
-// The most that GitHub sends.
+// GitHub's maximum payload size.
 const mostBytes = 25 * 1024 * 1024;
 const signatureHeaders = ['x-hub-signature-256', 'x-gitea-signature', 'x-forgejo-signature'];
 
-/** A webhook only says that it is time to fetch: nothing in its body is read, and so nothing in it is believed. */
+/** A webhook only triggers a fetch. Its body is never parsed, so its content need not be trusted. */
 export function createWebhookRoute(deps: WebhookDeps): ExtraRoute {
   return { prefix: webhookPath, isPublic: true, handle: (exchange) => answerWebhook(deps, exchange) };
 }
@@ -35,7 +35,7 @@ async function answerWebhook({ clusterApi, clock }: WebhookDeps, exchange: Excha
   if (namespace === undefined || name === undefined) {
     throw apiError('NotFound', `the webhook path is ${webhookPath}/NAMESPACE/NAME`);
   }
-  // The same way and the same words where there is no such repository: who guesses learns no names.
+  // An unknown repository gets the same check and the same error, so that a client cannot probe for names.
   const token = (await readToken(clusterApi, { namespace, name }, signal)) ?? randomUUID();
   if (!(await isProven(exchange, token))) {
     throw apiError('Forbidden', 'no GitRepository with this name accepts this signature or token');
@@ -74,7 +74,7 @@ async function isProven(exchange: Exchange, token: string): Promise<boolean> {
   );
 }
 
-/** Piece by piece: a large push tells more than strangers may have in memory. */
+/** Hashes the body as a stream, because a large push exceeds the memory allowed for an unauthenticated client. */
 async function signBody({ request, signal }: Exchange, token: string): Promise<string> {
   const hmac = createHmac('sha256', token);
   let bytes = 0;

@@ -15,7 +15,7 @@ import type { MemberContext } from './member-context.ts';
 
 const backoff = { initialMs: 2_000, maxMs: 60_000 };
 
-/** Keeps the directories applied that were given to this member by `--manifests`. */
+/** Continuously applies the directories that `--manifests` gave this member. */
 export async function applyOwnManifests(
   context: MemberContext,
   { clusterApi, events, revision }: Pick<ManifestsDeps, 'clusterApi' | 'events' | 'revision'>,
@@ -34,7 +34,7 @@ export async function applyOwnManifests(
       ),
     ),
   );
-  // An earlier run of this member may have had a directory, and left its condition.
+  // Clear the condition that an earlier run of this member with a manifest directory may have left.
   for (let failures = 1; sources.length === 0; failures += 1) {
     const isCleared = await publish('', { problems: [], warnings: [] }, signal).then(
       () => true,
@@ -73,7 +73,7 @@ function createPublisher(
     });
 }
 
-/** The same directory of the same member is the same source after a restart. */
+/** The id depends only on the member and the directory, so it is stable across restarts. */
 function describeSource(memberName: string, directory: string): ManifestSource {
   const full = path.resolve(directory);
   const digest = sha256Hex(full).slice(0, 8);

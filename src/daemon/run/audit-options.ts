@@ -8,7 +8,7 @@ import { decodeLeniently } from '../../documents/decode-text.ts';
 import type { DataDir } from '../../membership/files/data-dir.ts';
 import { OperatorError } from '../../base/operator-error.ts';
 
-/** The log of who changed what, in the data directory; `audit-policy.yaml` beside it says otherwise where it is there. */
+/** Returns the options of the audit log in the data directory. An `audit-policy.yaml` there replaces the default policy. */
 export async function describeAudit({ root }: Pick<DataDir, 'root'>): Promise<AuditOptions> {
   const options = { path: path.join(root, 'audit', 'audit.log'), maxBytes: 10 * mebibyte, maxBackups: 5 };
   const file = path.join(root, 'audit-policy.yaml');

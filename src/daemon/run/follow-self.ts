@@ -18,10 +18,7 @@ export interface SelfDeps extends Pick<AddressesDeps, 'apiServer' | 'context'> {
   readonly stopWork: () => Promise<void>;
 }
 
-/**
- * What a member does about its own Member object: its name and its addresses. Resolves with the name to be started
- * under when that changes.
- */
+/** Reconciles this member's name and addresses with its Member object. Resolves with the new name after a rename. */
 export async function followSelf(deps: SelfDeps, signal: AbortSignal): Promise<string | undefined> {
   const { consensus, clusterApi, agentApi, kubeconfig, stopWork } = deps;
   const context = { ...deps.context, logger: deps.context.logger.child({ part: 'self' }) };

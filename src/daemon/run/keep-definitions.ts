@@ -3,7 +3,7 @@ import { trustSchemas } from '../../apiserver/schema/definition/check-version.ts
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { createCrdSync, readCrds, type SyncCrdsDeps } from '../../manifests/sync-definitions.ts';
 
-/** Returns a function that makes the cluster's CRDs those in `directory`. It reads them only if a stored one has changed. */
+/** Returns a function that syncs the cluster's CRDs with `directory`. It reads the files only if a stored CRD has changed. */
 export function keepDefinitions(
   deps: SyncCrdsDeps & { readonly store: Pick<StoreReader, 'range'> },
   directory: string,
@@ -11,7 +11,7 @@ export function keepDefinitions(
   const sync = createCrdSync(deps);
   let synced: string | undefined;
   return async (signal) => {
-    // Read first: what is written meanwhile, also by this sync, is compared the next time.
+    // Read before syncing, so that a concurrent write, including this sync's own, is compared on the next call.
     const { entries } = deps.store.range(definitionPrefix);
     const stored = entries.map(({ key, revision }) => `${key} ${revision}`).join();
     if (stored === synced) return;

@@ -49,7 +49,7 @@ export interface LeadDeps {
   readonly signal: AbortSignal;
 }
 
-/** What only the leading member does. Everything that it writes carries the term, so that a deposed leader's fails. */
+/** Runs the leader's controllers. Every write carries the term, so that the writes of a deposed leader fail. */
 export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSignal): Promise<void> {
   const { context, endpoint, membership, store, record, informers, events } = deps;
   const { clock, random, config, paths, featureLevels, dataDir } = context;
@@ -67,7 +67,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
   await syncDefinitions(signal);
   await createEssentialObjects(clusterApi, peers, signal);
   await createGivenPool(clusterApi, { dataDir, logger: context.logger }, signal);
-  // Those of an earlier term still run, and a second start changes nothing.
+  // Informers from an earlier term are still running, and starting them again has no effect.
   for (const informer of Object.values<Startable>({ ...informers })) informer.start(deps.signal);
 
   const control = (until: AbortSignal): Promise<void> =>

@@ -7,7 +7,7 @@ import { linkEndpoint } from '../../runtime/link-connection.ts';
 
 const mostAnswerBytes = 32 * 2 ** 20;
 
-/** This cluster and the linked ones as Transfers reach them, for one term. */
+/** Returns the clients that Transfers use for this cluster and for linked ones. They are valid for one term. */
 export function openClusters(endpoint: ApiEndpoint, term: number): Clusters & Disposable {
   const asTransfers = { 'impersonate-user': transferUser, 'impersonate-group': transferUser };
   const own = createClusterApi({ ...endpoint, extraHeaders: { ...leaderHeaders(term), ...asTransfers } });

@@ -83,10 +83,10 @@ export interface HostAgentPart {
 
 const kindsRecheckMs = 200;
 const kindsLimitMs = 5_000;
-// What an Event tells of goes first: to write one takes as long as a short command in an instance.
+// Events are delayed so that the work they report goes first: writing one takes as long as a short command in an instance.
 const eventDelayMs = 50;
 
-/** Opened before anything else: the process that starts commands has to be forked while this one is small. */
+/** Must be called first, because the command broker has to be forked while this process is still small. */
 export function openHostAgent(context: MemberContext): HostAgentPart {
   const brokerLogger = context.logger.child({ part: 'broker' });
   const broker = createCommandBroker(brokerLogger, (pid) => {
@@ -173,7 +173,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       const either = AbortSignal.any([signal, stopping.signal]);
       await waitForKinds(context, deps.clusterApi, either);
       if (isAborted(either)) return;
-      // A recorder of their own: many commands must not use up what an instance may tell about itself.
+      // Sessions get a separate recorder, so that many exec commands cannot exhaust an instance's Event rate limit.
       const sessionEvents = (held.sessionEvents = createAgentEvents(context, deps.clusterApi));
       held.work = runTogether(either, [
         (until) =>
@@ -213,7 +213,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       const { clock, logger } = context;
       stopping.abort(new Error('this host is shutting down'));
       const { work = Promise.resolve() } = held;
-      // Instances outlive musterd, so they also run while one that has just started has not looked at them yet.
+      // Instances outlive musterd, so they may be running even if a newly started agent has not opened the host yet.
       const host = await open();
       await stopInTime(work, { part: 'host agent', clock, logger }, stopping.signal).catch(() => undefined);
       await shutDownHost({ host, clock, logger });
@@ -224,14 +224,14 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
   };
 }
 
-/** As this member has it in memory: a stop must not wait for a majority without need. */
+/** Reads from this member's cache, so that a stop does not wait for a quorum unnecessarily. */
 async function isHealingOn(clusterApi: ClusterApi, clock: Clock): Promise<boolean> {
   using deadline = createDeadline(clock, readyMs, 'checking whether healing is enabled');
   const { items } = await clusterApi.list(clusters, { resourceVersion: '0' }, deadline.signal);
   return healingSettings(items[0]).thresholdMs > 0;
 }
 
-/** On the very first start the leader still has to define our kinds; following them before would only fail. */
+/** Waits for Muster's CRDs. On a cluster's first start the leader has yet to create them, and informers would fail. */
 async function waitForKinds(
   { clock }: MemberContext,
   clusterApi: ClusterApi,
@@ -243,13 +243,13 @@ async function waitForKinds(
       await clusterApi.list(members, { resourceVersion: '0' }, deadline.signal);
       return;
     } catch {
-      // Not there yet, or no answer: both pass, and a member whose API stays away has louder complaints.
+      // A missing kind or a timeout is temporary, and other components report an API that stays down.
       if (!(await pause(clock, kindsRecheckMs, signal))) return;
     }
   }
 }
 
-/** People are let in by the API of this member, which speaks for the cluster; its host agent does not. */
+/** Uses the controller's credentials: the API server admits users on behalf of the cluster, and the host agent does not. */
 function openSurroundings({ identity }: MemberContext, deps: HostAgentDeps): Surroundings {
   const { certPem, keyPem } = identity.controller;
   const endpoint = { ...deps.endpoint, certPem, keyPem };
@@ -310,7 +310,7 @@ function createAgentEvents(
 
 const readyMs = 2_000;
 
-/** An API that hangs is as good as none. */
+/** Whether `/readyz` answers 200. The deadline keeps a hung API from blocking the check. */
 async function isReady(connection: ApiConnection, clock: Clock, signal: AbortSignal): Promise<boolean> {
   using deadline = createDeadline(clock, readyMs, 'checking whether this member is ready', signal);
   const response = await connection.send({ method: 'GET', path: '/readyz', headers: {} }, deadline.signal);

@@ -51,7 +51,7 @@ export interface RunningMember {
   stop(): Promise<void>;
 }
 
-/** Starts every part of a member, in the order in which they need one another. */
+/** Starts every part of a member, in dependency order. */
 export async function startMember(context: MemberContext): Promise<RunningMember> {
   await using starting = new AsyncDisposableStack();
   const { config, identity } = context;
@@ -64,7 +64,7 @@ export async function startMember(context: MemberContext): Promise<RunningMember
   const { peers } = consensus.membership;
   const record = openStoredRotation(consensus.store);
 
-  // The API server needs clients of itself, for routes that ask on behalf of the cluster.
+  // Late-bound, because some of the API server's routes are its clients too, acting on behalf of the cluster.
   const served: { apiServer?: ApiServer } = {};
   const connectInside: ApiServer['connectInside'] = (sender) => {
     if (served.apiServer === undefined) throw new Error("this member's API server has not started yet");
@@ -73,7 +73,7 @@ export async function startMember(context: MemberContext): Promise<RunningMember
   const isKnownKey = (sha256: string): boolean =>
     sha256 === identity.publicKeySha256 || peers.findByPublicKey(sha256) !== undefined;
   const authorities = (): readonly string[] => identity.authority.trusted;
-  /** How parts of this member reach its own API; without the way inside, that of another member at its address. */
+  /** The endpoint of this member's own API. Without `connectInside`, it also works for another member's address. */
   const describeEndpoint = ({ certPem, keyPem }: KeyedCertificate): ApiEndpoint => ({
     ...{ server: `https://${config.address}`, serverName: memberServerName },
     ...{ caPem: authorities().join(''), certPem, keyPem },
@@ -86,7 +86,7 @@ export async function startMember(context: MemberContext): Promise<RunningMember
   const clusterApi = createClusterApi(endpoint);
   const apiServer = await serveApi({ context, consensus, record, clusterApi, hostAgent }, starting);
   served.apiServer = apiServer;
-  // Before the API server, which waits for its clients' connections: our own are among them.
+  // Close these clients before the API server, which waits for all client connections to end.
   starting.defer(() => clusterApi.close());
   starting.defer(() => agentApi.close());
 
@@ -112,7 +112,7 @@ export async function startMember(context: MemberContext): Promise<RunningMember
     port: consensus.port,
     leadership: consensus.store.leadership,
     peers: () => peers.list(),
-    // At a stop nobody waits for a name any more.
+    // Never resolves if the member stops without a rename.
     renamed: renaming.then((name) => name ?? new Promise<never>(() => undefined)),
     async leave() {
       await hostAgent.announceShutdown();
@@ -134,7 +134,7 @@ interface PartsDeps extends CertificatesDeps {
   readonly endpoint: ApiEndpoint;
 }
 
-/** What a member does all the time. */
+/** Returns the loops that every member runs. */
 function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof memberLoops, Run> {
   const { context, consensus, record, hostAgent, agentApi, agentEndpoint, endpoint, clusterApi } = deps;
   const { config, clock, random, logger } = context;

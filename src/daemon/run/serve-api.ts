@@ -43,7 +43,7 @@ export interface ServeApiDeps {
   >;
 }
 
-/** Serves the API at this member's port, with the routes by which members and hosts that join speak to one another. */
+/** Serves the API on this member's port, including the routes that members and joining hosts use with each other. */
 export async function serveApi(
   { context, consensus, record, clusterApi, hostAgent }: ServeApiDeps,
   starting: AsyncDisposableStack,
@@ -57,7 +57,7 @@ export async function serveApi(
   const deps = {
     ...{ clusterApi, store, membership, peers, leadership: store.leadership, record, authority, member },
     ...{ clusterId, memberName, version, featureLevel: featureLevels.newest, clock, logger },
-    // A new resolver each time, which remembers nothing: a person may have just set the name right.
+    // A new resolver each time avoids its cache: an administrator may have just corrected the DNS name.
     resolveNames: (addresses: readonly string[]) => createNameResolver(clock)(addresses),
   };
   const checkRelease = createReleaseCheck(store, { version, featureLevels });

@@ -35,7 +35,7 @@ export interface ServeLxdDeps {
 /** Any user who can open the socket is an administrator, as in LXD. */
 const socketUser = { name: 'system:lxd-socket', groups: [mastersGroup, authenticatedGroup] };
 
-/** Serves LXD's API on a Unix socket, and on the HTTPS port while the Cluster says so. The adapter is loaded by the first request. */
+/** Serves LXD's API on a Unix socket, and on the HTTPS port while the Cluster enables it. The first request loads the adapter. */
 export async function serveLxd(deps: ServeLxdDeps, starting: AsyncDisposableStack): Promise<void> {
   const { context, apiServer, clusterApi } = deps;
   const { config, dataDir, version, clock } = context;

@@ -10,11 +10,10 @@ import { OperatorError } from '../../base/operator-error.ts';
 import type { MemberContext } from './member-context.ts';
 import { chooseListen } from '../../membership/addresses/choose-listen.ts';
 
-// On a full disk these are still written: the Members, by which the leader decides, and the events, which say what is
-// wrong.
+// Still written on a full disk: Members, on which the leader bases its decisions, and Events, which report the problem.
 const keptPrefixes = { vital: [prefixOf(members)], telling: [eventPrefix] };
 
-/** Starts this member's replica, or says in one sentence what keeps it from starting. */
+/** Starts this member's database replica, or throws an error that explains why it cannot start. */
 export async function openConsensus(context: MemberContext): Promise<Consensus> {
   const { dataDir, config, identity, paths, clock, logger } = context;
   const { isNewCluster = false, ...settled } = config;
@@ -35,7 +34,7 @@ export async function openConsensus(context: MemberContext): Promise<Consensus> 
       clock,
       logger: logger.child({ part: 'consensus' }),
     });
-    // Founded: from now on an empty database is a loss, never a reason to found another cluster.
+    // The cluster is bootstrapped. From now on an empty database means data loss, and must not bootstrap another cluster.
     if (isNewCluster) await writeConfig(dataDir, settled);
     return consensus;
   } catch (error) {

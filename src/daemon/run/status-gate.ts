@@ -3,7 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 
-/** Holds back reads of instances until the host agent has compared their stored status, which may predate a reboot, with the host. */
+/** Blocks reads of instances until the host agent has checked their stored status, which may predate a reboot. */
 export interface StatusGate {
   readonly open: () => void;
   /** Resolves once the gate is open. Rejects with `ServiceUnavailable` if that takes too long for one request. */
@@ -11,7 +11,7 @@ export interface StatusGate {
 }
 
 const requestMs = 10_000;
-// A host agent that never starts must not hide the instances from the person who has to fix it.
+// The gate opens after this long, so that a host agent that never starts does not hide instances from the administrator.
 const giveUpMs = 120_000;
 
 export function createStatusGate(clock: Clock): StatusGate {

@@ -4,7 +4,7 @@ import type { MemberContext } from './member-context.ts';
 /** Works until the signal aborts. */
 export type Run = (signal: AbortSignal) => Promise<void>;
 
-/** Runs every part, by its name, and starts again what fails. Resolves when all have stopped after the abort. */
+/** Runs every named part, and restarts any that exits. Resolves when all have stopped after the abort. */
 export async function superviseAll(
   parts: Readonly<Record<string, Run>>,
   context: Pick<MemberContext, 'clock' | 'logger' | 'random'>,

@@ -7,7 +7,7 @@ interface DataDirFlag {
   readonly dataDir: string;
 }
 
-/** `musterd cluster …`: what is left when the API does not answer. Each action loads only what it needs. */
+/** Adds `musterd cluster …`, the recovery commands for when the API is down. Each action imports only what it needs. */
 export function addDisasterCommands(program: Command, dataDirOption: () => Option): void {
   const cluster = program.command('cluster').description('inspect and recover the database');
   cluster

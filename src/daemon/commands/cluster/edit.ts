@@ -17,7 +17,7 @@ import { requireLog, withStoppedMember, type StoppedMember } from './stopped-mem
 
 /** Changes addresses and roles while the daemon is stopped. */
 export async function editCluster({ dataDir, yes }: ConfirmedFlags): Promise<void> {
-  // Read first: in "show | sed | edit" all start at once, and "show" needs the data directory as well.
+  // Read before locking: in "show | sed | edit" all start at once, and "show" needs the data directory's lock too.
   const given = process.stdin.isTTY ? undefined : await readStandardInput();
   await withStoppedMember(dataDir, async (member) => {
     const log = await readLog(member);
@@ -33,7 +33,7 @@ export async function editCluster({ dataDir, yes }: ConfirmedFlags): Promise<voi
   });
 }
 
-/** Prints what `edit` would edit. */
+/** Prints the document that `edit` opens in the editor. */
 export async function showCluster({ dataDir }: Pick<ConfirmedFlags, 'dataDir'>): Promise<void> {
   await withStoppedMember(dataDir, async (member) => {
     const log = await readLog(member);
@@ -41,7 +41,7 @@ export async function showCluster({ dataDir }: Pick<ConfirmedFlags, 'dataDir'>):
   });
 }
 
-/** A spare has no copy of the database, but addresses to set right. */
+/** Returns an empty log for a spare, which has no copy of the database but may still need its addresses corrected. */
 async function readLog(member: StoppedMember): Promise<LogSummary> {
   try {
     return await requireLog(member);
@@ -58,7 +58,7 @@ function listMembers({ peers }: StoppedMember, { configuration }: LogSummary): r
     const role = configuration.find((node) => node.id === id)?.role ?? 'spare';
     return { id, name, address, role };
   });
-  // The same on every member, for what one of them writes for the others.
+  // Every member must use the same order, because one member writes the edit file for the others.
   return listed.toSorted((left, right) => (left.id < right.id ? -1 : 1));
 }
 
@@ -75,7 +75,7 @@ function formatEdit(members: readonly EditableMember[], { lastTerm, lastIndex }:
   );
 }
 
-/** Opens the editor again with what was written as long as it is refused; standard input gets one chance. */
+/** Reopens the editor with the user's text until it is valid. Standard input gets one attempt. Undefined if unchanged. */
 async function askForEdit(
   before: readonly EditableMember[],
   log: LogSummary,
@@ -93,7 +93,7 @@ async function askForEdit(
   }
 }
 
-/** Raft knows its nodes by their ids, so that a change of addresses leaves the database as it is. */
+/** Raft identifies nodes by id, so an address change does not touch the database. */
 async function changeAddresses(
   { dataDir, config, peers }: StoppedMember,
   members: readonly EditableMember[],
@@ -113,7 +113,7 @@ async function changeAddresses(
   report('the addresses were changed on this member');
 }
 
-/** Without the roles: a member that holds no copy of the database does not know them. */
+/** Writes the edit file for the other members. It omits roles, which a member without a database copy does not know. */
 async function writeForOthers({ dataDir }: StoppedMember, members: readonly EditableMember[]): Promise<void> {
   const file = path.join(dataDir.root, editFileName);
   const command = `musterd cluster edit <${editFileName}`;

@@ -7,7 +7,7 @@ import { describeDataDir } from '../../../membership/files/data-dir.ts';
 import { OperatorError } from '../../../base/operator-error.ts';
 import type { StatusFlags } from '../status.ts';
 
-/** Who holds the database, as this member's own copy says it: it needs neither the daemon nor the others. */
+/** Lists the database members from this member's own copy, so it needs neither the daemon nor other members. */
 export async function listDatabase({ dataDir: directory, output }: StatusFlags): Promise<void> {
   const dataDir = describeDataDir(directory);
   const config = await requireConfig(dataDir);

@@ -22,7 +22,7 @@ export interface Edited {
 export type EditResult =
   { readonly kind: 'refused'; readonly problem: string } | Edited | { readonly kind: 'unchanged' };
 
-/** Judges an edited list of members by the rules of LXD, in its words. */
+/** Validates an edited list of members with LXD's rules and messages. */
 export function evaluateEdit(before: readonly EditableMember[], text: string, file: string): EditResult {
   let members: readonly EditableMember[];
   try {
@@ -40,7 +40,7 @@ export function evaluateEdit(before: readonly EditableMember[], text: string, fi
   return { kind: 'edited', members, areAddressesChanged, areRolesChanged };
 }
 
-/** A role that is not named stays. */
+/** A member without a `role` keeps its current one. */
 function readMembers(before: readonly EditableMember[], root: Fields): readonly EditableMember[] {
   const entries = root.list('members');
   root.finish();
@@ -73,7 +73,7 @@ function findProblem(
   const addresses = members.map(({ address }) => address);
   const twice = addresses.find((address, index) => addresses.indexOf(address) !== index);
   if (twice !== undefined) return `two members cannot have the address ${twice}`;
-  // What the rules make of the roles is not for somebody to answer who sets an address right.
+  // Validate the voters only if the edit changes a role, so that the existing roles cannot block an address correction.
   const isVoting = members.some(({ role }, index) => role !== before[index]?.role);
   return isVoting ? findVoterProblem(members) : undefined;
 }

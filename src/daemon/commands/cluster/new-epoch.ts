@@ -15,8 +15,8 @@ import { markUnreported, membersPrefix } from './revise-members.ts';
 import type { StoppedMember } from './stopped-member.ts';
 
 /**
- * Founds the cluster again from this member's copy: it becomes the only voter, everybody gets a new id, and the others
- * fill themselves from it when they start. Works on a copy of the database, which takes its place at the end.
+ * Recreates the cluster from this member's database: it becomes the only voter, every member gets a new id, and the others
+ * replicate from it when they start. Works on a copy of the database, which replaces the original at the end.
  */
 export async function foundEpochHere(
   { dataDir, config, logger }: StoppedMember,

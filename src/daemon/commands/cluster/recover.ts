@@ -8,7 +8,7 @@ import { confirmOrAbort, type ConfirmedFlags } from './confirm.ts';
 import { foundEpochHere } from './new-epoch.ts';
 import { requireLog, withStoppedMember, type StoppedMember } from './stopped-member.ts';
 
-/** Makes one survivor the cluster again, after most of those that hold the database were lost for good. */
+/** Recreates the cluster from one surviving member, after a majority of the database members were permanently lost. */
 export async function recoverFromQuorumLoss({ dataDir, yes }: ConfirmedFlags): Promise<void> {
   await withStoppedMember(dataDir, async (member) => {
     const log = await requireLog(member);
@@ -38,7 +38,7 @@ function othersOf({ config, peers }: StoppedMember) {
 
 const answerLimitMs = 3_000;
 
-/** A cluster whose other members live must not get a second beginning: its majority may be fine. */
+/** Throws if another member answers: the cluster may still have a quorum, and recovery would split it in two. */
 export async function refuseWhenAnswered(member: StoppedMember): Promise<void> {
   const context = createMemberContext(member.identity.member);
   const answers = await Promise.all(

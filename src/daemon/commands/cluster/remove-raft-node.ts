@@ -10,7 +10,7 @@ import { confirmOrAbort, type ConfirmedFlags } from './confirm.ts';
 const defaultPort = 8443;
 const limitMs = 30_000;
 
-/** Removes a node that is in the Raft configuration and no member, such as after a join that was cut short. */
+/** Removes a node that is in the Raft configuration but is not a member, such as after an interrupted join. */
 export async function removeRaftNode(
   given: string,
   { dataDir: directory, yes }: ConfirmedFlags,
@@ -45,7 +45,7 @@ async function send(
   try {
     const request = { method: 'DELETE', path, headers: { accept: 'application/json' } };
     const response = await connection.send(request, AbortSignal.timeout(limitMs));
-    const body = JSON.parse(await text(response)) as Readonly<Record<string, unknown>>; // every answer there is an object
+    const body = JSON.parse(await text(response)) as Readonly<Record<string, unknown>>; // this path always returns an object
     return { code: response.statusCode ?? 0, body };
   } catch (error) {
     throw new OperatorError(`cannot reach the API at ${endpoint.server}`, { cause: error });

@@ -39,7 +39,7 @@ export interface RestoreFlags extends BackupChoice, PrepareFlags {
   readonly name: string;
 }
 
-/** Brings the cluster of a backup up on one host, as a new epoch; the other hosts join it with tokens. */
+/** Restores a cluster from a backup onto one host, with a new cluster epoch. The other hosts then join with tokens. */
 export async function restoreBackup(place: string, flags: RestoreFlags): Promise<void> {
   checkAddress(flags.address);
   const problem = findNameProblem(flags.name);
@@ -86,7 +86,7 @@ async function readArchive(
   flags: RestoreFlags,
 ): Promise<{ archive: Buffer; label?: BackupLabel }> {
   if (!isBucket(place) && (await stat(place)).isFile()) return { archive: await readFile(place) };
-  const { signal } = new AbortController(); // what stands still ends by itself
+  const { signal } = new AbortController(); // never aborted: a stalled read times out by itself
   const { directory, label, index } = await openBackup(
     place,
     flags,
@@ -119,7 +119,7 @@ async function restore(
   const draft = path.join(dataDir.root, 'dqlite.restoring');
   await rm(draft, { recursive: true, force: true });
   const logger = createLogger({ level: 'warn', name: 'musterd' });
-  // dqlite founds a database only for id 1; the id under which it goes on comes afterwards.
+  // dqlite bootstraps a database only for id 1. The member's real id is set afterwards.
   const offline = { helperPath, directory: draft, id: '1', clock: systemClock, logger };
   const epoch = await withOfflineStore(offline, async ({ load, beginNewHistory }) => {
     await load(entries);
@@ -139,7 +139,7 @@ async function restore(
   await writePeersFile(dataDir.peers, [self]);
   await markDatabase(dataDir.root, dataDir.database, id);
   const config = {
-    // The backup knows the address that the member of this name had when it was taken.
+    // `isMoved`, because the backup holds the address that the member of this name had at that time.
     ...{ clusterId: manifest.clusterId, id, name, address, isMoved: true as const, epoch },
     ...(listen === undefined ? {} : { listen }),
   };

@@ -11,8 +11,8 @@ import type { StoredEntry, WriteOperation } from '../../../consensus/store/store
 export const membersPrefix = prefixOf(members);
 
 /**
- * The Members of a backup as they are after it is restored: nobody is in the database but `self`, which may have
- * another address than the member whose name it takes. The others are offline until a host joins under their name.
+ * Rewrites the Members of a backup for a restore. Only `self` is in the database, and its address may differ from that of
+ * the member whose name it takes. The others are offline until a host joins under their name.
  */
 export function reviseMembers(
   entries: readonly StoredEntry[],
@@ -24,7 +24,7 @@ export function reviseMembers(
   );
 }
 
-/** The writes that were lost may have created instances on any host, so each has to list what it has before new ones are placed. */
+/** Lost writes may have created instances on any host, so each member must report its strays before new ones are placed. */
 export function markUnreported(
   entries: readonly StoredEntry[],
   nowMs: number,
@@ -37,7 +37,7 @@ export function markUnreported(
       setCondition((member.status ??= {}), { type: straysCondition, ...straysNotReported }, nowMs);
       // The removal may have been cancelled in a lost write, and would delete the member's Ceph disks.
       Reflect.deleteProperty(member.spec.evacuation ?? {}, 'remove');
-      // It was about an earlier recovery.
+      // The annotation applied to an earlier recovery.
       Reflect.deleteProperty(member.metadata.annotations ?? {}, assumeNoStraysAnnotation);
       return { kind: 'put', key, value: Buffer.from(JSON.stringify(member)) };
     });
@@ -47,7 +47,10 @@ function takeOver(member: Member, { address }: Peer): Member {
   return { ...member, spec: { ...member.spec, address }, status: { ...member.status, ceph: undefined } };
 }
 
-/** No controller looks whether a member without a host is online. Nor has it failed: nothing is healed, and no host switched off. */
+/**
+ * Marks a member offline, because no controller checks a member without a host. `shutDownAt` marks the outage as planned, so
+ * that nothing is healed and no host is powered off.
+ */
 function strike(member: Member, nowMs: number): Member {
   const { id: _id, databaseRole: _role, publicKeySha256: _key, ceph: _ceph, ...status } = member.status ?? {};
   const message = 'Not seen since the cluster was restored from a backup';

@@ -22,7 +22,7 @@ import type { BackupLabel } from '../../../backup/backup-index.ts';
 import { reportRestored } from '../../../backup/plan-schedule.ts';
 import type { StoredEntry, WriteOperation } from '../../../consensus/store/store.ts';
 
-/** What a restored cluster must not go on believing or doing. `label`: of the backup, unless that is the store alone. */
+/** Resets stale status and pending work in a restored cluster. `label` is undefined for a backup of the store alone. */
 export function reviseObjects(
   entries: readonly StoredEntry[],
   label: BackupLabel | undefined,
@@ -45,14 +45,14 @@ export function reviseObjects(
     ...revise(operations, abandon),
     ...revise(instances, withdrawOperation),
     ...revise(storageVolumes, withdrawOperation),
-    // An unfinished one would resume, and reassign the instances of members that have not rejoined yet.
+    // An unfinished BackupRestore would resume, and reassign the instances of members that have not rejoined yet.
     ...entries
       .filter(({ key }) => key.startsWith(storagePrefix(musterGroup, backupRestores.plural)))
       .map(({ key }): WriteOperation => ({ kind: 'delete', key })),
   ];
 }
 
-/** Its backups would push out those that are being restored from; in a drill, those of the real cluster. */
+/** A running schedule's retention would delete the backups being restored from, or in a drill those of the real cluster. */
 function suspend({ spec, status, ...rest }: BackupSchedule): BackupSchedule {
   return {
     ...rest,
@@ -61,7 +61,7 @@ function suspend({ spec, status, ...rest }: BackupSchedule): BackupSchedule {
   };
 }
 
-/** The copies in the other cluster may be newer than what is restored here. */
+/** Removes a Replicator's schedule, because the replicas in the other cluster may be newer than the restored data. */
 function holdBack({ metadata, spec: { schedule, ...spec }, status, ...rest }: Replicator): Replicator {
   const kept = schedule === undefined ? {} : { 'muster.dev/schedule-before-restore': schedule };
   const annotations = { ...metadata.annotations, ...kept };
@@ -73,19 +73,22 @@ function holdBack({ metadata, spec: { schedule, ...spec }, status, ...rest }: Re
   };
 }
 
-/** Where Ceph has outlived the database, its keeper says so at its first look. */
+/** Marks Ceph as not answering. If Ceph has survived, its keeper clears the problem with its first report. */
 function doubtReport({ status, ...rest }: CephCluster): CephCluster {
   const problem =
     'it has not answered since the cluster was restored; if it is lost, "muster cloud init --anew" creates a new one';
   return { ...rest, status: { ...status, report: status?.report && { ...status.report, problem } } };
 }
 
-/** A host that has its copy still says so at once. */
+/** Clears the image's list of local copies. A host that still has its copy reports it again at once. */
 function forgetCopies(image: Image): Image {
   return { ...image, status: { ...image.status, members: undefined } };
 }
 
-/** It would erase or delete disks that have been used since the backup. With this `finishedAt`, no cleanup is due either. */
+/**
+ * Fails an unfinished Operation, which could erase or delete disks that were used after the backup. The old `finishedAt`
+ * prevents its cleanup too.
+ */
 function abandon(operation: Operation): Operation {
   const { metadata, spec, status } = operation;
   if ((status?.outcome ?? spec.request) !== undefined) return operation;

@@ -35,7 +35,7 @@ export async function withStoppedMember<T>(
     throw new OperatorError(`musterd is running on ${directory}; stop it first`);
   }
   await using _lock = await lockDataDir(dataDir);
-  // A daemon that was killed leaves its helper behind for the moment that an orderly end takes.
+  // After a daemon is killed, its database helper keeps running until it has shut down cleanly.
   if (existsSync(dataDir.database)) await waitUntilUnused(findReleasePaths().helper, dataDir.database);
   const identity = await readIdentity(dataDir);
   const peers = await readPeersFile(dataDir.peers);
@@ -48,7 +48,7 @@ export async function withStoppedMember<T>(
   });
 }
 
-/** The log of the database, or one sentence why nothing can be built on it. */
+/** Returns a summary of the Raft log. Throws an `OperatorError` if this member's database is damaged or has no copy. */
 export async function requireLog({
   dataDir,
   config,
