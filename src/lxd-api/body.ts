@@ -94,12 +94,12 @@ export async function readBody(
   throw new LxdError(400, 'The request body must be a JSON object');
 }
 
-/** Go's client reads no reply while it writes: without this, a refused upload shows "broken pipe" instead of the reason. */
+/** Drains a refused upload. Go's client reads no reply while it writes, and would show "broken pipe" instead of the reason. */
 export async function discardUpload(request: IncomingMessage, clock: Clock): Promise<void> {
   const isUpload = /^(application\/octet-stream|multipart\/)/.test(request.headers['content-type'] ?? '');
   if (!isUpload || request.complete || request.destroyed) return;
   using deadline = createDeadline(clock, discardMs, 'discarding an upload');
-  // An iterator that was given up still listens, and would keep the stream paused.
+  // An abandoned async iterator still listens, and would keep the stream paused.
   request.unpipe().removeAllListeners('readable').resume();
   await finished(request, { signal: deadline.signal }).catch(() => undefined);
 }
@@ -116,7 +116,7 @@ async function readWithinLimits(request: IncomingMessage, clock: Clock): Promise
   const cancel = clock.after(bodyMs, () =>
     reject(new LxdError(408, `The request body did not arrive within ${bodyMs / 1_000} s`)),
   );
-  // Not an async iterator: giving one up destroys the connection, and with it the reply that says why.
+  // Not an async iterator: abandoning one destroys the connection before the error reply can be sent.
   request
     .on('data', take)
     .once('end', () => resolve(undefined))

@@ -7,10 +7,10 @@ import type { Client } from '../export/client.ts';
 import type { Body } from './body.ts';
 import type { Reply } from './reply.ts';
 
-/** Who sends a request. */
+/** The client that sent a request. */
 export interface Caller {
   readonly name: string;
-  /** Of the Identity or ServiceAccount, whose name somebody else may get later. */
+  /** The uid of the Identity or ServiceAccount. Its name could later be reused by another. */
   readonly uid?: string | undefined;
   readonly groups: readonly string[];
   readonly protocol: 'tls' | 'unix';
@@ -18,9 +18,9 @@ export interface Caller {
   readonly connect: () => Duplex;
   /** Returns the PEM of the client's certificate. */
   readonly readCertificate?: () => string | undefined;
-  /** Returns a check of whether the caller's credential is still valid, which outlasts the request. */
+  /** Returns a function that checks whether the caller's credential is still valid. It works after the request has ended. */
   readonly keepCredential?: () => () => Promise<boolean>;
-  /** Has the listener cut this request once that check of another request's credential fails. */
+  /** Makes the listener end this request once `check`, which `keepCredential` returned for another request, fails. */
   readonly dependOnCredential?: (check: () => Promise<boolean>) => void;
   /** Reads the body within the listener's memory budget. */
   readonly readBytes?: () => Promise<Buffer>;
@@ -28,7 +28,7 @@ export interface Caller {
   readonly listBoundNamespaces?: () => readonly string[];
 }
 
-/** What this member knows of itself without asking the API. */
+/** Facts about this member that need no API request as the caller. */
 export interface ServerFacts {
   readonly memberName: string;
   readonly version: string;
@@ -36,7 +36,10 @@ export interface ServerFacts {
   readonly listImageRemotes: () => readonly ImageRemote[];
   /** Returns undefined while HTTPS is disabled for LXD's API. */
   readonly describeHttps: () => Promise<HttpsFacts | undefined>;
-  /** Adds the certificate to the Identity that waits for this secret, and returns false if none does. The only write that is not the caller's. */
+  /**
+   * Adds the certificate to the Identity that holds this secret, and returns false if none does. This is the only write that
+   * is not made as the caller.
+   */
   readonly redeemToken: (secret: string, certificatePem: string, signal: AbortSignal) => Promise<boolean>;
 }
 
@@ -93,7 +96,7 @@ export interface RouteGroup {
   };
 }
 
-/** As LXD sends it. */
+/** An operation in LXD's wire format. */
 export interface LxdOperation {
   readonly id: string;
   readonly class: 'task' | 'token' | 'websocket';
@@ -117,7 +120,7 @@ export interface OperationOrder {
   readonly mayCancel?: boolean;
   /** Handles `GET /operations/ID/websocket?secret=`, and gives the operation the class `websocket`. */
   readonly connect?: (call: Call, secret: string) => Promise<void>;
-  /** What it returns, or passes to `report`, is merged into the metadata. */
+  /** The result, and each value passed to `report`, is merged into the operation's metadata. */
   readonly run: (
     call: Call,
     report: (metadata: JsonObject) => void,

@@ -2,7 +2,7 @@ import { hashValue } from '../lxd/views/hash-value.ts';
 import type { Call } from './call.ts';
 import { LxdError } from './reply.ts';
 
-/** Takes the writable fields as LXD shows them. A resourceVersion would change with every status. */
+/** Hashes the writable fields as LXD shows them. A resourceVersion would change with every status update. */
 export function etagOf(writable: object): string {
   return hashValue(writable);
 }

@@ -10,13 +10,13 @@ import { acceptWebSocket } from './upgrade.ts';
 
 type Send = (type: string, project: string, metadata: object) => void;
 
-/** Nothing is sent for `logging`: the member's log is not the caller's to read. */
+/** Nothing is sent for `logging`, because callers may not read the member's log. */
 const knownTypes = ['lifecycle', 'logging', 'operation'];
-/** A listener that reads this slowly is disconnected. */
+/** A listener is disconnected when this many bytes are waiting to be sent to it. */
 const maxBufferedBytes = 8 * 1024 * 1024;
 const retryMs = 1_000;
 
-/** A Go client opens this before it writes, and hangs without the last event of its operation. */
+/** A Go client opens this stream before it writes, and hangs if it misses the last event of its operation. */
 export async function serveEvents(given: Call): Promise<undefined> {
   const call = widenToAllProjects(given);
   const types = call.query.get('type')?.split(',').filter(Boolean) ?? [];
@@ -37,7 +37,7 @@ export async function serveEvents(given: Call): Promise<undefined> {
   await Promise.all([closed, wants('lifecycle') && followInstances(call, send)]).finally(unsubscribe);
 }
 
-/** From a watch, so that changes by kubectl and by the cluster itself are reported too. */
+/** Derives lifecycle events from a watch, so that changes by kubectl and by controllers are reported too. */
 async function followInstances({ clusterApi, clock, namespace, signal }: Call, send: Send): Promise<void> {
   const read = createLifecycleReader(clock.now());
   const scope = namespace === '' ? {} : { namespace };

@@ -10,7 +10,7 @@ type Client = Pick<Call, 'clusterApi' | 'namespace' | 'signal'>;
 
 const fieldManager = 'lxd-api';
 const maxAttempts = 10;
-/** Any other name is not found, and must not reach a path or a selector. */
+/** A name that does not match is reported as not found, and must not reach a path or a selector. */
 const possibleName = /^[a-z0-9][a-z0-9.:@-]{0,252}$/;
 
 export function findObject<T extends KubernetesObject>(
@@ -86,7 +86,7 @@ export async function changeObject<T extends KubernetesObject>(
   }
 }
 
-/** Refuses a new name that Kubernetes does not allow. `what` is such as `instance`. */
+/** Rejects a new name that Kubernetes does not allow. `what` is a noun for the message, such as `instance`. */
 export function checkName(what: string, name: string | undefined): string {
   if (name === undefined) throw new LxdError(400, 'No name provided');
   if (/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/.test(name)) return name;

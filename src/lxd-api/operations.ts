@@ -19,7 +19,7 @@ const codes = { Running: 103, Success: 200, Failure: 400, Cancelled: 401 } as co
 const keptMs = 60_000;
 const maxRunningPerCaller = 1_000;
 const maxFinished = 5_000;
-/** Both limits count an operation once more for each this many characters, because an exec shows its whole environment. */
+/** For both limits, an operation counts once more per this many characters, because an exec shows its whole environment. */
 const charsPerUnit = 4_096;
 const inert = {
   connect: undefined,
@@ -117,7 +117,7 @@ export class Operations implements OperationRegistry {
   #finish(tracked: Tracked, status: keyof typeof codes, fields: Partial<LxdOperation>): void {
     this.#update(tracked, { ...fields, status, status_code: codes[status], may_cancel: false });
     const { owner, project, shown } = tracked;
-    // The functions of a running operation hold its request, body and connection.
+    // Drop the functions of the running operation: they retain its request, body and connection.
     this.#all.set(shown.id, { ...inert, owner, project, shown });
     const units = countUnits(shown);
     this.#expiries.set(shown.id, { atMs: this.#clock.monotonicMs() + keptMs, units });
@@ -150,7 +150,7 @@ function countUnits(shown: LxdOperation): number {
   return Math.ceil(JSON.stringify(shown).length / charsPerUnit);
 }
 
-/** An operation holds the secrets of its websockets, and runs with its owner's rights. */
+/** Only the owner and administrators: an operation holds its websockets' secrets, and runs with its owner's permissions. */
 function maySee(caller: Caller, { owner }: Tracked): boolean {
   return keyOfCaller(caller) === owner || caller.groups.includes(mastersGroup);
 }

@@ -39,7 +39,7 @@ export function notSupported(what: string): LxdError {
   return new LxdError(501, `${what} is not supported by Muster`);
 }
 
-/** Returns undefined for an error that is a fault of this program. */
+/** Returns undefined for an unexpected error, which is a bug in Muster. */
 export function toLxdError(error: unknown): LxdError | undefined {
   if (error instanceof LxdError) return error;
   if (error instanceof UsageError) return new LxdError(400, describeError(error));

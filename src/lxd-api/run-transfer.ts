@@ -30,7 +30,7 @@ export async function runTransfer(
   try {
     await waitUntil(call, transfers, created, check, diskPatienceMs);
   } finally {
-    // This cancels one that has stalled. A member that stops leaves it running.
+    // Deleting the Transfer cancels it if it has stalled. When this member is stopping, it is left running.
     if (!call.lasting.aborted) await clusterApi.delete(transfers, metadata, {}, call.lasting);
   }
 }

@@ -20,7 +20,7 @@ export function parseDirection(word: string): Direction {
   return choose('a direction', word, { ingress: 'ingress', egress: 'egress' } as const);
 }
 
-/** From LXD's keys. The side of a rule that is the guarded instance has none. */
+/** Builds a rule from LXD's keys. The guarded instance is implicit: ingress has no `destination`, and egress no `source`. */
 export function readAclRule(
   direction: Direction,
   values: ReadonlyMap<string, string>,
@@ -45,7 +45,7 @@ export function readAclRule(
   };
 }
 
-/** `LABEL=VALUE,…`; `*` for all. */
+/** Parses `LABEL=VALUE,…`, or `*` to select all. */
 export function parseSelector(text: string): { matchLabels?: Record<string, string> } {
   return text === '*'
     ? {}

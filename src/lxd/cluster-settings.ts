@@ -16,14 +16,14 @@ export const clusterRules: ConfigRules = {
   },
 };
 
-/** Whether a word, where a member could be named, is a setting of the whole cluster instead. */
+/** Whether an argument in the position of a member's name is a cluster-wide key instead. */
 export function isClusterSetting(word: string): boolean {
   return (
     /^(acme\.|cluster\.|core\.proxy_|images\.)/.test(word) || word === clientSecretKey || word.includes('=')
   );
 }
 
-/** The value of one of LXD's cluster-wide keys; its default where nobody has set it. */
+/** Returns the value of one of LXD's cluster-wide keys, or its default if it is unset. */
 export function readClusterSetting(cluster: Cluster | undefined, key: string): string {
   const field = proxyKeys.get(key);
   if (field !== undefined) return String(cluster?.spec?.proxy?.[field] ?? '');
@@ -33,7 +33,7 @@ export function readClusterSetting(cluster: Cluster | undefined, key: string): s
   return String(settings[path.at(-1) ?? ''] ?? '');
 }
 
-/** What has to change in the spec for the keys to have the values; undefined gives a key its default. Skips the proxy keys. */
+/** Returns a merge patch of the spec that sets the keys. An undefined value restores the default. Skips the proxy keys. */
 export function clusterChangeFor(values: ReadonlyMap<string, string | undefined>): object {
   return patchConfig(
     clusterRules,

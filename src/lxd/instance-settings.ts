@@ -44,7 +44,7 @@ export function configChangeFor(settings: Iterable<Setting>): object {
   return patchConfig(instanceRules, settings);
 }
 
-/** The same for a spec that may have these keys already: a key that can be one of two fields loses the other. */
+/** Like `configChangeFor`, for a spec that may have the keys already: a key with two possible fields clears the other one. */
 export function configPatchFor(
   values: ReadonlyMap<string, string | undefined>,
   rules = instanceRules,

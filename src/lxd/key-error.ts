@@ -15,7 +15,7 @@ export class KeyError extends UsageError {
   }
 }
 
-/** Runs `read`, and records in its usage error that it arose below `path`. `prefix` is put before the message. */
+/** Runs `read`, and rethrows its `UsageError` as a `KeyError` below `path`, with `prefix` before the message. */
 export function atKey<T>(path: KeyPath, read: () => T, prefix = ''): T {
   try {
     return read();

@@ -12,10 +12,10 @@ export interface KeyTable {
 interface KeyRule {
   /** Where the value goes in the spec; `member` stands for this member's entry of `spec.members`. */
   readonly path: readonly string[];
-  /** Undefined: the text is not what the key takes. */
+  /** Returns undefined if the text is invalid for the key. */
   readonly read: (text: string) => unknown;
   readonly expects: string;
-  /** LXD has one key for what are two fields here: this one takes what the first does not. */
+  /** For an LXD key that maps to two fields: the rule to try when `read` rejects the text. */
   readonly or?: KeyRule;
   /** The value as LXD prints it, where that differs from the field's. */
   readonly format?: (value: unknown) => string;
@@ -42,7 +42,7 @@ export function inKeyOrder<T extends readonly [string, unknown]>(entries: Iterab
   return [...entries].toSorted((a, b) => isOlder(b) - isOlder(a));
 }
 
-/** Undefined: neither takes it. */
+/** Returns undefined if neither the rule nor its alternative accepts the text. */
 export function readKey(
   rule: KeyRule,
   text: string,
@@ -115,7 +115,7 @@ export function refuseClientSecret(key: string): void {
 
 const leaseUnits: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_400, w: 604_800 };
 
-/** As dnsmasq has it, in seconds. */
+/** Parses a lease time in dnsmasq's format, and returns seconds. */
 function readLeaseTime(value: string): number | undefined {
   const [, amount, unit = 's'] = /^(\d+)([smhdw])?$/.exec(value) ?? [];
   return amount === undefined ? undefined : Number(amount) * (leaseUnits[unit] ?? 1);
@@ -209,7 +209,7 @@ const olderKeys: KeyTable['keys'] = {
   'security.guestapi': flag('security', 'guestSocket'),
 };
 
-/** Of instances, profiles and volumes. */
+/** The keys that instances, profiles and volumes share. */
 export const snapshotKeys: KeyTable['keys'] = {
   'snapshots.expiry': text('snapshots', 'expiry'),
   'snapshots.schedule': text('snapshots', 'schedule'),
@@ -282,7 +282,7 @@ export const profileKeys: KeyTable = {
   },
 };
 
-/** Those of a profile, and what only an instance itself can say. */
+/** The keys of a profile, and those that only an instance has. */
 export const instanceKeys: KeyTable['keys'] = {
   ...profileKeys.keys,
   ephemeral: flag('ephemeral'),
@@ -296,7 +296,7 @@ export const instanceKeys: KeyTable['keys'] = {
 
 export function setByPath(target: object, path: readonly string[], value: unknown): void {
   const [first = '', ...rest] = path;
-  const fields = target as Record<string, unknown>; // built here, and by nobody else
+  const fields = target as Record<string, unknown>; // only this function builds the target
   if (rest.length === 0) fields[first] = value;
   else setByPath((fields[first] ??= {}), rest, value);
 }

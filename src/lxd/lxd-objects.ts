@@ -1,4 +1,4 @@
-// What LXD and Incus say of their objects, in their API and in their backups, as far as it is read here.
+// The objects of LXD and Incus, as their API and their backups have them. Only the fields that Muster reads.
 
 export type Values = Readonly<Record<string, string>>;
 export type LxdDevices = Readonly<Record<string, Values>>;

@@ -25,7 +25,7 @@ const mayBeginWithDigit: readonly NamedKind[] = [
   'snapshot',
 ];
 
-/** The name itself if it is allowed here, else one like it. With `isMarked` it differs from those of all other names. */
+/** Returns the name if Muster allows it, otherwise a similar valid one. `isMarked` appends a hash to make it unique. */
 export function mapName(kind: NamedKind, name: string, isMarked = false): string {
   const [fewest, most] = kind === 'network' ? [2, 15] : [1, 63];
   const words = name.toLowerCase().match(/[a-z0-9]+/g) ?? [];
@@ -37,7 +37,7 @@ export function mapName(kind: NamedKind, name: string, isMarked = false): string
   return `${whole.slice(0, most - 5).replace(/-+$/, '')}-${mark}`;
 }
 
-/** Of names that live side by side, such as `Web` and `web`: those that are allowed stay, and no two become one. */
+/** Maps names of one scope, such as `Web` and `web`. Valid names are kept, and no two map to the same name. */
 export function mapNames(kind: NamedKind, names: readonly string[]): ReadonlyMap<string, string> {
   const alike = Map.groupBy(new Set(names), (name) => mapName(kind, name));
   return new Map(

@@ -3,7 +3,7 @@ import type { Member, MemberSpec } from '../api/generated/member.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { nameKnown } from '../base/name-known.ts';
 
-/** What a patch may say: null gives a field its default again. */
+/** A merge patch of the spec: null restores a field's default. */
 export type MemberChange = { readonly [K in keyof MemberSpec]?: MemberSpec[K] | null };
 
 const schedulings: readonly NonNullable<MemberSpec['scheduling']>[] = ['all', 'group', 'manual'];
@@ -43,7 +43,7 @@ export function readSetting({ spec }: Member, key: string): string {
   }
 }
 
-/** All that has to change for several keys at once. */
+/** Returns one merge patch for several keys. */
 export function changeForAll(values: ReadonlyMap<string, string | undefined>): MemberChange {
   return [...values].reduce<MemberChange>((all, [key, value]) => {
     const change = changeFor(key, value);
@@ -52,7 +52,7 @@ export function changeForAll(values: ReadonlyMap<string, string | undefined>): M
   }, {});
 }
 
-/** What has to change for the key to have the value; undefined gives it its default. */
+/** Returns a merge patch that sets the key. An undefined value restores its default. */
 export function changeFor(key: string, value: string | undefined): MemberChange {
   switch (key) {
     case 'scheduler.instance':
@@ -68,7 +68,7 @@ export function changeFor(key: string, value: string | undefined): MemberChange 
     case 'core.https_address':
       return { clientAddresses: value === undefined || value === '' ? null : value.split(',').map(withPort) };
     default:
-      // A null inside the map takes the one key out of it: RFC 7386.
+      // A null inside the map removes only that key (RFC 7386).
       return { config: { [checkUserKey(key)]: value ?? null } } as MemberChange;
   }
 }
@@ -84,7 +84,7 @@ function checkUserKey(key: string): string {
   throw new UsageError(`a member has no setting "${key}"; ${nameKnown(key, [...memberKeys, 'user.*'])}`);
 }
 
-/** LXD leaves the port away where it is the usual one, and writes the wildcard in more ways. */
+/** Normalizes an address: LXD omits the default port, and accepts `:PORT` for the wildcard. */
 function withPort(text: string): string {
   const address = text.trim();
   if (address === '') throw new UsageError('write every address as host or host:port');

@@ -4,7 +4,7 @@ import { KeyError } from './key-error.ts';
 import { readSetting as readRuled, type ConfigRules } from './translate-config.ts';
 import { UsageError } from '../base/usage-error.ts';
 
-/** LXD's keys for what has another shape here. */
+/** Hints for LXD's keys whose features Muster configures differently. */
 const otherWays: readonly (readonly [RegExp, string])[] = [
   [/^tunnel\./, 'bridge.mode=vxlan or gre connects all members; tunnels to other hosts are not supported'],
   [/^fan\./, 'bridge.mode=fan needs at most ipv4.address'],
@@ -29,7 +29,7 @@ export const networkRules: ConfigRules = {
   },
 };
 
-/** The spec with LXD's keys set; one without a value gets its default. `target` is the member whose own settings are meant. */
+/** Returns the spec with LXD's keys set; an empty value restores the default. Member-specific keys apply to `target`. */
 export function withSettings(
   spec: Network['spec'],
   values: ReadonlyMap<string, string | undefined>,
@@ -49,7 +49,7 @@ export function withSettings(
   return { ...changed, members: parts.length === 0 ? undefined : parts };
 }
 
-/** As `withSettings` takes it; empty where the default holds. */
+/** Returns a key's value in the form that `withSettings` takes, or an empty string if the default applies. */
 export function formatSetting(spec: Network['spec'], key: string, target: string | undefined): string {
   const { path } = readSetting(key, undefined, target);
   if (target === undefined) checkTarget([{ key, path }], target);
@@ -77,7 +77,7 @@ function readSetting(
   text: string | undefined,
   target: string | undefined,
 ): { readonly path: readonly string[]; readonly value: unknown } {
-  // The one setting of a member that has a default for all.
+  // `parent` is the only member-specific key that also has a cluster-wide default.
   if (key === 'parent' && target === undefined) return { path: [key], value: text };
   return readRuled(networkRules, [key, text]);
 }

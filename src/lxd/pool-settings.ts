@@ -3,7 +3,7 @@ import { UsageError } from '../base/usage-error.ts';
 
 type Key = readonly [field: string, read?: (value: string, key: string) => unknown];
 
-/** LXD's keys of a pool, and the fields of the spec that they are here. The API says which driver has which. */
+/** Maps LXD's pool keys to fields of the spec. The API validates which driver supports which field. */
 const keys: ReadonlyMap<string, Key> = new Map<string, Key>([
   ['size', ['size']],
   ['volume.size', ['volumeSize']],
@@ -32,7 +32,7 @@ const keys: ReadonlyMap<string, Key> = new Map<string, Key>([
 
 const userKey: Key = ['config', (value, key) => ({ [key]: value })];
 
-/** A part of a StoragePool's spec. */
+/** Translates LXD's pool keys to a partial StoragePool spec. */
 export function readPoolSettings(settings: Readonly<Record<string, string>>): object {
   const plain: Record<string, unknown> = {};
   const groups: Record<string, object> = {};

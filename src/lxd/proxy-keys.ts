@@ -17,7 +17,7 @@ export const proxySecretPlace = { namespace: systemNamespace, name: 'proxy-crede
 export interface ProxyChange {
   /** A merge patch of `spec.proxy`. */
   readonly proxy: { readonly [K in keyof ClusterProxy]?: ClusterProxy[K] | null };
-  /** Holds the credentials that a URL contained: any viewer can read the Cluster. */
+  /** Holds the credentials that a URL contained, because any viewer can read the Cluster. */
   readonly secret?: Secret;
 }
 
@@ -62,7 +62,7 @@ function readValue(
   if (text === '') return { value: null };
   if (proxyKeys.get(key) === 'ignoreHosts') return { value: [...new Set(text.match(/[^\s,]+/g))] };
   const proxy = parseProxy(text);
-  // The value is not quoted: it may contain a password.
+  // The message omits the value, which may contain a password.
   if (proxy === undefined)
     throw new UsageError(
       `${key} is not a valid proxy; write http://[USER:PASSWORD@]HOST:PORT, with special characters percent-encoded`,

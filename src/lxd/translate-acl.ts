@@ -9,7 +9,7 @@ import { describe } from './translate-config.ts';
 type Action = NetworkACLIngressRule['action'];
 type Direction = 'egress' | 'ingress';
 
-/** In the order in which LXD reads rules, wherever they stand. */
+/** In the order in which LXD evaluates rules, regardless of their position. */
 const actions: ReadonlyMap<string, Action> = new Map([
   ['drop', 'Drop'],
   ['reject', 'Reject'],
@@ -22,7 +22,7 @@ const protocols: ReadonlyMap<string, NetworkACLIngressRulePort['protocol']> = ne
   ['icmp6', 'ICMPv6'],
 ] as const);
 
-/** It never lets more pass than it did: a rule that allows and cannot be said is left out, one that forbids is widened. */
+/** Never allows more traffic than the original: an untranslatable allow rule is omitted, and a blocking rule is widened. */
 export function translateAcl(acl: LxdAcl, user: Values = {}): Translation<NetworkACLSpec> {
   const [ingress, egress] = [translateRules(acl, 'ingress', user), translateRules(acl, 'egress', user)];
   return {
@@ -31,7 +31,7 @@ export function translateAcl(acl: LxdAcl, user: Values = {}): Translation<Networ
   };
 }
 
-/** `user` is the config of the network or NIC that names it, which says what becomes of the rest. */
+/** `user` is the config of the network or NIC that uses the ACL. It holds the default action for unmatched traffic. */
 function translateRules(acl: LxdAcl, direction: Direction, user: Values) {
   const order = [...actions.values()];
   const all = (acl[direction] ?? [])

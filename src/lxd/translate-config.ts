@@ -12,9 +12,9 @@ export interface ConfigRules {
   readonly free?: RegExp;
   /** Matches each `KEY=VALUE` that needs no field: LXD's internal state, and Muster's fixed behavior. */
   readonly needless?: RegExp;
-  /** Keys of the table that LXD does not have. A `config` from LXD says nothing about their fields. */
+  /** Keys of the table that LXD does not have. A `config` from LXD leaves their fields unchanged. */
   readonly musterOnly?: RegExp;
-  /** Returns a better refusal of a key than the list of the known ones. Also asked for free keys. */
+  /** Returns a more helpful error for a key than the list of known keys. Also called for keys that match `free`. */
   readonly explain?: (key: string) => string | undefined;
 }
 
@@ -97,7 +97,7 @@ function describeUnused({ keys, free }: ConfigRules, config: Values): readonly s
   });
 }
 
-/** For `import` and `adopt`, which do not refuse what exists: a key that cannot be translated is named. */
+/** For `import` and `adopt`, which must not reject existing objects: untranslatable keys are returned in `left`. */
 export function translateConfig(config: Values, rules: ConfigRules): Translation<object> {
   const spec = {};
   const left = [];
@@ -114,7 +114,7 @@ export function translateConfig(config: Values, rules: ConfigRules): Translation
   return { spec, left };
 }
 
-/** Whether LXD writes the key for itself. */
+/** Whether the key is internal state rather than a setting. */
 export function isState(key: string): boolean {
   return key === keptKey || /^(volatile|image)\./.test(key);
 }
@@ -137,7 +137,7 @@ export function patchSpec<Spec extends object>(spec: Spec, patch: object): Spec 
   ]) as Spec; // the API validates it
 }
 
-/** On the old side: what `muster adopt` has changed there, as it was before. */
+/** The key on a source object in which `muster adopt` saves the original values of the settings that it changed. */
 export const keptKey = 'user.muster.kept';
 
 export function describe({ description = '' }: Pick<Described, 'description'>): { description?: string } {

@@ -9,7 +9,7 @@ const ownerFields = { gid: 'gid', mode: 'mode', uid: 'uid' };
 const unixFields = { ...ownerFields, path: 'path', required: 'required', source: 'source' };
 const hardwareFields = { ...ownerFields, productid: 'productId', vendorid: 'vendorId' };
 
-/** LXD's fields of a device, and where they are here; the API refuses types that are not served, by name. */
+/** Maps LXD's device keys to fields, by device type. The API rejects unsupported types by name. */
 const fieldsOf: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map<string, Values>([
   [
     'disk',
@@ -146,7 +146,7 @@ function translateSettings(device: Values, where: string): object {
   return { type, [partOf(type)]: Object.fromEntries(translated) as object };
 }
 
-/** A merge patch of a device that takes one of LXD's keys away. */
+/** Returns a merge patch of a device that unsets one of LXD's keys. */
 export function translateUnset(type: string, key: string, where: string): object {
   if (key === 'type') throw new UsageError(`${where}: a device needs a type`);
   if (isUserKey(key)) return { config: { [key]: null } };
@@ -157,7 +157,7 @@ export function translateUnset(type: string, key: string, where: string): object
   };
 }
 
-/** LXD names a volume by its pool and a source that is no path. Here a volume knows its pool. */
+/** LXD names a volume by its pool and a `source` that is not a path. In Muster the volume's name is enough. */
 function nameVolume(device: Values): Values {
   const { pool, source, ...rest } = device;
   const isVolume = device['type'] === 'disk' && pool !== undefined && source?.includes('/') === false;
@@ -194,7 +194,7 @@ function readIds(text: string, where: string): readonly number[] {
   });
 }
 
-/** LXD's `limits.max` stands for both directions, and wins over them. */
+/** LXD's `limits.max` sets the limits of both directions, and overrides them. */
 function expandMaximum(device: Values): Values {
   const { 'limits.max': most, ...others } = device;
   if (most === undefined) return device;

@@ -16,7 +16,7 @@ export interface Naming {
   isBorrowed?(network: string): boolean;
 }
 
-/** Where each thing has the name that it had, as far as that is allowed. */
+/** Keeps each object's name, as far as Muster allows it. */
 export const plainNaming: Naming = {
   nameOf: (kind, name) => mapName(kind, name),
   volumeOf: (_pool, name) => mapName('volume', name),
@@ -91,7 +91,7 @@ export function translateDevices(
       return [name, translateOne(device, naming, keys)] as const;
     });
   return {
-    // Without "none", a namesake of a profile would take the place of what was left.
+    // Without "none", a profile's device of the same name would replace the one that could not be translated.
     spec: Object.fromEntries(translated.map(([name, one]) => [name, one?.spec ?? { type: 'none' }])),
     left: translated.flatMap(
       ([name, one]) => one?.left.map((key) => `device ${name}: ${key}`) ?? `device ${name}`,
@@ -131,7 +131,7 @@ function isServed(device: Values): boolean {
   }
 }
 
-/** Undefined: nothing of it would work. */
+/** Maps the names in a device to Muster's. Returns undefined if the device cannot work at all. */
 function inOurWords(device: Values, naming: Naming): Values | undefined {
   switch (device['type'] ?? '') {
     case 'disk':

@@ -9,14 +9,14 @@ import { volumeRules } from './volume-settings.ts';
 import { withoutContainerSettings } from '../api/instance/container-settings.ts';
 import { namesWindows } from '../api/instance/machines.ts';
 
-// What LXD gives a machine whose root disk names no size.
+// LXD's default size for a VM's root disk.
 const usualMachineDisk = '10GiB';
 
 export function translateProfile(profile: LxdProfile, naming: Naming): Translation<Profile['spec']> {
   return translateLayer(profile, profileRules, naming);
 }
 
-/** Without an image, and stopped. It keeps its MAC addresses, so the NICs of its profiles become its own. */
+/** The result has no image and is stopped. NICs from profiles are copied into it, so that it keeps its MAC addresses. */
 export function translateInstance(instance: LxdInstance, naming = plainNaming): Translation<InstanceSpec> {
   const { architecture = '', ephemeral } = instance;
   const isMachine = instance.type === 'virtual-machine';
@@ -36,7 +36,7 @@ export function translateInstance(instance: LxdInstance, naming = plainNaming): 
   };
 }
 
-/** Of Incus: its disk has no init, and what it runs is written elsewhere. */
+/** Whether this is an Incus application container: its disk has no init, and its command is stored outside the disk. */
 export function isApplication({ config }: LxdInstance): boolean {
   return config?.['volatile.container.oci'] === 'true';
 }
@@ -61,14 +61,14 @@ function listOwnDevices({ config, devices, expanded_devices }: LxdInstance, isMa
     if (type === 'nic') return [[name, { ...noted('hwaddr'), ...noted('name'), ...device }] as const];
     if (isMachine && type === 'disk' && path === '/')
       return [[name, { size: usualMachineDisk, ...device }] as const];
-    // Of the volumes that members have under one name, it uses that of its own.
+    // Volume devices are copied too: if members have volumes of the same name, the instance must use its own member's.
     const isVolume = pool !== undefined && source !== undefined;
     return isVolume || devices?.[name] !== undefined ? [[name, device] as const] : [];
   });
   return Object.fromEntries(own);
 }
 
-/** `pool` is the name here. */
+/** `pool` is the pool's name in Muster. */
 export function translateVolume(volume: LxdVolume, pool: string): Translation<StorageVolume['spec']> {
   const { spec, left } = translateConfig(volume.config ?? {}, volumeRules);
   const { content_type: contentType } = volume;

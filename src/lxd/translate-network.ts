@@ -12,10 +12,10 @@ export interface NetworkNaming {
 const types = ['bridge', 'macvlan', 'ovn', 'physical'] as const;
 const needless =
   /^(ipv[46]\.firewall=true|security\.acls\.default\..*|bridge\.driver=native|dns\.mode=managed)$/;
-// Ours would take them from the old bridge.
+// External interfaces are not translated, because the new bridge would take them from the old one.
 const { 'bridge.external_interfaces': _taken, ...keys } = networkKeys.keys;
 
-/** Undefined: there is no such type here. */
+/** Returns undefined if Muster does not support the network's type. */
 export function translateNetwork(
   network: LxdNetwork,
   naming: NetworkNaming,
@@ -40,15 +40,15 @@ export function translateNetwork(
     ...network.config,
   };
   const { spec, left } = translateConfig(config, rules);
-  const { member: _own, ...shared } = spec as Partial<Spec> & { member?: object }; // by the rules
+  const { member: _own, ...shared } = spec as Partial<Spec> & { member?: object }; // the rules determine the shape
   const members = Object.entries(network.memberConfigs).flatMap(([name, own]) => {
-    const { member } = translateConfig(own, rules).spec as { member?: object }; // by the rules
+    const { member } = translateConfig(own, rules).spec as { member?: object }; // the rules determine the shape
     return member === undefined ? [] : [{ name: naming.nameOf('member', name), ...member }];
   });
   return { spec: { type, ...describe(network), ...shared, ...(members.length > 0 && { members }) }, left };
 }
 
-/** What LXD does where nothing is said, and Muster does otherwise. */
+/** Returns LXD's defaults for absent keys, where Muster's would differ. */
 function listUsual({ config }: LxdNetwork, domain: string): Record<string, string> {
   const ofFamily = (family: string): readonly (readonly [string, string])[] =>
     (config?.[`${family}.address`] ?? 'none') === 'none'

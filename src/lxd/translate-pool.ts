@@ -25,12 +25,12 @@ const ownKeys: Readonly<Record<string, ConfigRules['keys']>> = {
   },
   lvm: { 'volume.size': text('volumeSize') },
 };
-// Where the old pool lies, which stays its own.
+// These keys locate the old pool's storage, which the new pool does not share.
 const needless = /^(source|size|zfs\.pool_name|lvm\.(vg|thinpool)_name|ceph\.osd\.pool_name)=/;
 
 /**
- * A pool of the same kind beside the old one, never in it: deleting the old one wipes all that it lies on. Undefined: there is no
- * such driver here.
+ * Plans a pool of the same driver beside the old one, never inside it: deleting the old pool wipes its whole backing
+ * storage. Returns undefined if Muster does not support the driver.
  */
 export function translatePool(
   pool: LxdPool,
@@ -40,7 +40,7 @@ export function translatePool(
   const driver = drivers.find((known) => known === pool.driver);
   if (driver === undefined) return undefined;
   const rules = { keys: ownKeys[driver] ?? {}, free: /^user\./, needless };
-  const { spec, left } = translateConfig(pool.config ?? {}, rules) as Translation<Partial<StoragePoolSpec>>; // by the rules
+  const { spec, left } = translateConfig(pool.config ?? {}, rules) as Translation<Partial<StoragePoolSpec>>; // the rules determine the shape
   const configs = Object.entries(pool.memberConfigs);
   const size = configs.map(([, config]) => config['size']).find(Boolean);
   const members = configs.flatMap(([member, { source = '' }]) => {
@@ -61,11 +61,11 @@ export function translatePool(
   };
 }
 
-/** Of a pool that is a directory on a btrfs: on the same one, disks can share their data. */
+/** For a pool in a btrfs directory, returns a directory on the same file system, so that disks can share extents. */
 function findDirectoryBeside(source: string): string | undefined {
   if (!source.startsWith('/') || source.startsWith('/dev/') || source.endsWith('.img')) return undefined;
   const directory = dirname(source.replace(/\/storage-pools\/[^/]+$/, ''));
-  // That goes with the snap.
+  // A directory under /var/snap is deleted with the snap.
   if (directory.startsWith('/var/snap/')) return '/var/lib';
   return directory === '/' ? undefined : directory;
 }

@@ -56,7 +56,7 @@ export async function redeemToken({ caller, server, signal }: Call, token: strin
   throw new LxdError(403, 'No matching certificate add operation found: the token is wrong, used or expired');
 }
 
-/** Deletes an Identity that was created for one client when its last credential goes. Any other Identity stays. */
+/** Removes a credential. An Identity that was created for one LXD client is deleted with its last credential. */
 export async function dropCredential(
   call: Call,
   identity: Identity,

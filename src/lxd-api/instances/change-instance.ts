@@ -81,7 +81,7 @@ function needsMember(before: Instance, changed: Instance): boolean {
   return Object.keys(asObject(mergeDiff(before.spec, changed.spec))).some((field) => !inert.includes(field));
 }
 
-/** In LXD a change that fails is not stored, so one that the cluster cannot resolve, or that the member fails to apply, is taken back. */
+/** Waits for a change, and reverts it if it cannot be resolved or applied, because LXD does not store a failed change. */
 export async function followChange(call: Call, before: Instance, changed: Instance): Promise<void> {
   if (!needsMember(before, changed)) return;
   const findNewFailure = (current: Instance) => (findFailure(before) ? undefined : findFailure(current));

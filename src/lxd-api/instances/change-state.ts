@@ -27,7 +27,7 @@ interface StateChange {
   readonly timeoutMs: number | undefined;
 }
 
-/** `from` lists the statuses in which the action has something to do. Clients match the refusals. */
+/** `from` lists the statuses in which the action applies. Clients match the text of `refusal`. */
 const actions = {
   start: {
     description: 'Starting instance',
@@ -97,7 +97,7 @@ function readChange(body: Body): StateChange {
 
 function isConcerned(instance: Instance, { action }: StateChange): boolean {
   const { status } = showStatus(instance);
-  // One that keeps failing to start is stopped, but must still be told to stop trying.
+  // An instance that keeps failing to start shows as stopped, but a stop must still end its retries.
   return (
     (actions[action].from as readonly string[]).includes(status) || (action === 'stop' && shouldRun(instance))
   );
@@ -148,7 +148,7 @@ function evaluateStop(current: Instance): Progress {
   return isDown && current.status?.state === 'Error' ? { kind: 'done' } : evaluateRunning(current, false);
 }
 
-/** In LXD an instance that fails to start stays stopped, so the request is taken back. */
+/** Reverts `spec.running` if the start fails, because in LXD such an instance stays stopped. */
 async function start(call: Call, instance: Instance): Promise<void> {
   const changed = await patch(call, instance, buildRunPatch(instance, true));
   try {

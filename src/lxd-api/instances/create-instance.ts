@@ -105,7 +105,7 @@ function readType({ collection }: Call, body: Body): InstanceSpec['type'] {
   throw new LxdError(400, `Invalid instance type "${type}"`);
 }
 
-/** As in LXD. Muster's own default would start it again. */
+/** Defaults the restart policy to `Never`, as in LXD. Muster's own default restarts an instance that powers off. */
 function stayStoppedAfterPoweroff(instance: Instance, { profiles }: Surroundings): Instance {
   const { boot, profiles: names = [defaultProfile] } = instance.spec;
   const isInherited = names.some(
@@ -116,7 +116,7 @@ function stayStoppedAfterPoweroff(instance: Instance, { profiles }: Surroundings
   return rememberConfig(instanceRules, { ...instance, spec }, showConfig(instanceRules, instance));
 }
 
-/** In LXD a creation that fails leaves nothing. An instance that has its disk and cannot start stays. */
+/** Deletes the instance if its creation fails, as LXD does. An instance that has its disk but cannot start is kept. */
 async function followCreation(call: Call, created: Instance): Promise<void> {
   const { clusterApi, lasting } = call;
   try {

@@ -54,7 +54,7 @@ export function createOperation(
   return call.clusterApi.create(operations, buildOperation(target, request) as Operation, call.signal); // the server generates its name
 }
 
-/** Throws unless the Operation succeeds, or gets as far as `isEnough` asks. */
+/** Throws unless the Operation succeeds or `isEnough` returns true. */
 export async function followOperation(
   call: Call,
   created: Operation,

@@ -72,7 +72,7 @@ async function rename(call: Call, former: Instance, name: string): Promise<Reply
 async function move(call: Call, instance: Instance, target: string): Promise<Reply> {
   if (instance.status?.member === target)
     throw new LxdError(400, "Target must be different than instance's current location");
-  // A member in the spec would count before the group.
+  // `placement.member` is cleared, because it would take precedence over a group.
   const spec = { moveToPool: null, placement: { member: null, ...(await readPlacement(call)) } };
   const changed = await call.clusterApi.mergePatch(instances, instance.metadata, { spec }, {}, call.signal);
   return call.startOperation({
@@ -93,7 +93,7 @@ async function move(call: Call, instance: Instance, target: string): Promise<Rep
         if ((await followInstance(lasting, changed, evaluate, diskPatienceMs)) === undefined)
           throw new Error('The instance was deleted meanwhile');
       } catch (error) {
-        // In LXD a move that has failed does not happen later.
+        // Revert the request: in LXD a failed move is not retried later.
         if (findMoveHindrance(last) !== undefined && !isAtTarget(last, target))
           await lasting.clusterApi.mergePatch(
             instances,

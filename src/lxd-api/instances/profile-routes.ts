@@ -117,7 +117,7 @@ async function deleteProfile(call: Call): Promise<Reply> {
   ]);
   if (profile.metadata.name === defaultProfile)
     throw new LxdError(403, 'The "default" profile cannot be deleted');
-  // The API would accept the deletion and hold it back.
+  // The API would accept the deletion, and defer it until the profile is unused.
   if (listUsers(profile, users).length > 0) throw new LxdError(400, 'Profile is currently in use');
   await call.clusterApi.delete(profiles, profile.metadata, { uid: profile.metadata.uid ?? '' }, call.signal);
   await waitFor(call, profiles, profile, () => 'the profile is still in use', deletionMs);

@@ -19,7 +19,7 @@ import { listIfAllowed, listObjects } from '../objects.ts';
 import { sync, type Reply } from '../reply.ts';
 import { getInstance, isInCollection, readSurroundings } from './read-surroundings.ts';
 
-/** A member that does not answer costs only its instances' usage. */
+/** If a member does not answer in this time, only the usage of its instances is omitted. */
 const usageMs = 5_000;
 const usagesAtOnce = 16;
 
@@ -78,7 +78,7 @@ async function readNetworks(call: Call) {
   return new Map((await listIfAllowed(call, networks))?.map((one) => [one.metadata.name, one]));
 }
 
-/** By uid. One request for each member, or, for a caller who may not read members, for each instance. */
+/** Returns usage by instance uid. Sends one request per member, or per instance if the caller may not read members. */
 async function readUsages(
   call: Call,
   all: readonly Instance[],

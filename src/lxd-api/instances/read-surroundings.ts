@@ -28,7 +28,7 @@ export function isInCollection({ collection, query }: Call, { spec }: Instance):
   return wanted === '' || wanted === instanceType(spec);
 }
 
-/** What the caller may not list is left out of the views. */
+/** Objects that the caller may not list are left out of the views. */
 export async function readSurroundings(
   call: Call,
   shown: readonly (Instance | Profile)[],
@@ -63,7 +63,7 @@ export async function readSite(call: Call): Promise<Site> {
     networks: lans && new Map(lans.map(({ metadata, spec }) => [metadata.name, spec])),
     pools: pools?.map(({ metadata }) => metadata.name),
     isInUse: true,
-    // LXD's API has no warnings. What has no effect is shown as it was written.
+    // LXD's API has no warnings. A key without effect is shown as it was written.
     note: () => undefined,
   };
 }

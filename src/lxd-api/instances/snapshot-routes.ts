@@ -67,7 +67,7 @@ async function createSnapshot(call: Call): Promise<Reply> {
   if (known.some((other) => shortNameOf(other) === snapshot))
     throw new LxdError(409, `Snapshot "${name}/${snapshot}" already exists`);
   const stateful = body.flag('stateful') || undefined;
-  // The object would stay, and be taken whenever a VM runs again.
+  // Otherwise the Snapshot would stay pending, and be taken whenever a VM runs again.
   if (stateful && (instance.spec.type !== 'virtual-machine' || instance.status?.state !== 'Running'))
     throw new LxdError(400, 'A stateful snapshot needs a running virtual machine');
   const expiresAt =
@@ -91,7 +91,7 @@ async function followSnapshot(call: Call, created: Snapshot): Promise<void> {
     return isTrue(status, 'Ready') || message;
   };
   await waitUntil(call, snapshots, created, check, diskPatienceMs).catch(async (error: unknown) => {
-    // It would otherwise be taken at some later moment.
+    // Delete the Snapshot, which would otherwise be taken at some later time.
     await call.clusterApi.delete(
       snapshots,
       created.metadata,

@@ -18,7 +18,7 @@ import { findObject } from '../objects.ts';
 import { LxdError } from '../reply.ts';
 import { readSite } from './read-surroundings.ts';
 
-/** What a client has read, and sends back. */
+/** Read-only fields that clients send back after a GET. */
 export const readOnlyFields = [
   ...['name', 'project', 'used_by', 'type', 'location', 'status', 'status_code', 'stateful'],
   ...['created_at', 'last_used_at', 'expanded_config', 'expanded_devices', 'state', 'snapshots', 'backups'],

@@ -125,7 +125,7 @@ function formatRule(
   );
 }
 
-/** A direction that comes back unchanged keeps its rules, with all that LXD cannot express. */
+/** A direction that the client sends back unchanged keeps its stored rules, including fields that LXD cannot express. */
 function writeAcl(stored: NetworkACL, body: Body): NetworkACL {
   const read = (direction: Direction): readonly Values[] =>
     (body.objects(direction) ?? []).map((rule) =>

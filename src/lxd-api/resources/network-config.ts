@@ -61,7 +61,7 @@ export function writeNetworkConfig(stored: Network, config: Values, member: stri
     throw new LxdError(400, `Config key "${ownKey}" is cluster member specific`);
   const written = showConfig(networkRules, stored);
   const chosen = showChosen(stored, written);
-  // What the cluster has chosen stays out of the spec when it comes back unchanged.
+  // A value that the cluster chose is not written to the spec when the client sends it back unchanged.
   const given = Object.entries(shared).map(
     ([key, value]) => [key, chosen[key] === value ? (written[key] ?? '') : value] as const,
   );

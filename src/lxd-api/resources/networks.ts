@@ -185,7 +185,7 @@ async function showState(call: Call): Promise<Reply> {
   });
 }
 
-/** As in LXD, only those of the project. */
+/** Lists only the project's leases, as LXD does. */
 async function listLeases(call: Call): Promise<Reply> {
   const network = await getNetwork(call);
   const lease =
@@ -206,7 +206,7 @@ async function listLeases(call: Call): Promise<Reply> {
   );
   const holders = network.spec.type === 'bridge' ? (network.status?.members ?? []) : [];
   const parts = holders.map(async ({ name: member }) => {
-    // A member that is offline leases nothing.
+    // An offline member's leases are omitted.
     const state = await readState(call, network, member).catch(
       ignoreReasons('ServiceUnavailable', 'Timeout'),
     );

@@ -106,7 +106,7 @@ export function splitConfig(config: Values, ownKeys: RegExp): Record<'own' | 'sh
   return { own: Object.fromEntries(own), shared: Object.fromEntries(shared) };
 }
 
-/** Returns whether there were any. */
+/** Deletes the pending definitions, and returns whether there were any. */
 export async function clearPending(call: Call, kind: Kind, name: string): Promise<boolean> {
   const key = `${kind}/${name}`;
   const holders = ((await listIfAllowed(call, members)) ?? []).filter((one) =>

@@ -25,7 +25,7 @@ export interface Project {
 
 const descriptionAnnotation = 'muster.dev/description';
 const instanceCount = 'count/instances.muster.dev';
-/** True of every namespace. */
+/** Every namespace has these features. */
 const features = Object.fromEntries(
   ['images', 'profiles', 'storage.volumes'].map((name) => [`features.${name}`, 'true']),
 );

@@ -30,7 +30,7 @@ import { showProject, showUsage, translateProject, type Project } from './projec
 const path = '/projects/:name';
 /** The ResourceQuota that holds a project's `limits.*`. Other quotas apply too, and are left alone. */
 const quotaName = 'lxd';
-/** What would be deleted with a namespace although no client of LXD's API shows it. */
+/** Kinds that would be deleted with a namespace, although LXD's clients do not show them. */
 const unseenKinds: readonly Resource<KubernetesObject>[] = [
   configMaps,
   gitRepositories,
@@ -200,13 +200,13 @@ async function writeSpec<T extends KubernetesObject>(
   else await create<KubernetesObject>(call, resource, { name }, { spec });
 }
 
-/** The API would delete a namespace with all that it holds. LXD refuses. */
+/** Deletes only an empty project, as LXD does. The API would delete a namespace with all its objects. */
 async function deleteProject(call: Call): Promise<Reply> {
   const namespace = await getObject(call, namespaces, call.param('name'), 'Project');
   const { name } = namespace.metadata;
   if (name === defaultNamespace) throw new LxdError(403, "The 'default' project cannot be deleted");
   const inside = within(call, namespace);
-  // A caller who cannot see the data cannot know that there is none.
+  // Fails if the caller may not list these, because the project could then look empty when it is not.
   await Promise.all([listObjects(inside, instances), listObjects(inside, storageVolumes)]);
   if ((await listContents(inside)).some((one) => one !== pathOf(['profiles', defaultProfile], name)))
     throw new LxdError(400, 'Only empty projects can be removed');

@@ -10,7 +10,7 @@ const writableFields = [
   ...['ingress', 'members', 'ports', 'properties', 'target'],
 ];
 
-/** Checks `If-Match` against the current view, and returns the wanted one. */
+/** Checks `If-Match` against the current view, and returns the desired view. */
 export type Merge = (view: object) => Body;
 
 function tagOf(view: object): string {

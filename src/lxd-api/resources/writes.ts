@@ -9,7 +9,7 @@ import { createOperation, followOperation } from '../instances/follow.ts';
 import { LxdError } from '../reply.ts';
 import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 
-/** Returns a new object of the project, or of the cluster. */
+/** Builds an object in the project's namespace, or a cluster-scoped one. */
 export function build<T extends KubernetesObject>(
   { namespace }: Call,
   { apiVersion, kind, namespaced }: Resource<T>,
@@ -32,7 +32,7 @@ export function remove<T extends KubernetesObject>(
   return call.clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, call.signal);
 }
 
-/** Cleans up after a failure, also if the client is gone. The first error is the one to report. */
+/** Deletes an object after a failure, even if the client has disconnected. Ignores errors, so that the first one is reported. */
 export async function discard<T extends KubernetesObject>(
   call: Call,
   resource: Resource<T>,

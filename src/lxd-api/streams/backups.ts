@@ -106,7 +106,7 @@ export async function importBackup(call: Call): Promise<Reply> {
 
 /** The `import` subresource takes only a plain tar archive. */
 export async function* decompress(upload: Readable): AsyncGenerator<Buffer> {
-  // Destroying the request would also destroy the reply that says why.
+  // Destroying the request would also destroy the error reply.
   const reader = createByteReader(upload.iterator({ destroyOnReturn: false }));
   try {
     const magic = await reader.peek(2);

@@ -16,7 +16,7 @@ type Order = (program: RemoteProgram) => void;
 const connectMs = 10_000;
 const maxEarlyOrders = 64;
 
-/** The websockets of one exec or console operation, connected to a session of ours. */
+/** The websockets of one exec or console operation, connected to a Muster session. */
 export class Channels {
   /** By channel, as in the operation's `metadata.fds`. */
   readonly secrets: Readonly<Record<string, string>>;

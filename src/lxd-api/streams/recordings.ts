@@ -24,7 +24,7 @@ const maxTotalBytes = 64 * 1024 ** 2;
 const maxFiles = 4_000;
 const keptMs = 10 * 60_000;
 
-/** Recorded output, in this member's memory like the operation that names it. The oldest makes room for new output. */
+/** Recorded output, held in this member's memory like its operation. The oldest recordings are evicted for new output. */
 class Recordings {
   readonly #all = new Set<Recording>();
   #totalBytes = 0;

@@ -14,7 +14,7 @@ import { fitName } from './site-naming.ts';
 
 const free = /^user\../;
 
-/** What `lxc config show` prints for the server. */
+/** The form that `lxc config show` prints for the server. */
 export const clusterForm: LxdForm<ClusterSpec> = {
   fields: ['config'],
   readOnly: [],
@@ -28,7 +28,7 @@ export const clusterForm: LxdForm<ClusterSpec> = {
   },
 };
 
-/** LXD prints these with the cluster's keys, but they are not part of the Cluster. Throws if one would change. */
+/** Whether this is an unchanged key that LXD prints with the cluster's but that the Cluster lacks. Throws if it has changed. */
 function isUnchanged(key: string, value: string, { addresses = [] }: Site): boolean {
   if (key === 'core.trust_password') {
     // LXD prints "true" in place of the password.
@@ -112,7 +112,7 @@ export const replicatorRules: ConfigRules = {
     maxLagSeconds: integer('maxLagSeconds'),
   },
   free,
-  // It cannot be without its link.
+  // An edit in LXD's form keeps these fields: a Replicator cannot exist without its link.
   musterOnly: /^(cluster|pool|maxLagSeconds)$/,
 };
 

@@ -26,7 +26,7 @@ export interface LxdBody {
   readonly type?: string | undefined;
 }
 
-/** What a translation knows of the cluster. A list is undefined if the user may not read it. */
+/** The facts about the cluster that a translation needs. A list is undefined if the user may not read it. */
 export interface Site {
   readonly networks?: ReadonlyMap<string, Network['spec']> | undefined;
   readonly pools?: readonly string[] | undefined;
@@ -55,7 +55,7 @@ export interface LxdForm<Spec> {
 
 export const commonReadOnly = ['name', 'project', 'used_by'];
 
-/** Reads a map of a document. Throws for keys that neither the form has nor the caller has asked for. */
+/** Reads LXD's fields from a map. Throws for a key that is not in the form, unless the caller has already read it. */
 export function readBody(fields: Fields, form: Pick<LxdForm<never>, 'fields' | 'readOnly'>): LxdBody {
   for (const name of form.readOnly) fields.node(name);
   const given = form.fields.filter((name) => fields.has(name));

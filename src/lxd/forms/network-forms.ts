@@ -32,7 +32,7 @@ export const networkForm: LxdForm<Spec> = {
   },
 };
 
-/** Lists what LXD does where a key is absent, and Muster would do otherwise. */
+/** Returns LXD's defaults for absent keys, where Muster's would differ. */
 function listLxdDefaults(config: Values, stored: Spec, { note }: Site): Values {
   const { mode = 'standard' } = stored.bridge ?? {};
   const withoutNat = ['ipv4', 'ipv6'].filter(
@@ -44,7 +44,7 @@ function listLxdDefaults(config: Values, stored: Spec, { note }: Site): Values {
   for (const family of withoutNat)
     note(`${family}.nat is not set, and for a fixed subnet LXD's default is false`);
   return {
-    // LXD has no other modes, so their absence says nothing.
+    // LXD has no other modes, so a document without the key does not reset them.
     ...(!['standard', 'fan'].includes(mode) && { 'bridge.mode': mode }),
     ...Object.fromEntries(withoutNat.map((family) => [`${family}.nat`, 'false'])),
   };
@@ -79,7 +79,7 @@ export const aclForm: LxdForm<NetworkACLSpec> = {
     }),
 };
 
-/** LXD evaluates rules in this order wherever they stand. In Muster the first match wins. */
+/** LXD evaluates rules in this order, regardless of their position. In Muster the first match wins. */
 const actionOrder = ['Drop', 'Reject', 'Allow'];
 
 function translateRules(

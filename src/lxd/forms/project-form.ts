@@ -3,7 +3,7 @@ import { flag } from '../key-tables.ts';
 import { describe } from '../translate-config.ts';
 import { commonReadOnly, type LxdForm, type Site } from './lxd-form.ts';
 
-/** A Namespace has no spec to speak of, so the result is its annotations. */
+/** A Namespace has no useful spec, so the result is its annotations. */
 export const projectForm: LxdForm<Readonly<Record<string, string>>> = {
   fields: ['config', 'description'],
   readOnly: [...commonReadOnly, 'replica_mode'],
@@ -21,7 +21,7 @@ export const projectForm: LxdForm<Readonly<Record<string, string>>> = {
   },
 };
 
-/** Accepts the settings that describe what every namespace is like. */
+/** Accepts only settings that match the fixed behavior of every namespace. Throws a `KeyError` for others. */
 function checkSetting(key: string, value: string, { note }: Site): void {
   const isOn = flag().read(value);
   const refuse = (remedy: string): never => {

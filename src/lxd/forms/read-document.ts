@@ -9,7 +9,7 @@ import { findOrigin, readBody, type LxdForm, type Site } from './lxd-form.ts';
 export interface DocumentKind<Spec> {
   readonly apiVersion: string;
   readonly kind: string;
-  /** Of the whole object. */
+  /** The schema of the whole object, not only of its spec. */
   readonly schema: Schema;
   readonly form?: LxdForm<Spec> | undefined;
 }
@@ -23,8 +23,8 @@ export interface ReadDocument<Spec> {
 }
 
 /**
- * Reads a whole object, a spec, or LXD's form of the kind. The first two replace `stored`; LXD's form keeps what it cannot
- * express. A document that is both a spec and LXD's form is read as `whenBoth` says. Throws a `DocumentError`.
+ * Reads a whole object, a spec, or LXD's form of the kind. The first two replace `stored`; LXD's form keeps the fields that
+ * it cannot express. `whenBoth` decides for a document that is both a spec and LXD's form. Throws a `DocumentError`.
  */
 export function readDocument<Spec extends object>(
   document: YamlNode,
@@ -69,7 +69,7 @@ function readWhole<Spec>(node: MappingNode, expected: DocumentKind<Spec>, site: 
   for (const key of ['kind', 'apiVersion'] as const)
     if (fields.has(key) && fields.text(key) !== expected[key])
       throw fields.problem(key, `must be ${expected[key]}, not "${fields.text(key) ?? ''}"`);
-  // The status is the cluster's to write.
+  // Ignore the status, which only the cluster writes.
   const entries = new Map([...node.entries].filter(([key]) => key !== 'status'));
   const { metadata, spec } = readStrictly({ ...node, entries }, expected.schema, site);
   if (spec === undefined) throw fields.problem('spec', 'is missing');

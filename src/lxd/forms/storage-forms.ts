@@ -49,7 +49,7 @@ function splitSource(
 ): { readonly source?: string; readonly settings: Values } {
   const { source = '', ...rest } = config;
   const isDefault = defaultSource.test(source);
-  // LXD records there what the source says, or the name that it has chosen itself.
+  // In these keys LXD records the source again, or a name that it chose itself.
   const isRecord = (key: string, value: string): boolean =>
     /^volatile\.(initial_source|pool\.pristine|uuid)$/.test(key) ||
     (['lvm.vg_name', 'zfs.pool_name'].includes(key) && (isDefault || value === source));

@@ -7,7 +7,7 @@ import { guardOf, readSpellings, withSpellings } from './spellings.ts';
 
 type Specified = Pick<KubernetesObject, 'metadata'> & { readonly spec?: object | undefined };
 
-/** Keys of the tables that are fields of their own in LXD. */
+/** Keys of the tables that LXD shows as top-level fields, outside `config`. */
 const ownFields = ['description', 'ephemeral'];
 
 /** Returns the object's `config` as LXD shows it: each value as it was written, while its field has not changed since. */

@@ -2,7 +2,7 @@ import { compareText } from '../../base/compare-text.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 
-/** The order of keys does not count. */
+/** Hashes a JSON value, ignoring the order of keys. */
 export function hashValue(value: unknown): string {
   const sort = (_key: string, one: unknown): unknown =>
     isJsonObject(one)

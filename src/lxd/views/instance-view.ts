@@ -157,7 +157,7 @@ export function showSnapshot(snapshot: Snapshot, instance: InstanceView) {
   };
 }
 
-/** An Image may have been updated since the disk was created from it. */
+/** Returns undefined if the Image has been updated since the disk was created from it. */
 function findImage(instance: Instance, { images }: Surroundings): Image | undefined {
   const image = images.get(keyBeside(instance, instance.spec.image ?? ''));
   return (instance.status?.imageDigest ?? image?.status?.digest) === image?.status?.digest

@@ -32,7 +32,7 @@ export function createLifecycleReader(
   };
 }
 
-/** Saves a list of all instances, which every command of `lxc` would otherwise cause. */
+/** Infers the earlier state from the status. This avoids listing all instances for every `lxc` command. */
 function guessBefore({ metadata: { generation }, status }: Instance, sinceMs: number): Seen {
   // Timestamps have whole seconds.
   const hasChanged = Date.parse(findCondition(status, 'Running')?.lastTransitionTime ?? '') > sinceMs - 1_000;

@@ -22,7 +22,7 @@ export function parseFilter(text: string): Test {
     clauses.reduce((result, [isOr, test]) => (isOr ? result || test(view) : result && test(view)), true);
 }
 
-/** Takes its words from the list. */
+/** Removes the clause's words from `words`. */
 function parseClause(words: string[]): Test {
   const isNegated = words[0]?.toLowerCase() === 'not' && words.shift() !== undefined;
   const [field = '', operator, value] = words.splice(0, 3);
@@ -32,7 +32,7 @@ function parseClause(words: string[]): Test {
   return (view) => matches(readField(view, field)) === ((operator === 'eq') !== isNegated);
 }
 
-/** A value is a regular expression for the whole field unless it has anchors, and case does not count. */
+/** A value is a case-insensitive regular expression. Without anchors it must match the whole field. */
 function compile(value: string): (text: string) => boolean {
   try {
     const pattern = RE2JS.compile(/[$^]/.test(value) ? value : `^(?:${value})$`, RE2JS.CASE_INSENSITIVE);
@@ -42,7 +42,7 @@ function compile(value: string): (text: string) => boolean {
   }
 }
 
-/** The keys of `config` have dots of their own. */
+/** Tries the whole path as a key first, because the keys of `config` contain dots. */
 function readField(view: unknown, field: string): string {
   if (!isJsonObject(view)) return '';
   const whole = ownProperty(view, field);

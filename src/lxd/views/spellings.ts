@@ -4,8 +4,8 @@ import { asObject, isJsonObject, parseJson } from '../../base/json-object.ts';
 import { hashValue } from './hash-value.ts';
 
 /**
- * Terraform and Ansible compare text, so `256MiB` must not come back as `256Mi`. These are the values that a client of LXD's API
- * wrote in another way than their fields show, each with a hash of its field: a change by kubectl makes the spelling void.
+ * The values that a client of LXD's API wrote differently from how their fields show. Terraform and Ansible compare text, so
+ * `256MiB` must not come back as `256Mi`. Each has a hash of its field, so that a change by kubectl invalidates it.
  */
 export type Spellings = ReadonlyMap<string, readonly [guard: string, written: unknown]>;
 
@@ -13,7 +13,7 @@ export function guardOf(field: unknown): string {
   return hashValue(field).slice(0, 12);
 }
 
-/** `section` is such as `config` or `devices`. An annotation is anybody's text, so `written` has any type. */
+/** `section` is, for example, `config` or `devices`. Users can edit the annotation, so `written` may have any type. */
 export function readSpellings({ metadata }: Pick<KubernetesObject, 'metadata'>, section: string): Spellings {
   const text = metadata.annotations?.[spellingsAnnotation];
   const entries = text === undefined ? [] : Object.entries(asObject(asObject(parseJson(text))[section]));
@@ -22,7 +22,7 @@ export function readSpellings({ metadata }: Pick<KubernetesObject, 'metadata'>, 
   );
 }
 
-/** Returns the annotations that a copy of the object takes over. */
+/** Returns the annotations that a copy of the object inherits. */
 export function pickSpellings({ metadata }: Pick<KubernetesObject, 'metadata'>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(metadata.annotations ?? {}).filter(([key]) => key === spellingsAnnotation),

@@ -1,6 +1,6 @@
 import { UsageError } from '../../base/usage-error.ts';
 
-/** LXD's two forms: any number of `key=value`, or one key and its value as two words. */
+/** Parses LXD's two forms: any number of `key=value`, or one key and its value as two words. */
 export function readKeyValues(words: readonly string[]): ReadonlyMap<string, string> {
   const [key = '', value] = words;
   if (words.length === 2 && value !== undefined && !key.includes('=')) return new Map([[key, value]]);

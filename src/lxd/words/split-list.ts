@@ -1,6 +1,6 @@
 import { UsageError } from '../../base/usage-error.ts';
 
-/** `a,b`: at least one, none of them empty or twice. */
+/** Splits `a,b`. Throws for an empty or repeated item. */
 export function splitList(text: string): readonly string[] {
   const parts = text.split(',').map((part) => part.trim());
   if (parts.includes(''))

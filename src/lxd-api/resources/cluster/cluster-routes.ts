@@ -65,7 +65,7 @@ async function showCluster(call: Call): Promise<Reply> {
   });
 }
 
-/** Only what a member reports: totals, and its disks. */
+/** Shows only the resources that a member reports: totals, and its disks. */
 async function showResources(call: Call): Promise<Reply> {
   const { metadata, status } = await getObject(
     call,

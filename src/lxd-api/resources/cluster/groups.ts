@@ -80,7 +80,7 @@ async function getRemovable(call: Call, verb: string): Promise<ClusterGroup> {
   return getGroup(call);
 }
 
-/** The deletion would wait for these instances, and cannot be taken back. */
+/** Throws if an instance targets the group: the API's deletion would wait for it, and cannot be undone. */
 async function requireUntargeted(call: Call, { metadata: { name } }: ClusterGroup): Promise<void> {
   const user = (await listVisible(call, instances)).find(({ spec }) => spec.placement?.clusterGroup === name);
   if (user !== undefined)

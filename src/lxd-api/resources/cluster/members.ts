@@ -147,7 +147,7 @@ async function deleteMember(call: Call): Promise<Reply> {
   return sync();
 }
 
-/** The API would accept the deletion, which cannot be taken back. */
+/** Throws if the member still holds data. The API would accept the deletion, which cannot be undone. */
 async function requireEmpty(call: Call, name: string): Promise<void> {
   const held = {
     instances: (await listObjects(call, instances, `status.member=${name}`)).map(keyOf),

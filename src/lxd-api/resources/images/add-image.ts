@@ -30,7 +30,7 @@ import { readSplitUpload, type Upload } from './read-upload.ts';
 
 interface Details extends Pick<ImageNotes, 'expiresAt' | 'filename'> {
   readonly aliases: readonly Alias[];
-  /** As it was before the request. Two equal images that arrive together are both kept, and listed as one. */
+  /** The catalog before the request. Two identical images that arrive together are both kept, and listed as one. */
   readonly catalog: readonly CatalogEntry[];
   readonly properties: Values;
   /** Downloading an image again is no error. */
@@ -73,7 +73,7 @@ export async function addImage(call: Call): Promise<Reply> {
   });
 }
 
-/** Like LXD, goes by the content, because curl and Ansible do not declare JSON. */
+/** Like LXD, inspects the content, because curl and Ansible do not declare JSON. */
 async function hasJsonBody({ request, clock, signal }: Call): Promise<boolean> {
   if (request.headers['content-type']?.startsWith('application/json') === true) return true;
   using deadline = createDeadline(clock, firstByteMs, 'reading the request', signal);

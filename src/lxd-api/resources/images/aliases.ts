@@ -58,7 +58,7 @@ export const aliasRoutes: readonly Route[] = [
     const target = findByPrefix(catalog, body.text('target') ?? '');
     if (target === entry)
       return note(call, image, { aliasDescription: alias.description }).then(() => sync());
-    // The Image has to go first, because it has the name.
+    // The old Image has to be removed first, because it holds the name.
     await removeAlias(call, entry, image);
     await addAlias(call, target, alias).catch(async (error: unknown) => {
       const former = findByPrefix(await readCatalog(call), entry.fingerprint);

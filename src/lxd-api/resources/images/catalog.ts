@@ -24,12 +24,12 @@ export interface ImageNotes {
 
 export interface CatalogEntry {
   readonly fingerprint: string;
-  /** The one that new instances refer to. It has no alias if possible, because an Image that is in use keeps its name. */
+  /** The Image that new instances refer to. Preferably one without an alias, because an Image in use keeps its name. */
   readonly primary: Image;
   readonly images: readonly Image[];
 }
 
-/** Anybody who may write the Image may write the annotation, so values of another type are ignored. */
+/** Any user who may write the Image can write the annotation, so values that are not strings are ignored. */
 export function readNotes({ metadata }: Image): ImageNotes {
   const { properties, ...rest } = asObject(parseJson(metadata.annotations?.[notesAnnotation] ?? '{}'));
   const onlyText = (map: object): Values =>

@@ -56,7 +56,7 @@ export const imageRoutes: readonly Route[] = [
         description: 'Deleting image',
         resources: { images: [locate(call, entry)] },
         run: async (inner) => {
-          // Those that instances use remain until the last of them is gone, but are no longer listed.
+          // Images that instances use remain until the last such instance is deleted, but are no longer listed.
           for (const image of entry.images) await remove(inner, images, image);
         },
       });

@@ -56,7 +56,7 @@ export async function createVolume(call: Call): Promise<Reply> {
   return created(locateVolume(volume));
 }
 
-/** A device names a volume without its pool, so two of one name could not be told apart. */
+/** Names are unique across pools, because a device names a volume without its pool. */
 async function requireFreeName(call: Call, name: string, pool: string): Promise<void> {
   const other = (await findObject(call, storageVolumes, name))?.spec.pool;
   if (other === pool) throw new LxdError(409, 'Volume by that name already exists');

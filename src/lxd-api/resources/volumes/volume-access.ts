@@ -51,7 +51,7 @@ export async function getVolume(
 
 export async function listSnapshots(call: Call, volume?: StorageVolume): Promise<readonly Snapshot[]> {
   const all = selectSnapshots(await listObjects(call, snapshots), storageVolumes.kind);
-  // Those of a Transfer are temporary.
+  // A Transfer's snapshots are temporary, and are hidden.
   return all
     .filter(({ metadata }) => metadata.labels?.[transferLabel] === undefined)
     .filter(({ spec }) => volume === undefined || spec.of.name === volume.metadata.name);

@@ -164,7 +164,7 @@ async function updateVolume(call: Call, merge: Merge): Promise<Reply> {
   if (restore !== undefined) {
     const users = viewVolume(volume, await listUsers(call, listObjects)).used_by;
     const running = (await listObjects(call, instances)).filter((one) => shouldRun(one));
-    // The request would otherwise wait, and erase the volume when the instance stops.
+    // Otherwise the Operation would wait, and revert the volume when the instance stops.
     if (running.some(({ metadata }) => users.includes(pathOf(['instances', metadata.name], call.namespace))))
       throw new LxdError(400, 'Cannot restore custom volume used by running instances');
     const snapshot = (await getSnapshot(call, volume, restore)).metadata.name;
@@ -219,7 +219,7 @@ async function createSnapshot(call: Call): Promise<Reply> {
     },
     async run(inner) {
       await waitUntilReady(inner, snapshots, snapshot, diskPatienceMs).catch(async (error: unknown) => {
-        // It would otherwise capture some later moment.
+        // Delete the Snapshot, which would otherwise be taken at some later time.
         await discard(inner, snapshots, snapshot);
         throw error;
       });
