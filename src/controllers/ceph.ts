@@ -25,7 +25,7 @@ import type { ControllerInformers } from './informers.ts';
 import { resetPool } from './storage-pool.ts';
 import { onAvailability, onChange } from './views/wakers.ts';
 
-/** For monitors that have been out for too long. */
+/** Detects monitors that have been out of the quorum for too long. */
 const lookEveryMs = 30_000;
 
 export function createCephClusterController(
@@ -47,7 +47,7 @@ export function createCephClusterController(
       informer,
       metadataSteps: [protection],
       statusSteps: [...running, ready],
-      // It goes on working for whoever still uses it.
+      // A CephCluster that is being deleted keeps working for its remaining users.
       deletionSteps: [ending, ...running],
       depsFor: () => deps,
       alsoOn: [

@@ -37,7 +37,7 @@ export function createClusterController(
     nodes: () =>
       database.nodes()?.map(({ name, role, isLeader }) => ({ name, isLeader, isVoter: role === 'voter' })),
   };
-  // The database has no events; most looks find what the last one has shown.
+  // The database emits no events, so it is polled. Most polls find no change.
   const isOutdated = ({ status }: Cluster): boolean => {
     const nodes = deps.nodes();
     if (nodes === undefined) return false;

@@ -18,12 +18,12 @@ export interface ConditionEvents<T extends Reconcilable> {
   close(): void;
 }
 
-// What passes sooner, as everything does while a cluster starts, is nothing to warn of.
+// Problems that pass sooner, as they do while a cluster starts, cause no warning.
 const warnAfterMs = 2_000;
 
 /**
- * Good news is told at once; trouble only when its condition still says the same after a while. A change in
- * between starts the wait again.
+ * Records a Normal Event at once, but a Warning only if its condition is unchanged after a delay. A change in between
+ * restarts the delay.
  */
 export function createConditionEvents<T extends Reconcilable>(
   informer: Pick<Informer<T>, 'get'>,

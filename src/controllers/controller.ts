@@ -70,7 +70,7 @@ export interface Controller {
   run(signal: AbortSignal): Promise<void>;
 }
 
-// Each waits for its writes nearly all of the time, and writes that come together share a commit.
+// Workers mostly wait for their writes, and concurrent writes share a commit.
 const workers = 8;
 const deadlineMs = 60_000;
 
@@ -105,13 +105,13 @@ function followOwn<T extends Reconcilable, Deps>(
   const isRequest = (change: InformerChange<T>): boolean => change.after !== undefined && isOtherSpec(change);
   const requests = relatedKeys(informer, (change) => (isRequest(change) ? [change.key] : []));
   return mergeKeys(
-    // Each write of a launch brings the key back for the next one, so those are never delayed.
+    // Each write of a launch requeues the key for the next one, so those changes are never delayed.
     ownKeys(informer, (change) => !isRequest(change)),
     gatherKeys(requests, { isBusy: () => queue.counts.running > 0, windowMs: gatherMs, clock }),
   );
 }
 
-/** For work that is not the steps of one kind: a queue, and what wakes it. */
+/** Builds a controller from a queue and its triggers, for work that is not the steps of one kind. */
 export function createQueueController(
   name: string,
   queue: WorkQueue,
@@ -155,16 +155,13 @@ async function reconcile<T extends Reconcilable, Deps>(
     return await reconcileStatus(kind, tools, { stored, draft: withStatus(draft) }, signal);
   } catch (error) {
     kind.undo?.(key);
-    // Gone since the cache was filled: there is nothing left to decide about.
+    // The object was deleted since it was cached, so there is nothing left to reconcile.
     if (isApiError(error, 'NotFound')) return undefined;
     throw error;
   }
 }
 
-/**
- * True when something changed: the change itself brings the key back, with what it led to. Otherwise the draft is as it
- * was.
- */
+/** Returns true if it wrote a change, which requeues the key with the new version. Otherwise the draft is unchanged. */
 async function reconcileMetadata<T extends Reconcilable, Deps>(
   { resource, metadataSteps = [], depsFor }: KindController<T, Deps>,
   { clusterApi, ownWrites }: PassTools<T>,
@@ -212,7 +209,7 @@ function findSummary<T extends Reconcilable, Deps>(
   return summarizeDeletion(draft) ?? summarize?.(stored, draft, unsettled);
 }
 
-/** Where nobody says it, a pass that came to its end is all that there is to know. */
+/** Whether the kind reports `Ready`. If not, a completed pass is all that `observedGeneration` has to express. */
 function saysReady<T extends Reconcilable, Deps>({
   summarize,
   statusSteps,
@@ -222,5 +219,5 @@ function saysReady<T extends Reconcilable, Deps>({
 
 function withStatus<T extends Reconcilable>(draft: T): Draft<T> {
   draft.status ??= {};
-  return draft as Draft<T>; // it has one now
+  return draft as Draft<T>; // the status was just set
 }

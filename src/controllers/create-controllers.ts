@@ -84,7 +84,7 @@ export interface Controllers {
   counts(): Readonly<Record<string, WorkQueueCounts>>;
 }
 
-/** All controllers of a term. Made again for each, so that nothing assumed under another leader lives on. */
+/** Creates all controllers for one term, so that no assumption survives from before another member led. */
 export function createControllers(deps: ControllersDeps): Controllers {
   const { clusterApi, informers, database, authority, memberName, clock, random, logger } = deps;
   const { clusterId, offerJoinToken, revokeJoinTokens } = deps;
@@ -177,9 +177,9 @@ export function createControllers(deps: ControllersDeps): Controllers {
   };
 }
 
-/** False when the signal ended the wait. */
+/** Waits for the caches. Returns false if the signal aborted the wait. */
 async function haveSynced(informers: ControllerInformers, signal: AbortSignal): Promise<boolean> {
   const filled = Promise.all(Object.values(informers).map(({ synced }) => synced));
-  await orAborted(filled, signal).catch(() => undefined); // nothing but the signal makes it fail
+  await orAborted(filled, signal).catch(() => undefined); // only the signal makes it fail
   return !signal.aborted;
 }

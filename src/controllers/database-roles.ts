@@ -12,16 +12,16 @@ import { silentMs, type DatabaseControl, type DatabaseNode } from './views/datab
 import type { World } from './views/world.ts';
 
 const key = 'roles';
-// Silence has no event; to weigh it takes only what is in memory.
+// Missing heartbeats cause no event, so they are polled. That reads only in-memory state.
 const lookEveryMs = 2_000;
-// Nodes and roles are changed through this member alone, and it is told: this is for what it did not hear of.
+// Nodes and roles change only through this member, which is notified. The periodic list catches missed changes.
 const listEveryMs = 30_000;
-// A member that becomes a voter first receives what it lacks of the database.
+// Long, because a member that becomes a voter first has to catch up with the database.
 const callDeadlineMs = 60_000;
-// A member that could not take a role is passed over for a while, so that the next best gets its chance.
+// A member that failed to take a role is skipped for this long, so that the next candidate is tried.
 const passOverMs = 10_000;
 
-/** Keeps the database roles as `reconcilers/member/roles.ts` wants them: one change, then a fresh look. */
+/** Assigns the database roles by the rules of `reconcilers/member/roles.ts`, one change per pass. */
 export function createRoleController(
   world: World,
   database: DatabaseControl,
@@ -34,7 +34,7 @@ export function createRoleController(
   async function look(signal: AbortSignal): Promise<WorkResult> {
     const leaving = new Set(database.departures.names);
     const nodes = await nodeList.read(signal);
-    // Only a vote is seen to: whoever has none need not wait for what others are to become.
+    // Only a vote has to be handed over, so a member without one may stop without waiting for other role changes.
     database.departures.release(new Set(namesWithoutVote(nodes).filter((name) => leaving.has(name))));
     const holders = nodes.map((node) =>
       holderOf(node, world, { isPassedOver: isPassedOver(node.name), isLeaving: leaving.has(node.name) }),
@@ -53,7 +53,7 @@ export function createRoleController(
   }
 
   function isPassedOver(name: string): boolean {
-    // It would keep all others waiting for as long as a call lasts.
+    // Skip a silent member: a call to it would block all other role changes until it times out.
     if (world.database.silenceOf(name).ms > silentMs) return true;
     return (passedOver.get(name) ?? -Infinity) > clock.monotonicMs();
   }
@@ -94,7 +94,7 @@ export function createRoleController(
     async run(signal) {
       const recheck = (): void => {
         nodeList.forget();
-        // A look weighs all members, and among hundreds many change at once: those share one.
+        // A pass evaluates all members, and in a large cluster many change at once, so those changes share one pass.
         const gatherMs = 10 * Math.floor((world.database.nodes()?.length ?? 0) / 100);
         if (gatherMs === 0) queue.add(key);
         else queue.addAfter(key, gatherMs);
@@ -112,11 +112,11 @@ export function createRoleController(
 
 interface NodeList {
   read(signal: AbortSignal): Promise<readonly DatabaseNode[]>;
-  /** The next one who reads has the database asked. */
+  /** Makes the next `read` query the database. */
   forget(): void;
 }
 
-/** Asked at each look, the database would be much of what wakes a leader at rest. */
+/** Caches the node list. Querying the database in every pass would cause much of an idle leader's activity. */
 function createNodeList({ database: view }: World, database: DatabaseControl, clock: Clock): NodeList {
   let listedMs = -Infinity;
   const forget = (): void => {
@@ -127,7 +127,7 @@ function createNodeList({ database: view }: World, database: DatabaseControl, cl
     async read(signal) {
       const known = view.nodes();
       if (known !== undefined && clock.monotonicMs() - listedMs < listEveryMs) return known;
-      // What changes while it answers is asked for again.
+      // Set before the query, so that a change during the query invalidates its result.
       listedMs = clock.monotonicMs();
       try {
         const nodes = await database.listNodes(signal);
@@ -157,7 +157,7 @@ function subscribeToReasons(
   return [unsubscribe, database.subscribe(look), database.departures.subscribe(look)];
 }
 
-/** A node without a Member is one that has just joined or is about to leave: it counts as it is. */
+/** A node without a Member has just joined or is about to leave, and gets the default settings. */
 function holderOf(
   { name, role, isLeader }: DatabaseNode,
   world: World,

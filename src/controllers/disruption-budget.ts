@@ -22,7 +22,7 @@ export function createDisruptionBudgetController(
       alsoOn: [
         relatedKeys(
           informers.instances,
-          // Each count reads the whole namespace.
+          // Batched, because each count reads the whole namespace.
           (change) =>
             indexes.budgetsByNamespace
               .of(parseKey(change.key).namespace ?? '')

@@ -80,7 +80,7 @@ export function createImageController(world: World, tools: ControllerTools): Con
   );
 }
 
-/** The key of the image that a volume has yet to be made from. */
+/** Returns the key of the image from which the volume has yet to be created. */
 function findAwaited(volume: StorageVolume | undefined): string | undefined {
   if (volume?.spec.from?.kind !== 'Image' || volume.status?.path !== undefined) return undefined;
   return formatKey({ namespace: volume.metadata.namespace ?? 'default', name: volume.spec.from.name });

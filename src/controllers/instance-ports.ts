@@ -44,7 +44,7 @@ export function createInstancePortsController(
       isOtherSpec(change) && [change.before, change.after].some((one) => one && spansMembers(one))
         ? [
             ...references.instancesOf(networkResource, { name: change.key }).map(keyOf),
-            // Those whose profile is missing no longer refer to it.
+            // Instances whose profile is missing no longer refer to the network, but still have ports on it.
             ...networkPorts
               .list()
               .flatMap((port) =>
@@ -54,7 +54,7 @@ export function createInstancePortsController(
         : [],
     ),
   );
-  // Most clusters have no such network, and many thousands of instances.
+  // Filtered early, because most clusters have no network that spans members, and many thousands of instances.
   const [concerned] = keys.split(
     (key) => indexes.portsByInstance.of(key).length > 0 || networks.list().some(spansMembers),
   );
@@ -85,20 +85,23 @@ async function reconcilePorts(
     const desired = missing.get(stored.metadata.name);
     missing.delete(stored.metadata.name);
     if (desired === undefined && outlastsProfile(stored, instance, world)) continue;
-    // One of another network is recreated when this one is seen to be gone.
+    // A port whose network changed is deleted, and recreated once the cache shows the deletion.
     await ignoreRace(
       desired?.spec.network === stored.spec.network
         ? update(clusterApi, stored, desired, signal)
         : clusterApi.delete(resource, stored.metadata, { uid: stored.metadata.uid ?? '' }, signal),
     );
   }
-  // Its namespace may be on the way out too, and would refuse.
+  // No ports are created for an instance that is being deleted: its namespace may be terminating, and would reject them.
   if (instance?.metadata.deletionTimestamp !== undefined) return undefined;
   for (const desired of missing.values()) await ignoreRace(clusterApi.create(resource, desired, signal));
   return undefined;
 }
 
-/** The NIC may be of a profile that is missing, and goes on running. What was granted to it cannot be judged again. */
+/**
+ * Whether a port stays while a profile is missing, because its NIC keeps running. Not if it has grants, which cannot be
+ * rechecked.
+ */
 function outlastsProfile(port: NetworkPort, instance: Instance | undefined, { informers }: World): boolean {
   if (instance === undefined) return false;
   const { namespace = defaultNamespace } = port.metadata;
@@ -126,7 +129,7 @@ function update(clusterApi: PortWriter, stored: NetworkPort, desired: NetworkPor
   return commitDraft(clusterApi, { resource, stored, draft }, signal);
 }
 
-/** The cache is behind, and brings the key back when it has caught up. */
+/** These errors mean that the cache is stale. It requeues the key when it has caught up. */
 async function ignoreRace(write: Promise<unknown>): Promise<void> {
   await write.catch(ignoreReasons('AlreadyExists', 'NotFound'));
 }

@@ -41,7 +41,7 @@ export function createInstanceSetController(
       indexes.snapshotsBySource.of(keyBeside(set, name)).filter(({ spec }) => spec.of.kind === 'Instance'),
     getOperation: (name) => informers.operations.get(keyBeside(set, name)),
     nowMs: () => clock.now(),
-    // The cache is behind, and the change that it lacks brings the key back.
+    // These errors mean that the cache is stale. The missing change requeues the key when it arrives.
     write: (write, signal) =>
       send(clusterApi, write, signal).catch(ignoreReasons('AlreadyExists', 'Conflict', 'NotFound')),
   });
@@ -59,7 +59,7 @@ export function createInstanceSetController(
       resource,
       informer: informers.instanceSets,
       statusSteps: [replicas],
-      // The garbage collector takes its instances along.
+      // The garbage collector deletes the set's instances.
       deletionSteps: [],
       depsFor,
       alsoOn: [

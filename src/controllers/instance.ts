@@ -72,7 +72,7 @@ export function createInstanceController(world: World, tools: ControllerTools): 
         }),
         onChange(images, instances, clock, {
           when: isNewsToUsers,
-          // Of one that is placed, how far the image has spread since is nothing to it.
+          // A placed instance is not affected by the image's spread to more members.
           concerns: (instance, change) =>
             (isUnsettled(instance) || isOtherSpec(change)) &&
             change.key === keyBeside(instance, instance.spec.image ?? ''),
@@ -95,7 +95,7 @@ export function createInstanceController(world: World, tools: ControllerTools): 
         onRelief(placementGroups, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
         onRelief(informers.restrictions, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
         onRelief(clusterGroups, instances, clock, { when: isNewsToUsers, waits: mayGoOn }),
-        // Of those that run, their members see for themselves what they may have.
+        // Running instances need no requeue: their members check the cluster's grants themselves.
         onRelief(clusters, instances, clock, { when: isOtherSpec, waits: mayGoOn }),
         onRelief(snapshots, instances, clock, {
           when: ({ before, after }) => before?.status?.member !== after?.status?.member,
@@ -125,7 +125,7 @@ function onFreedAddress({ informers, indexes, references }: World, clock: Clock)
 export function buildInstanceDeps(instance: Instance, world: World, clock: Clock): InstanceDeps {
   const { informers, assumed, references } = world;
   const { name: ownName, namespace } = instance.metadata;
-  // Of thousands each time: the text of a key would be most of the work.
+  // Compares fields, because this runs for thousands of instances and building their keys would be most of the work.
   const isRival = (other: Instance): boolean =>
     (other.metadata.name !== ownName || other.metadata.namespace !== namespace) && !isHeirOf(instance, other);
   const referred: ResolvedDeps = {
@@ -200,12 +200,12 @@ function lookup<T extends KubernetesObject>(informer: Informer<T>, namespace?: s
   };
 }
 
-/** It is on this member, or was to go there. */
+/** Whether the instance is on this member, is moving to it, or names it in its spec. */
 function isBoundTo({ spec, status }: Instance, member: string): boolean {
   return status?.member === member || status?.move?.to === member || spec.placement?.member === member;
 }
 
-/** Nothing but a change elsewhere helps it on. */
+/** Whether the instance waits for a change to another object. */
 function isUnsettled({ metadata, spec, status }: Instance): boolean {
   if ((spec.placement?.member ?? status?.member) !== status?.member) return true;
   if (findDesiredMember({ spec, status }) !== undefined) return true;

@@ -20,13 +20,13 @@ type Write = Partial<Entry> & Pick<Entry, 'instance'>;
 const name = 'maintenance';
 const deadlineMs = 60_000;
 const quietMs = 20;
-// For what nothing announces: room on another member, the end of a hold time.
+// Polls for what causes no event: capacity on another member, or the end of a hold time.
 const lookEveryMs = 10_000;
 const writesMax = 32;
 
 /**
- * Begins every interruption that nobody has asked for by name: evacuation, restore, rebalancing. It has one worker, and
- * decides nothing before the cache shows what it wrote last, so that no disruption budget is spent twice.
+ * Starts every disruption that no user requested for a specific instance: evacuation, restore and rebalancing. It has one
+ * worker, and decides nothing until the cache shows its last writes, so that no disruption budget is spent twice.
  */
 export function createMaintenanceController(world: World, tools: ControllerTools): Controller {
   const { clusters, disruptionBudgets, instances, members } = world.informers;
@@ -45,7 +45,7 @@ export function createMaintenanceController(world: World, tools: ControllerTools
 
   function planBalance(): readonly Write[] {
     const { enabled, holdSeconds } = view.rebalancing();
-    // The loads are about to change. A tenant's own moves do not count: one that never ends would hold up all.
+    // Wait while moves are about to change the loads. A tenant's moves do not count: an endless one would block rebalancing.
     const isMoving = ['Evacuation', 'Restore', 'Rebalance'].some(
       (reason) => world.indexes.movingByReason.of(reason).length > 0,
     );
@@ -105,7 +105,7 @@ function planEvacuations({ indexes }: World, view: RebalanceDeps): readonly Writ
   const entries = view
     .listMembers()
     .filter(({ metadata, spec }) => spec.evacuated === true || concerned.has(metadata.name))
-    // Who can go home does so, and not to a third member first.
+    // Restored members go first, so that an instance that can return home does not move to a third member first.
     .toSorted((a, b) => Number(a.spec.evacuated === true) - Number(b.spec.evacuated === true))
     .flatMap((member) => planMember(member, view, round));
   return [...releases, ...entries.filter((entry) => hasChange(entry) && !released.has(entry.instance))];
@@ -125,7 +125,7 @@ async function write(
   if (to !== undefined) assumed.assume(keyOf(stored), to);
   try {
     const changed = await commitDraft(clusterApi, { resource, stored, draft }, signal);
-    // That it moves is told by the move itself.
+    // Only holds and rebalancing need an Event here; a move is reported through its own status.
     if (message !== undefined)
       events.record(stored, 'Normal', to === undefined ? 'HeldStopped' : 'Rebalancing', message);
     return changed;

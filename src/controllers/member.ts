@@ -45,11 +45,11 @@ export interface MemberControl extends Pick<DatabaseControl, 'remove'> {
   readonly revokeJoinTokens: RemovalDeps['revokeJoinTokens'];
 }
 
-// A look costs a copy of the object, and writes only what changed.
+// A pass costs one copy of the object, and writes only what changed.
 const lookEveryMs = 2_000;
 const settledLookEveryMs = 30_000;
-// Silence has no event. To compare what is in memory costs next to nothing but the waking of the process; somebody waits
-// for a member that has just joined or got a role.
+// Missing heartbeats cause no event, so the in-memory state is polled, which costs little more than waking the process. The
+// interval is shorter while a member has just joined or changed, because a user is waiting for that.
 const compareEveryMs = 1_000;
 const promptCompareEveryMs = 200;
 const recentMs = 30_000;
@@ -125,7 +125,7 @@ export function createMemberController(
   );
 }
 
-/** Whether the Member does not say what the leader has in memory. */
+/** Whether the Member's status differs from the leader's in-memory state. */
 function isShownWrongly({ metadata: { name }, status }: Member, deps: MemberDeps): boolean {
   const { ms, isHeard } = deps.silenceOf(name);
   const isSilent = ms >= deps.offlineThresholdMs();

@@ -26,7 +26,7 @@ import { isUp } from '../reconcilers/policy/plan-draining.ts';
 
 const usualPort = 8_443;
 
-/** Those of ACLs, address sets and forwards. They only report and decide: members and OVN carry them out. */
+/** The controllers of ACLs, address sets and forwards. They only decide and report; members and OVN enforce the result. */
 export function createPolicyControllers(world: World, tools: ControllerTools): readonly Controller[] {
   const { acls, addressSets, clusters, forwards, instances, members, networkPorts, networks } =
     world.informers;
@@ -124,7 +124,9 @@ function listForwardingMembers(network: Network | undefined, { clusters, members
   });
 }
 
-/** A pass over a forward reads every instance of its namespace, so it runs only for those that it can lead to. */
+/**
+ * Whether the instance could be a target. A forward's pass reads its whole namespace, so other instances must not trigger it.
+ */
 function mayTarget(forward: NetworkForward, name: string, labels: Labels = {}): boolean {
   const { draining = [], targets: current = [] } = forward.status ?? {};
   return (

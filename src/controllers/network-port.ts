@@ -9,7 +9,7 @@ import { isOtherLayout } from './views/network-changes.ts';
 import { onChange, onRelief } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-/** Gives ports their addresses. Which ports there are is for `instance-ports.ts` to say. */
+/** Allocates the addresses of ports. `instance-ports.ts` decides which ports exist. */
 export function createNetworkPortController(
   { claims, informers }: World,
   tools: ControllerTools,
@@ -31,7 +31,7 @@ export function createNetworkPortController(
             ({ address }) => address,
           ),
       }),
-      // Of one that is still there the write may have come through, though it was not answered.
+      // A port that still exists keeps its claims, because the write may have succeeded although its response was lost.
       undo(key) {
         if (networkPorts.get(key) === undefined) claims.set(key, []);
       },

@@ -106,20 +106,20 @@ export function createNetworkController(world: World, tools: ControllerTools): C
   );
 }
 
-/** Nobody waits for a member without a parent, unless there is no other. */
+/** Omits the members that have no parent interface, unless no member has one. */
 function listTakingPart(network: Network, members: readonly string[]): readonly string[] {
   const taking = members.filter((member) => !lacksParent(network, member));
   return taking.length > 0 ? taking : members;
 }
 
-/** Those whose uplink it is. */
+/** Returns the networks that use this one as their uplink. */
 function listRouted({ metadata }: Network, all: readonly Network[]): readonly string[] {
   return all
     .filter(({ spec }) => spec.ovn?.uplink === metadata.name)
     .map((other) => `network ${other.metadata.name}`);
 }
 
-/** Others may have waited for the subnet, or have got the same one at the same time. */
+/** Other networks may be waiting for the subnet, or may have been given the same one concurrently. */
 function isSubnetChange({ before, after }: InformerChange<Network>): boolean {
   const subnetsOf = (network: Network | undefined) => (network === undefined ? [] : claimsOf(network));
   return !isDeepStrictEqual(subnetsOf(before), subnetsOf(after));
@@ -138,7 +138,7 @@ function lacksNodeAddress({ status }: Network): boolean {
   return status?.ipv4Address !== undefined && status.nodes?.some((node) => !node.ipv4Address) === true;
 }
 
-/** Members tell their addresses without masks; to choose a subnet, a /16 around each keeps clear of most sites. */
+/** Members report their addresses without prefix lengths. Avoiding a /16 around each keeps a new subnet clear of most sites. */
 function hostAddresses({ members }: ControllerInformers): readonly string[] {
   return members
     .list()

@@ -22,7 +22,7 @@ export interface OperationTools extends ControllerTools {
   readonly connectAsRequester: (requester: OperationStatusRequester) => ClusterApiConnection;
 }
 
-/** Watches wake a running operation. This is for its timeout, and for what is not watched. */
+/** Watches trigger a running operation. This recheck covers its timeout, and the objects that are not watched. */
 const recheckMs = 2_000;
 const longestTimerMs = 3_600_000;
 
@@ -63,7 +63,7 @@ async function reconcile(
   // Not from the cache: a step that is over must not be repeated.
   const stored = await clusterApi.get(resource, parseKey(key), signal);
   if (stored === undefined) return undefined;
-  // A change of the spec, such as a new TTL, has put `Ready` in doubt, so the result is reported again.
+  // A change of the spec, such as a new TTL, has made `Ready` outdated, so the result is reported again.
   const isCurrent = stored.status?.observedGeneration === stored.metadata.generation;
   if (hasFinished(stored) && (isCurrent || isDeleting(stored.metadata))) return expire(tools, stored, signal);
   const requester = tools.connectAsRequester(

@@ -16,7 +16,7 @@ const name = 'renames';
 const deadlineMs = 60_000;
 const recheckMs = 1_000;
 
-/** Does what a rename needs done to the former instance, its snapshots and its forwards. Their member gives the disk its new name. */
+/** Makes a rename's changes to the former instance, its snapshots and its forwards. The member renames the disk. */
 export function createRenameController(
   { informers: { instances } }: World,
   clusterApi: ClusterApi,
@@ -25,7 +25,7 @@ export function createRenameController(
   async function advance(former: Instance, heir: Instance | undefined, signal: AbortSignal): Promise<void> {
     const step = planRename(former, heir);
     if (step === undefined) return;
-    // Somebody has to make way, and will not look into the log of the leader.
+    // A user has to resolve this and will not read the leader's log, so it is recorded as an Event.
     const reportRefusal = (error: unknown): never => {
       if (isApiError(error, 'AlreadyExists', 'Forbidden'))
         events.record(former, 'Warning', 'RenameBlocked', error.message);
@@ -62,7 +62,7 @@ export function createRenameController(
           : instances.get(keyBeside(stored, renamedFrom));
       if (former === undefined) return undefined;
       if (former.status?.renamedTo === undefined) await advance(former, stored, signal);
-      // The former one does not know who waits for it.
+      // Polled, because the former instance has no reference to the one that waits for it.
       return { recheckMs };
     },
   });
@@ -75,7 +75,7 @@ export function createRenameController(
   return createQueueController(name, queue, keys);
 }
 
-/** The deletion last: until then, whoever leads next finds out what is left to do. */
+/** Deletes the former instance last, so that a new leader can tell from it what is left to do. */
 async function finish(
   clusterApi: ClusterApi,
   { metadata }: Instance,

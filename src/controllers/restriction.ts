@@ -11,7 +11,7 @@ import { createController, type Controller, type ControllerTools } from './contr
 import { isReferenceChange, onChange, tallyQuietMs } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-// Each pass reads the whole namespace, and is only for people.
+// Long, because each pass reads the whole namespace and its result is only informational.
 const quietMs = 500;
 
 export function createRestrictionController(

@@ -64,7 +64,7 @@ export async function runSteps<T extends HasConditions, Deps>(
   return { changed };
 }
 
-/** Writes a condition; answers it when its status or reason is news. */
+/** Sets a condition, and returns it if its status or reason changed. */
 export function say(
   draft: HasConditions,
   type: string,

@@ -14,7 +14,7 @@ import { createQueueController, type Controller, type ControllerTools } from './
 import type { World } from './views/world.ts';
 
 const deadlineMs = 60_000;
-// More often than a minute, since none may be left out.
+// Less than a minute, so that no scheduled minute is missed.
 const lookEveryMs = 30_000;
 
 /** The instances, each with the `spec.snapshots` that results from its profiles. */
@@ -39,7 +39,7 @@ export function withProfileSchedules({
   };
 }
 
-/** Makes the Snapshots that instances, or volumes, want by the clock. */
+/** Creates the scheduled Snapshots of instances or volumes. */
 export function createSnapshotScheduleController(
   name: string,
   sources: Pick<Informer<Scheduled>, 'get' | 'list'>,
@@ -47,7 +47,7 @@ export function createSnapshotScheduleController(
   clusterApi: Pick<ClusterWriter, 'create'>,
   { clock, events, random, logger }: ControllerTools,
 ): Controller {
-  /** The minute of the last one, by key: one that somebody has deleted since is not taken again. */
+  /** The due time of the last snapshot, by key, so that one that a user has deleted is not taken again. */
   const taken = new Map<string, number>();
   const queue = createWorkQueue({
     ...{ name, deadlineMs, clock, random, logger, workers: 2 },
@@ -57,7 +57,7 @@ export function createSnapshotScheduleController(
         taken.delete(key);
         return undefined;
       }
-      // They would pile up, and all hold the same when the member is back.
+      // Skip an offline member: the Snapshots would pile up, and all have the same content when it returns.
       if (isUnheard(members.get(source.status?.member ?? ''))) return undefined;
       try {
         const dueMs = findDue(source, clock.now());
@@ -65,7 +65,7 @@ export function createSnapshotScheduleController(
         taken.set(key, dueMs);
         await clusterApi.create(resource, buildScheduled(source, dueMs), signal);
       } catch (error) {
-        // The leader before has made it; a schedule that cannot be read is reported by the instance itself.
+        // The previous leader has created it, or the schedule is invalid, which the instance itself reports.
         if (isApiError(error, 'AlreadyExists') || error instanceof ScheduleError) return undefined;
         if (isApiError(error, 'Forbidden', 'Invalid'))
           events.record(source, 'Warning', 'SnapshotRefused', error.message);

@@ -46,7 +46,7 @@ export function createSnapshotController(
       statusSteps: [following, abandoned, placement, expiry],
       deletionSteps: [following],
       depsFor,
-      // Its member says the rest.
+      // Once the snapshot is placed, its member reports `Ready`.
       summarize: (_stored, { status }, unsettled) => (status.member === undefined ? unsettled : undefined),
       alsoOn: [
         onAvailability(informers, snapshots, clock, ({ status }, { key }) => status?.member === key),

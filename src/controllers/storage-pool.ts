@@ -49,7 +49,7 @@ export function createStoragePoolController(world: World, tools: ControllerTools
   );
 }
 
-/** Has the cluster create a shared pool again. Storage that still exists is reused, and nothing in it is removed. */
+/** Makes the cluster create a shared pool again. Storage that still exists is reused, and nothing in it is removed. */
 export async function resetPool(
   clusterApi: ControllerTools['clusterApi'],
   { metadata: { name, resourceVersion } }: StoragePool,

@@ -134,7 +134,7 @@ function findFormerMember(
   return storageVolumes.get(formatKey({ namespace, name: transfer.of.name }))?.status?.member;
 }
 
-/** From another cluster, and without a member so far. */
+/** Whether the volume comes from a Transfer and has no member yet. */
 function isArriving({ spec, status }: StorageVolume): boolean {
   return spec.from?.kind === 'Transfer' && status?.member === undefined;
 }

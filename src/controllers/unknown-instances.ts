@@ -13,8 +13,8 @@ const name = 'unknown-instances';
 const deadlineMs = 60_000;
 
 /**
- * Says of the instances of a member that is offline that nobody knows how they are. Their host takes that back when the
- * member is online again: see `isUnheard`.
+ * Marks the state of an offline member's instances as unknown. Their host reverts that when the member is online again: see
+ * `isUnheard`.
  */
 export function createUnknownInstancesController(
   { informers: { instances, members }, ledger }: World,
@@ -23,7 +23,7 @@ export function createUnknownInstancesController(
   const isDue = (instance: Instance): boolean => looksKnown(instance, (member) => members.get(member));
   const queue = createWorkQueue({
     ...{ name, deadlineMs, clock, random, logger },
-    // One write at a time: a member may leave thousands behind, and others want to write meanwhile.
+    // One write at a time, because a member may have thousands of instances and other writers must not be starved.
     workers: 1,
     async handle(key, signal) {
       const stored = instances.get(key);

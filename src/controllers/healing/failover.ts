@@ -7,18 +7,18 @@ import type { World } from '../views/world.ts';
 import { carryOutFailover, type TakeOverTools } from './take-over.ts';
 
 const name = 'failover';
-// Neither silence nor the age of a replica has an event.
+// Polled, because neither an unreachable cluster nor an aging replica causes an event.
 const recheckMs = 5_000;
 // Each of several devices may take a minute to fail.
 const deadlineMs = 600_000;
 
-/** Takes over the standby namespaces of a linked cluster that has fallen silent, after it has switched that off. */
+/** Takes over the standby namespaces of a linked cluster that has become unreachable, after fencing its hosts. */
 export function createFailoverController(
   { informers, indexes, references }: World,
   tools: ControllerTools & TakeOverTools,
 ): Controller {
   const { clock, clusterApi, random, logger } = tools;
-  // By this leader's own clock: what it finds written may be from before this whole cluster was off.
+  // Timed on this leader's own clock, because the stored time may predate an outage of this whole cluster.
   const silences = new Map<string, { readonly silence: string | undefined; readonly sinceMs: number }>();
   const queue = createWorkQueue({
     ...{ name, deadlineMs, clock, random, logger, workers: 4 },

@@ -42,7 +42,7 @@ export function createFenceAgents(clusterApi: Pick<ClusterReader, 'get'>, runHoo
       (text, [, value]) => (value === '' ? text : text.replaceAll(value, '***')),
       stderr,
     );
-    // With their times each try would be news, be written, and so bring on the next.
+    // Timestamps are removed: otherwise each attempt would change the status, and that write would trigger the next one.
     const words = said
       .replaceAll(/^[\d :,-]{19,}/gm, '')
       .replaceAll(/\s+/g, ' ')
@@ -65,7 +65,7 @@ export function createFenceAgents(clusterApi: Pick<ClusterReader, 'get'>, runHoo
   };
 }
 
-/** A line break, or an option for the action, would turn a mere question into a power cut. */
+/** Rejects line breaks and options that set the action, which could turn a status query into a power-off. */
 function formatOption([name, value]: readonly [string, string]): string {
   if (/^(?!action$|option$)[\w-]+$/.test(name) && !/[\n\r\0]/.test(value)) return `${name}=${value}\n`;
   throw new Error(

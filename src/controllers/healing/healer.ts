@@ -44,16 +44,16 @@ export interface HealerDeps extends Pick<ControllerTools, 'clock' | 'clusterApi'
 interface Case {
   readonly instance: Instance;
   readonly healable: ConditionText | undefined;
-  /** Undefined when it is not to be healed. */
+  /** Undefined if the instance is not healable. */
   readonly takeover: ReturnType<typeof evaluateTakeover> | undefined;
 }
 
-/** Offers and revokes run leases, and gives away the instances whose leases have ended. One for each term, one look at a time. */
+/** Grants and revokes run leases, and reassigns instances whose leases have expired. One per term; passes must not overlap. */
 export class Healer {
   readonly #deps: HealerDeps;
   /** By member: when this leader first saw each revocation. A new leader knows none, and waits again. */
   readonly #seenMs = new Map<string, ReadonlyMap<string, number>>();
-  /** By member: since when another has been waiting behind its fencing. */
+  /** By member in the state `Fencing`: since when another member has been waiting for it. */
   readonly #fencingSinceMs = new Map<string, number>();
 
   constructor(deps: HealerDeps) {
@@ -74,7 +74,7 @@ export class Healer {
     });
     const state = healing?.state;
     if (!isUnheard(member)) this.#fencingSinceMs.delete(name);
-    // A new state is written down before anything follows from it.
+    // A new state is stored before it is acted on.
     if (state !== member.status?.healing?.state) return this.#report(member, healing, signal);
     for (const one of cases) await this.#reconcileLease(one, state, signal);
     if (healing === undefined || (state !== 'Fencing' && state !== 'Fenced'))
@@ -136,7 +136,7 @@ export class Healer {
     });
   }
 
-  /** Answers what keeps instances on the member, with one of them as the example of each reason. */
+  /** Heals the instances that are due. Returns why others stay on the member, with one example instance per reason. */
   async #heal(member: Member, cases: readonly Case[], signal: AbortSignal): Promise<readonly string[]> {
     const { listBeingHealed, findPlace, settings } = this.#deps;
     const notes = new Map<string, string>();
@@ -198,7 +198,7 @@ export class Healer {
     if (isWritten) events.record(instance, 'Warning', 'Healed', message);
   }
 
-  /** False when it has changed meanwhile. Whoever keeps changing one instance must not hold up the others. */
+  /** Returns false if the instance has changed meanwhile, so that one that keeps changing does not block the others. */
   async #change(
     stored: Instance,
     signal: AbortSignal,

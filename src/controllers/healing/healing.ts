@@ -27,13 +27,13 @@ import { createPowerCuts } from './power-cuts.ts';
 
 const name = 'healing';
 const deadlineMs = 60_000;
-// Neither silence nor the end of a lease has an event.
+// Polled, because neither missing heartbeats nor the expiry of a lease cause an event.
 const awayRecheckMs = 1_000;
-// For changes of profiles and images, on which it depends whether an instance is healable.
+// Picks up changes to profiles and images, which affect whether an instance is healable.
 const resyncMs = 60_000;
 const quietMs = 50;
 
-/** Looks at one member after the other, so that each look counts what the one before it has begun. */
+/** Reconciles one member at a time, so that each pass counts the healings that earlier passes have started. */
 export function createHealingController(
   world: World,
   agents: FenceAgents,

@@ -52,7 +52,7 @@ export function createPowerCuts(deps: PowerCutsDeps, signal: AbortSignal): Power
   };
 }
 
-/** The first device or group that works, in the order of their names. */
+/** Powers the host off with the first device or group that works, in name order. */
 async function cutPower(deps: PowerCutsDeps, member: Member, signal: AbortSignal): Promise<PowerCut> {
   const { clusterApi, devicesOf, events } = deps;
   const problems: string[] = [];
@@ -61,7 +61,7 @@ async function cutPower(deps: PowerCutsDeps, member: Member, signal: AbortSignal
     try {
       const unusable = findUnusable(group);
       if (unusable !== undefined) throw new Error(unusable);
-      // A leader that is itself cut off gets no answer to this, and so switches nobody off.
+      // This read fails on a leader that is itself cut off, which therefore powers no host off.
       const current = await clusterApi.get(members, { name: member.metadata.name }, signal);
       if (current === undefined || findOutage(current) !== findOutage(member)) return {};
       await switchOffGroup(deps, group, signal);

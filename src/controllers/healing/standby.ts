@@ -24,10 +24,10 @@ type Tools = ControllerTools & { readonly clusterApi: ClusterApi };
 const name = 'standby';
 const freshCondition = 'StandbyFresh';
 const deadlineMs = 60_000;
-// A copy grows old without an event.
+// Polled, because an aging copy causes no event.
 const recheckMs = 5_000;
 
-/** Asks for standby copies when they are due, with Snapshots that last until they have been fetched. */
+/** Requests standby copies when they are due, with Snapshots that exist until they have been fetched. */
 export function createStandbyController(world: World, tools: Tools): Controller {
   const { informers } = world;
   const { clock, random, logger } = tools;

@@ -28,7 +28,7 @@ export interface TakeOverTools extends Pick<ControllerTools, 'clock' | 'events'>
 
 const longestMessage = 2_000;
 
-/** Says the verdict, and carries out a takeover that is due. Nothing is remembered: each try switches every host off again. */
+/** Reports the verdict, and carries out a takeover that is due. No state is kept: each attempt powers every host off again. */
 export async function carryOutFailover(
   tools: TakeOverTools,
   stored: ClusterLink,
@@ -49,7 +49,7 @@ export async function carryOutFailover(
   else await say(tools, current, { ...saying, message }, signal);
 }
 
-/** Only if a device of each member answers: to switch off some of the hosts would only do harm. */
+/** Starts fencing only if a device of every member responds, because powering off only some hosts would just do harm. */
 async function beginFencing(
   tools: TakeOverTools,
   stored: ClusterLink,
@@ -65,7 +65,7 @@ async function beginFencing(
   return current && say(tools, current, said, signal);
 }
 
-/** Devices take their time. Whoever has answered meanwhile is not off, whatever one of them says. */
+/** Rereads the link after the slow device calls. Returns undefined if it changed: a cluster that has responded is not off. */
 async function readUnchanged(
   { clusterApi }: TakeOverTools,
   before: ClusterLink,
@@ -85,7 +85,7 @@ async function readUnchanged(
   return isDeepStrictEqual(was, is) ? after : undefined;
 }
 
-/** For all members at once, until one device or group of each has done it. Answers what has failed. */
+/** Runs `act` for all members concurrently, until one device or group of each succeeds. Returns the failures, if any. */
 async function tryOnEach(
   { devices }: Takeover,
   act: (group: FenceGroup) => Promise<void>,
@@ -117,7 +117,7 @@ async function promote(
   for (const { metadata } of takeover.namespaces) {
     const { name, resourceVersion } = metadata;
     await dropUnfinishedFetches(clusterApi, name, signal);
-    // An heir that it had as a leader is off now, and would keep everything from starting.
+    // Clear the failover target from its earlier time as primary: that cluster is off now, and would block every start.
     const marks = { labels: { [replicaModeLabel]: 'leader' }, annotations: { [heirAnnotation]: null } };
     await clusterApi.mergePatch(
       namespaces,

@@ -54,7 +54,7 @@ interface Failure {
 const defaultRequestsPerMinute = 10;
 const requestMs = 15_000;
 const backoff = { initialMs: 1_000, maxMs: 300_000 };
-// A corrected Secret sends no signal here, and checking it costs the webhook nothing.
+// Secrets are not watched here, so a corrected one is found by polling, which sends nothing to the webhook.
 const secretRecheckMs = 5_000;
 
 /** Sends the test request or the next Events, if the rate limit allows it, and records the result. */

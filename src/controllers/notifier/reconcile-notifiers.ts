@@ -28,7 +28,7 @@ export async function reconcileNotifiers(
   const paces = new Map<string, Pace>();
   let following: { readonly cache: Informer<Event>; readonly stopped: AbortController } | undefined;
 
-  /** A cluster without a Notifier does not pay for a cache of its Events. */
+  /** Started on demand, so that a cluster without a Notifier does not cache its Events. */
   function followEvents(): Informer<Event> {
     if (following !== undefined) return following.cache;
     following = { cache: createInformer(events, options), stopped: new AbortController() };

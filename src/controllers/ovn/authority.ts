@@ -19,7 +19,10 @@ export interface OvnAuthority {
   readonly credentials: OvnCredentials;
 }
 
-/** Reads it from its Secret each time, and makes a new one where that is gone: so it is replaced. */
+/**
+ * Returns a reader of the OVN CA. It reads the Secret each time and creates a new CA if that is gone, which is how to rotate
+ * it.
+ */
 export function createAuthorityReader(clusterApi: ClusterApi, signer: OvnSigner, clock: Clock) {
   const held: { authority?: OvnAuthority } = {};
   const name = { namespace: systemNamespace, name: ovnAuthoritySecret };
@@ -60,6 +63,6 @@ function isIssued(certPem: string, issuer: X509Certificate, publicKeyPem: string
       certificate.verify(issuer.publicKey) && certificate.publicKey.equals(createPublicKey(publicKeyPem))
     );
   } catch {
-    return false; // A member has written what is no certificate, or no key.
+    return false; // A member has written an invalid certificate or key.
   }
 }

@@ -9,15 +9,15 @@ const clusterMark = 'muster-cluster';
 const ownerMark = 'muster-owner';
 
 /**
- * Makes the rows that carry the cluster's mark as wanted, with one transaction for each owner that has changed, and answers
- * why those failed that did. Rows of others are never read.
+ * Brings the rows with this cluster's mark to the desired state, with one transaction for each owner that has changed.
+ * Returns the error of each owner whose transaction failed. Rows without the mark are never read.
  */
 export async function writeRows(
   connection: OvsdbConnection,
   clusterId: string,
   wanted: ReadonlyMap<string, readonly Row[]>,
 ): Promise<ReadonlyMap<string, string>> {
-  // Whoever has read before, such as a leader that is deposed, can write no more.
+  // Stealing the lock blocks the writes of any client that read earlier, such as a deposed leader.
   const lock = `muster_${clusterId.replaceAll(/\W/g, '_')}`;
   await connection.call('steal', [lock]);
   const found = await readRows(connection, clusterId);
@@ -45,15 +45,18 @@ async function readRows(
   );
   const rows = tables.flatMap((table, index) =>
     (results[index]?.rows ?? []).map((columns) => {
-      const marks = new Map((columns['external_ids'] as ['map', [string, string][]])[1]); // it has ours, so it is a map
-      const [, uuid] = columns['_uuid'] as ['uuid', string]; // as RFC 7047 says
+      const marks = new Map((columns['external_ids'] as ['map', [string, string][]])[1]); // it has our mark, so it is a map
+      const [, uuid] = columns['_uuid'] as ['uuid', string]; // as RFC 7047 specifies
       return { table, uuid, columns, key: marks.get(keyMark) ?? '', owner: marks.get(ownerMark) ?? '' };
     }),
   );
   return Map.groupBy(rows, ({ owner }) => owner);
 }
 
-/** Of members that are gone without taking leave: all others would keep a tunnel to them, and their address stay taken. */
+/**
+ * Removes the chassis of members that left without cleaning up. The others would keep tunnels to them, and their addresses
+ * would stay taken.
+ */
 export async function removeOtherChassis(
   connection: OvsdbConnection,
   names: readonly string[],

@@ -25,7 +25,7 @@ export interface OvnControllerDeps {
 const quietMs = 50;
 const both = ['deployment', 'networks'];
 
-/** Two keys, so that a database that does not answer keeps nobody from mending it. */
+/** Uses two queue keys, so that an unresponsive database does not block the reconcile that would repair it. */
 export function createOvnController(
   informers: ControllerInformers,
   { clusterApi, clusterId, ovnSigner }: OvnControllerDeps,

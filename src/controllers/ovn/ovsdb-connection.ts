@@ -17,7 +17,7 @@ interface OperationResult {
   readonly details?: string;
 }
 
-/** The database has refused a transaction, and the connection goes on. */
+/** The database has rejected a transaction. The connection stays usable. */
 export class TransactionError extends Error {
   override readonly name = 'TransactionError';
 }
@@ -25,7 +25,7 @@ export class TransactionError extends Error {
 const longestMessage = 256 * 2 ** 20;
 const goodbyeMs = 1_000;
 
-/** JSON-RPC as RFC 7047 has it. The signal is the deadline of all that is asked on it. */
+/** A JSON-RPC connection as specified in RFC 7047. The signal is the deadline for all of its calls. */
 export class OvsdbConnection implements Disposable {
   readonly #socket: Socket;
   readonly #pending = new Map<unknown, PromiseWithResolvers<unknown>>();
@@ -35,7 +35,7 @@ export class OvsdbConnection implements Disposable {
   constructor(remote: string, credentials: OvnCredentials | undefined, signal: AbortSignal) {
     const [, method, host = '', port] = /^(ssl|tcp):\[?(.*?)\]?:(\d+)$/.exec(remote) ?? [];
     const target = { host, port: Number(port) };
-    // OVN's own programs ask only who has signed, and its usual certificates name no host.
+    // Like OVN's own programs, check only the issuer: OVN's usual certificates name no host.
     const trust = {
       ca: credentials?.caPem,
       cert: credentials?.certPem,
@@ -72,19 +72,19 @@ export class OvsdbConnection implements Disposable {
     return answer.promise;
   }
 
-  /** All of the operations take effect, or none. */
+  /** Applies the operations atomically. */
   async transact(database: string, operations: readonly object[]): Promise<readonly OperationResult[]> {
     const results = (await this.call('transact', [
       database,
       ...operations,
-    ])) as readonly (OperationResult | null)[]; // as RFC 7047 says
+    ])) as readonly (OperationResult | null)[]; // as RFC 7047 specifies
     const failed = results.find((result) => result?.error !== undefined);
     if (failed) throw new TransactionError(`${failed.error ?? ''}: ${failed.details?.slice(0, 500) ?? ''}`);
     return results.map((result) => result ?? {});
   }
 
   [Symbol.dispose](): void {
-    // A server logs each connection that is cut without a goodbye.
+    // Close gracefully, because the server logs every connection that is cut off.
     this.#socket.end().setTimeout(goodbyeMs, () => this.#socket.destroy());
   }
 
@@ -98,7 +98,7 @@ export class OvsdbConnection implements Disposable {
   }
 }
 
-/** To the server that leads: the others may answer from before the last write. */
+/** Connects to the Raft leader, because the other servers may return data from before the last write. */
 export async function connectToLeader(
   remotes: readonly string[],
   database: string,
@@ -130,7 +130,7 @@ export async function connectToLeader(
   }
 }
 
-/** Messages follow one another with nothing between them, so braces have to be counted. */
+/** Messages have no delimiter, so they are split by counting braces. */
 export function createSplitter(): (chunk: string) => readonly string[] {
   const state = { depth: 0, isInString: false, isEscaped: false, begun: '' };
   return (chunk) => {

@@ -8,11 +8,11 @@ import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft } from '../commit-draft.ts';
 import type { OvnTerm } from './ovn-term.ts';
 
-/** For so long a server may be out of the databases before it is given up: a reboot takes less. */
+/** How long a server may be disconnected from the databases before it is given up. A reboot takes less. */
 const patienceMs = 120_000;
 const recheckMs = 10_000;
 
-/** Says in the Cluster who runs OVN's databases, and signs the keys of the members. */
+/** Records in the Cluster which members run OVN's databases, and signs the members' keys. */
 export async function reconcileDeployment(
   term: OvnTerm,
   cluster: Cluster,
@@ -25,7 +25,7 @@ export async function reconcileDeployment(
   };
   const isManaged = cluster.spec?.ovn === undefined;
   if (!informers.networks.list().some(isOvn)) {
-    // Its own databases go with all that they hold.
+    // An external database must be emptied of our rows first. Managed databases are deleted with their content.
     if (!isManaged && term.hasRows) return { recheckMs };
     await write(undefined);
     return undefined;
@@ -85,7 +85,7 @@ async function planDatabases(
   };
 }
 
-/** What one member reports ends up in the rules and commands of all. */
+/** Validated because an address that one member reports ends up in the rules and commands of all members. */
 function isPlainIp(text: string): boolean {
   return isIP(text) !== 0 && !text.includes('%');
 }

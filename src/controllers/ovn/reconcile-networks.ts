@@ -32,12 +32,12 @@ import { acknowledgeForwards, listUnacknowledged, raiseBarrier } from './acknowl
 const connectMs = 3_000;
 const writeMs = 30_000;
 const retryMs = 1_000;
-/** What somebody has changed behind our back lasts no longer. */
+/** The longest that an external change to our rows lasts. */
 const resyncMs = 30_000;
-/** An election among OVN's servers is no news. */
+/** An outage shorter than this, such as an election among OVN's servers, is not reported. */
 const graceMs = resyncMs + 15_000;
 
-/** The one writer of the northbound database. Each pass works out all rows again. */
+/** The only writer of the northbound database. Each pass recomputes all rows. */
 export async function reconcileNetworks(
   term: OvnTerm,
   cluster: Cluster,

@@ -23,7 +23,7 @@ import {
 import { carryAlong, requireSameStandby } from './prepare.ts';
 import { fitAddresses } from './within-cluster.ts';
 
-/** All disks are whole there: each copy goes back to its snapshot, which its member does in one step and without this cluster. */
+/** All disks have arrived. Each copy is restored from its fetched snapshot, which its member does atomically and on its own. */
 export const apply: Phase = async (passage) => {
   const { spec, status, target } = passage;
   await requireSameStandby(passage);
@@ -31,7 +31,7 @@ export const apply: Phase = async (passage) => {
   for (const pair of listPairs(passage)) originals.set(pair, await requireOriginal(passage, pair));
   for (const original of originals.values()) if (isInstance(original)) await carryAlong(passage, original);
   const pending: Disk[] = [];
-  // Volumes first: the instance may name one that is new.
+  // Volumes first, because the instance may refer to a new one.
   for (const [pair, original] of [...originals].toReversed()) {
     const copy = await requireCopy(passage, pair);
     const restore = { snapshot: namePassSnapshot(passage, pair.copy) };
@@ -59,7 +59,7 @@ async function describeCopy(passage: Passage, pair: Pair, original: Disk, existi
     [standbySinceAnnotation]: status.targetSince,
     [replicatedAtAnnotation]: status.passAt,
     [finalAnnotation]: status.sourceSince,
-  } as Record<string, string>; // what is undefined is taken away
+  } as Record<string, string>; // undefined values remove the annotation
   const metadata = {
     ...existing.metadata,
     labels: { ...existing.metadata.labels, ...labels },
@@ -70,7 +70,7 @@ async function describeCopy(passage: Passage, pair: Pair, original: Disk, existi
       ...(spec.mode === 'Replicate' ? replica : {}),
     },
   };
-  // A restore that is due comes before any start, so the hold can go with the same write.
+  // A pending restore runs before any start, so the same write can release the hold.
   const desired = {
     restore: { snapshot: namePassSnapshot(passage, pair.copy) },
     hold: spec.mode === 'Move' ? run : undefined,
@@ -80,8 +80,8 @@ async function describeCopy(passage: Passage, pair: Pair, original: Disk, existi
       ...existing,
       metadata,
       spec: { ...carryVolume(original as StorageVolume, { existing }), ...desired },
-    }; // of one kind
-  const carried = carryInstance(original as Instance, { existing }, await target.readProfiles()); // of one kind
+    }; // both are of the same kind
+  const carried = carryInstance(original as Instance, { existing }, await target.readProfiles()); // both are of the same kind
   const isTwin = spec.mode !== 'Move' && spec.mode !== 'Replicate';
   return {
     ...existing,

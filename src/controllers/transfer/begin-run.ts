@@ -16,10 +16,13 @@ import type { TransferTools } from './transfer.ts';
 
 type Unit = Pick<TransferSpec, 'of' | 'withoutVolumes'>;
 
-// The list may be another cluster's.
+// Limited because the list may come from another cluster.
 const mostTransfers = 2_000;
 
-/** Gives each instance, and each volume that is not one instance's alone, a Transfer with this request. Answers how many. */
+/**
+ * Sets this request on a Transfer for each instance, and each volume that does not go with one instance. Returns their
+ * number.
+ */
 export async function beginRun(
   tools: TransferTools,
   replicator: Replicator,
@@ -31,7 +34,7 @@ export async function beginRun(
   const local = new Side(tools.clusters, undefined, namespace, signal);
   const remote = new Side(tools.clusters, cluster, namespace, signal);
   const here = await local.readState();
-  // A link that is down at this moment must not cost a whole run: the Transfers wait for it, and ask for themselves.
+  // A link that is down right now must not fail the whole run: the Transfers wait for it, and repeat this check.
   const there = await remote.readState().catch((error: unknown) => {
     if (!isRestore && error instanceof Error && isApiError(error.cause, 'ServiceUnavailable', 'Timeout'))
       return undefined;
@@ -54,7 +57,7 @@ export async function beginRun(
   return units.length;
 }
 
-/** Answers those that it has besides. */
+/** Creates or updates the wanted Transfers. Returns the replicator's other Transfers. */
 async function renewTransfers(
   { clusterApi }: TransferTools,
   { metadata: { name, namespace = 'default' } }: Replicator,
@@ -82,7 +85,7 @@ async function renewTransfers(
   return [...known.values()];
 }
 
-/** What has no disk yet, or holds only what the other side gave it, has nothing to copy. */
+/** Lists what to copy. Objects without a disk, or with only what the other side replicated to them, are skipped. */
 async function listUnits(source: Side, since: string | undefined): Promise<readonly Unit[]> {
   const origin = await source.readOrigin();
   const users = mapUsers(origin);
@@ -94,7 +97,7 @@ async function listUnits(source: Side, since: string | undefined): Promise<reado
   const volumes = (await source.list(storageVolumes)).filter(
     (one) => isDue(one) && !goesAlong(users.get(one.metadata.name)),
   );
-  // Worked out once for all: each Transfer would have to read every instance for it.
+  // Computed once here, because each Transfer would otherwise have to read every instance.
   const shared = Map.groupBy(
     [...users].flatMap(([volume, all]) =>
       all.length > 1 ? [...new Set(all)].map((user) => ({ volume, user })) : [],
@@ -141,7 +144,7 @@ function buildTransfer(
   };
 }
 
-/** The replica of an instance that was deleted, or is moving away, stays, and must not come to life at a failover. */
+/** The replica of an instance that was deleted or is moving away is kept, but must not start at a failover. */
 async function keepStopped(
   { spec: { of, to } }: Transfer,
   local: Side,

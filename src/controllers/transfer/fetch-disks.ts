@@ -28,19 +28,19 @@ import { requireSameStandby } from './prepare.ts';
 import type { Side } from './side.ts';
 import { requireNotStalled } from './within-cluster.ts';
 
-// For when the other cluster never comes back to remove them.
+// The expiry of a transfer's snapshots, in case the other cluster never returns to remove them.
 const keptMs = 14 * 24 * 3_600_000;
 
 export function namePassSnapshot({ run, status, stored }: Passage, of: SnapshotOf): string {
-  // Who may take snapshots sees the first name. With the last one they could have a move arrive with an earlier disk.
+  // The final name is unguessable: a user who may take snapshots could otherwise make a move arrive with an earlier disk.
   const own = status.final === true ? `${digestOf(stored.metadata.uid, run)}-final` : run;
   return nameOwnSnapshot(of, `transfer-${own}`);
 }
 
-/** Takes a snapshot of each original, and has each fetched into a snapshot of its copy: the copy itself is not touched yet. */
+/** Takes a snapshot of each original, and fetches it into a snapshot of its copy. The copy itself is not changed yet. */
 export const fetchDisks: Phase = async (passage) => {
   const taken: (readonly [Pair, Snapshot])[] = [];
-  // All are asked for before any is waited for, so that they are of nearly one moment.
+  // All snapshots are requested before any is awaited, so that they are taken at nearly the same time.
   for (const pair of listPairs(passage))
     taken.push([pair, await ensureSnapshot(passage, passage.source, pair.original)]);
   const waits: (Waiting | undefined)[] = [];
@@ -101,13 +101,13 @@ async function ensureSnapshot(
   });
 }
 
-/** Where the other cluster is the one that fetches, it fills in what it calls this one. */
+/** If the other cluster is the one that fetches, it fills in its own name for this cluster. */
 function pointAt({ spec, stored }: Passage, { metadata: { name, uid = '' }, status }: Snapshot) {
   const namespace = spec.targetNamespace && stored.metadata.namespace;
   return { cluster: spec.from, namespace, name, uid, takenAt: status?.takenAt };
 }
 
-/** The snapshots of the originals, after the disks: each begins as a copy of its disk, so that only the difference travels. */
+/** Fetches the originals' snapshots after the disks. Each starts as a copy of its disk, so only the difference is sent. */
 export const fetchHistory: Phase = async (passage) => {
   const { spec, status, source, target } = passage;
   const isMove = spec.mode === 'Move';
@@ -119,7 +119,7 @@ export const fetchHistory: Phase = async (passage) => {
     const [theirs, ours] = [await listOf(source, pair.original), await listOf(target, pair.copy)];
     const byName = new Map(ours.map((one) => [one.metadata.name, one]));
     const uids = new Set(theirs.map(({ metadata }) => metadata.uid));
-    // A move arrives with what the original has in the end. Otherwise only what can never become whole is deleted.
+    // A move mirrors the original's final snapshots. Other modes delete only copies that can never be completed.
     const stale = listHistory(ours, pair.copy, passage.nowMs).find(
       ({ spec: { from }, status }) =>
         from !== undefined && !uids.has(from.uid) && (isMove || status?.takenAt === undefined),
@@ -157,7 +157,7 @@ async function fetchOne(
   const { description, expiresAt } = original.spec;
   const found =
     ours.get(name) ??
-    // That of another disk may have the name.
+    // A snapshot of another disk may have the name.
     (await target.get(snapshots, name)) ??
     (await target.create(snapshots, {
       metadata: { name, ...carryMarks(original.metadata) },

@@ -23,7 +23,7 @@ import {
 import { requireSameVolumes } from './plan.ts';
 import { resourceOf, type Side } from './side.ts';
 
-/** Holds the originals of a move, and waits until their member has said that the instance does not run. */
+/** Puts the originals of a move on hold, and waits until their member reports that the instance has stopped. */
 export const stop: Phase = async (passage) => {
   const { spec, status, run, source } = passage;
   const origin = await source.readOriginOf(await source.getDisk(spec.of), spec);
@@ -43,7 +43,7 @@ export const stop: Phase = async (passage) => {
   return 'Copying';
 };
 
-/** The last look before the point of no return: whoever has taken the hold away may have started it. */
+/** The last check before the point of no return: a user who removed the hold may have started the original. */
 export async function requireHeld(passage: Passage): Promise<void> {
   for (const pair of listPairs(passage)) {
     const original = await requireOriginal(passage, pair);
@@ -52,14 +52,16 @@ export async function requireHeld(passage: Passage): Promise<void> {
   }
 }
 
-/** The originals stay held from here on. They are deleted once the instance runs there; until then they are all that a person can go back to. */
+/**
+ * Releases the copies. The originals stay on hold as the only fallback, and are deleted once the instance runs on the target.
+ */
 export const handOver: Phase = async (passage) => {
   const { status, run, source, target, stored } = passage;
   const pairs = listPairs(passage);
   const copies = await releaseAll(passage, target, 'copy');
   const wait = pairs.flatMap((pair, index) => {
     const copy = copies[index];
-    // Another one of that name, as a manifest makes it again, has nothing of the original.
+    // Another object with that name, such as one that a manifest has recreated, does not have the original's data.
     if (copy === undefined || !hasArrived(passage, pair, copy))
       return [
         { waitsFor: `${pair.copy.name}, which is gone or has another disk ${target.where}`, isTrouble: true },
@@ -96,7 +98,7 @@ function isThere(copy: Disk): boolean {
   );
 }
 
-/** Answers them as they were found. */
+/** Removes the holds. Returns the objects as they were read. */
 async function releaseAll(
   passage: Passage,
   side: Side,
@@ -115,7 +117,10 @@ function withHold<T extends Disk>(disk: T, hold: string | undefined): T {
   return { ...disk, spec: { ...disk.spec, hold, live: undefined } };
 }
 
-/** Removes what only the transfer needed. One that has failed lets the originals run again, and deletes the copies that it still holds. */
+/**
+ * Removes the transfer's temporary objects. After a failure, also releases the originals and deletes the copies still on
+ * hold.
+ */
 export const tidy: Phase = async (passage) => {
   const { spec, status, source, target } = passage;
   const hasFailed = status.failure !== undefined;
@@ -130,13 +135,13 @@ export const tidy: Phase = async (passage) => {
     }
     await deleteSnapshots(passage, target);
   };
-  // The one that answers does not wait for the other.
+  // Concurrently, so that a reachable side does not wait for an unreachable one.
   const ends = status.disks === undefined ? [] : await Promise.allSettled([tidySource(), tidyTarget()]);
   for (const end of ends) if (end.status === 'rejected') throw end.reason as Error;
   return hasFailed ? 'Failed' : 'Completed';
 };
 
-/** It has nothing yet that its protection is meant for. */
+/** Overrides the deletion protection, because a held copy has no data of its own to protect yet. */
 async function deleteHeld(side: Side, held: Disk): Promise<void> {
   if (isInstance(held)) {
     const security = { ...held.spec.security, protectedFromDeletion: false };
@@ -154,9 +159,9 @@ async function deleteSnapshots({ run }: Passage, side: Side): Promise<void> {
 }
 
 function isLeftAlone(name: string, disk: Disk | undefined): boolean {
-  // It would never start again. The snapshot expires by itself.
+  // A disk that waits to be restored from the snapshot would never start again. The snapshot expires by itself.
   const isAwaited = disk?.spec.restore?.snapshot === name && disk.status?.restored?.snapshot !== name;
-  // Its member removes it with the disk, and would break off a deletion that is under way.
+  // The member removes the snapshot with the disk, and would abort a deletion that is in progress.
   const goesAnyway = disk?.metadata.deletionTimestamp !== undefined;
 
   return isAwaited || goesAnyway;

@@ -17,8 +17,8 @@ import type { Side } from './side.ts';
 type Machines = Readonly<Record<'copy' | 'original', Instance>>;
 
 /**
- * In the place of `stop`: the machine is fetched while it runs, which leaves it frozen on both sides. The copy is let go only when the
- * original's member has said that it has ended its own in that very pause.
+ * Replaces `stop` in a live move: the VM is fetched while it runs, which leaves it paused on both sides. The copy is released
+ * only once the original's member reports that it has terminated the original during that same pause.
  */
 export const moveLive: Phase = async (passage) => {
   const { status, source, target } = passage;
@@ -34,14 +34,14 @@ export const moveLive: Phase = async (passage) => {
   return { waitsFor: `the running VM ${target.where}: ${got?.message ?? got?.state ?? 'beginning'}` };
 };
 
-/** Has the copy fetch it, and then the original ended. */
+/** Tells the copy to receive the VM, and afterwards tells the original to end. */
 async function proceed(
   passage: Passage,
   { original, copy }: Machines,
   got: LiveReport | undefined,
 ): Promise<void> {
   const isToEnd = got?.state === 'Received' && original.spec.live?.step !== 'End';
-  // Twice, so that it arrives with what its owner has changed meanwhile.
+  // The spec is carried over twice, so that the copy arrives with the changes that its owner has made meanwhile.
   if (copy.spec.live === undefined || isToEnd) {
     const { name, uid } = original.metadata;
     const live: LiveRequest = copy.spec.live ?? { step: 'Receive', cluster: passage.spec.from, name, uid };
@@ -51,7 +51,7 @@ async function proceed(
   if (isToEnd) await desired(passage, original, { ...original.spec.live, step: 'End' });
 }
 
-/** The settings of the copy, where the original's are read afresh. */
+/** Returns the copy's spec, from the original's current one. */
 export async function carrySpec(
   { spec, source, target }: Passage,
   original: Instance,

@@ -30,7 +30,7 @@ export interface Waiting {
 
 export type Phase = (passage: Passage) => Promise<PhaseName | Waiting>;
 
-/** No further try would end differently. */
+/** A permanent failure, which no retry would fix. */
 export class TransferRefused extends Error {
   override readonly name = 'TransferRefused';
 }
@@ -40,7 +40,7 @@ export interface Pair {
   readonly copy: SnapshotOf;
 }
 
-/** What the transfer is of comes first. */
+/** Pairs each original with its copy. The transfer's subject comes first. */
 export function listPairs({ spec, status }: Passage): readonly Pair[] {
   return (status.disks ?? []).map((original, index) => ({
     original,
@@ -60,7 +60,7 @@ export async function requireCopy({ target }: Passage, { copy }: Pair): Promise<
   throw new TransferRefused(`${nameSource(copy)} was deleted ${target.where}`);
 }
 
-/** With what the object itself says. */
+/** Builds a wait that includes the message of the object's `Ready` condition. */
 export function waitFor(
   what: string,
   { where }: Side,
@@ -72,7 +72,7 @@ export function waitFor(
   return { waitsFor: `${what} ${where}${why}`, isTrouble };
 }
 
-/** Trouble is told first. */
+/** Returns the first wait that is a problem, or else the first wait. */
 export function chooseWait(waits: readonly (Waiting | undefined)[]): Waiting | undefined {
   return waits.find((one) => one?.isTrouble === true) ?? waits.find((one) => one !== undefined);
 }

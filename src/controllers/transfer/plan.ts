@@ -15,16 +15,16 @@ import { listPairs, TransferRefused, type Passage, type Phase } from './passage.
 
 const mostVolumes = 100;
 
-/** Finds what belongs to it, and refuses what cannot end well before anything is written. */
+/** Finds the disks to transfer, and refuses a transfer that cannot succeed before anything is written. */
 export const plan: Phase = async (passage) => {
   const { spec, status, source, target } = passage;
   Object.assign(status, await requireModes(passage));
   const origin = await source.readOriginOf(await source.getDisk(spec.of), spec);
-  // Only what a demotion has stopped is copied without a loss.
+  // After a demotion, an instance is copied without data loss only once it has stopped.
   const busy = status.sourceSince === undefined ? undefined : await findBusy(passage, origin);
   if (busy !== undefined) return { waitsFor: `instance ${busy.metadata.name} to stop ${source.where}` };
   const originals = await readOriginals(passage, origin);
-  // It holds only what it was given, which may be older than what it would overwrite.
+  // A mere replica has only replicated data, which may be older than what it would overwrite.
   if (originals.some(({ found }) => isMereReplica(found, status.sourceSince))) return 'Tidying';
   status.disks = originals.map(({ kind, name, found }) => ({ kind, name, uid: found.metadata.uid ?? '' }));
   for (const [index, { copy }] of listPairs(passage).entries()) {
@@ -35,13 +35,13 @@ export const plan: Phase = async (passage) => {
   return 'Preparing';
 };
 
-/** An instance that may still write to what travels. A volume does not say who uses it. */
+/** Returns an instance that may still write to the disks. A volume does not record its users, so all instances are checked. */
 async function findBusy({ spec, source }: Passage, origin: Origin): Promise<Instance | undefined> {
   const { instances } = spec.of.kind === 'Instance' ? origin : await source.readOrigin();
   return instances.find((one) => !isAtRest(one));
 }
 
-/** It would take its new disk only when that instance next stops, and lose all that was written until then. */
+/** A mounted volume would get its new disk only when the instance next stops, and lose everything written until then. */
 async function requireUnmounted(passage: Passage): Promise<void> {
   const there = await passage.target.readOrigin();
   const users = mapUsers({ ...there, instances: there.instances.filter((one) => !isAtRest(one)) });
@@ -67,7 +67,7 @@ async function readOriginals({ spec, source }: Passage, origin: Origin) {
   return originals;
 }
 
-/** A copy that names a volume which nothing brings would wait for ever. The next run plans again. */
+/** Refuses if a volume was attached since planning, because the copy would wait for it forever. The next run plans again. */
 export function requireSameVolumes({ spec, status }: Passage, origin: Origin): void {
   const planned = new Set(status.disks?.slice(1).map(({ name }) => name));
   const added = listVolumesAlong(spec, origin).find((name) => !planned.has(name));

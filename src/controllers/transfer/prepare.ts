@@ -31,10 +31,12 @@ import { resourceOf } from './side.ts';
 import { fitAddresses, requireCreatable, requireResolved } from './within-cluster.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 
-/** On a Profile that a transfer has brought: replicators keep it like its original. */
+/** Marks a Profile that a transfer has created. Replicators keep it in sync with its original. */
 const carriedAnnotation = 'muster.dev/carried';
 
-/** Makes each object there with an empty disk, held. So all that it refers to, its place and its quota are settled before a byte travels. */
+/**
+ * Creates each copy on hold with an empty disk, so that its references, placement and quota are settled before data is sent.
+ */
 export const prepare: Phase = async (passage) => {
   const { spec, status, target } = passage;
   await requireSameStandby(passage);
@@ -52,13 +54,13 @@ export const prepare: Phase = async (passage) => {
     requireCreatable(passage, copy);
     if (copy.spec.hold !== passage.run) waits.push(await prepareExisting(passage, pair, original, copy));
     if (!isMade(copy)) waits.push(waitFor(`${describeDisk(copy)} to be created`, target, copy));
-    // A volume that is new to it is made where it is.
+    // A new volume is created on the member of the existing instance.
     if (isInstance(copy) && copy.spec.hold === undefined) member = copy.status?.member;
   }
   const wait = chooseWait(waits);
   if (wait !== undefined) return wait;
   status.passAt = formatTimestamp(passage.nowMs);
-  // Its disk comes with its memory, and a snapshot would keep it still.
+  // In a live move the disk is sent with the memory, and a snapshot would pause the VM.
   if (spec.live === true) return 'Snapshots';
   return spec.mode === 'Move' && !isRunning ? 'Stopping' : 'Copying';
 };
@@ -69,14 +71,14 @@ export async function requireSameStandby(passage: Passage): Promise<void> {
     throw new TransferRefused(`the namespace was promoted ${passage.target.where} during the transfer`);
 }
 
-/** For the original as it has just been read: its spec may have changed since the transfer began. */
+/** Checks the volumes and copies the profiles of the original as just read: its spec may have changed during the transfer. */
 export async function carryAlong(passage: Passage, original: Instance): Promise<void> {
   const origin = await passage.source.readOriginOf(original, passage.spec);
   requireSameVolumes(passage, origin);
   await carryProfiles(passage, original, origin);
 }
 
-/** A profile of the other cluster's own is never changed: it says what pools and networks are called there. */
+/** Never changes a profile that is the target's own, because it has that cluster's names for pools and networks. */
 async function carryProfiles(
   passage: Passage,
   original: Instance,
@@ -119,7 +121,7 @@ async function ensureCopy(
   return target.create(resourceOf(original), copy);
 }
 
-/** Keeps what it holds of its own in a snapshot, and gives it the room that its original has by now. */
+/** Saves the existing copy's own data in a snapshot, and resizes the copy to the original's current size. */
 async function prepareExisting(
   passage: Passage,
   pair: Pair,
@@ -139,11 +141,14 @@ async function prepareExisting(
   }
   await (isInstance(copy)
     ? sizeInstance(passage, original as Instance, copy)
-    : sizeVolume(passage, original as StorageVolume, copy)); // of one kind
+    : sizeVolume(passage, original as StorageVolume, copy)); // same kind
   return undefined;
 }
 
-/** A refresh is asked for by a person, and is meant to overwrite the copy that was made of this very original, and nothing else. */
+/**
+ * Whether the copy may be overwritten without a snapshot. A user's refresh is meant to overwrite only a copy of this same
+ * original.
+ */
 function isExpendable({ spec, status }: Passage, { original }: Pair, copy: Disk): boolean {
   const { annotations = {} } = copy.metadata;
   if (annotations[replicaOfAnnotation] !== original.uid) return false;
@@ -173,7 +178,7 @@ async function keepOverwritten(
   return { waitsFor: `snapshot ${name} ${target.where}` };
 }
 
-/** Its other settings change together with its disk. */
+/** Sets only the root disk's size. The other settings change together with the disk. */
 async function sizeInstance({ target }: Passage, original: Instance, existing: Instance): Promise<void> {
   const getProfile = await target.readProfiles();
   const [, wanted] = findRoot(carryInstance(original, { existing }, getProfile), getProfile) ?? [];

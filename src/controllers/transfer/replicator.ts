@@ -23,7 +23,7 @@ import type { TransferTools } from './transfer.ts';
 
 interface ReplicatorTools extends TransferTools {
   readonly informers: Pick<ControllerInformers, 'namespaces' | 'replicators' | 'transfers'>;
-  /** By key. To find a time that is due can take a year of minutes. */
+  /** Cached by key, because finding a due time can mean scanning a year minute by minute. */
   readonly times: Map<string, Times>;
 }
 
@@ -36,7 +36,7 @@ interface Times {
 const lookEveryMs = 15_000;
 const quietMs = 250;
 
-/** Begins runs, by the clock or by hand, and sums up what their Transfers say. */
+/** Starts scheduled and manual runs, and summarizes the status of their Transfers. */
 export function createReplicatorController(
   informers: ReplicatorTools['informers'],
   given: TransferTools,
@@ -121,7 +121,7 @@ function readTimes(
   return found;
 }
 
-/** A time that was missed, as without a majority, is made up for once. */
+/** Starts a run if one is due. A missed time, as during a loss of quorum, is made up for once. */
 async function beginDue(
   tools: ReplicatorTools,
   {
@@ -144,7 +144,7 @@ async function beginDue(
     status.run = { ...run, count: await beginRun(tools, stored, run, signal) };
   } catch (error) {
     signal.throwIfAborted();
-    // Our own API has stumbled: the same run is begun again, and is not lost until the next one is due.
+    // A transient error of our own API: the same run is retried, rather than skipped until the next one is due.
     if (isApiError(error, 'Conflict', 'ServiceUnavailable', 'Timeout', 'TooManyRequests')) throw error;
     status.run = { ...run, refusal: briefLine(describeError(error), 1_000) };
   }

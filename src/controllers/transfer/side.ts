@@ -28,9 +28,9 @@ export interface Clusters {
 
 const fieldManager = 'muster-transfer';
 
-/** One namespace of one cluster, for one pass. Names from the other side lead to nothing outside it. */
+/** Access to one namespace of one cluster, for one pass. Names from the other side cannot reach outside that namespace. */
 export class Side {
-  /** For people: "here", "in namespace shop" or "in cluster paris". */
+  /** For messages: "here", "in namespace shop" or "in cluster paris". */
   readonly where: string;
   readonly #api: ClusterApi;
   readonly #namespace: string;
@@ -60,8 +60,8 @@ export class Side {
 
   async getDisk({ kind, name }: SnapshotOf): Promise<Disk | undefined> {
     const found = await this.get<Disk>(snapshotSources[kind], name);
-    if (found !== undefined && kind === 'Instance') this.#refuse(evaluateInstanceWeight(found as Instance)); // as was asked for
-    // Whatever it claims to be.
+    if (found !== undefined && kind === 'Instance') this.#refuse(evaluateInstanceWeight(found as Instance)); // the requested kind
+    // Use the requested kind and name, whatever the response claims.
     return found && { ...found, kind, metadata: { ...found.metadata, name } };
   }
 
@@ -87,7 +87,10 @@ export class Side {
     return origin;
   }
 
-  /** As much of that as bears on one disk. Each transfer of a replicator asks, so all instances are listed only where a volume moves away. */
+  /**
+   * Reads the part of the origin that concerns one disk. Every transfer of a replicator calls this, so all instances are
+   * listed only if a volume is moved.
+   */
   async readOriginOf(disk: Disk | undefined, { mode }: Pick<TransferSpec, 'mode'>): Promise<Origin> {
     const own = disk !== undefined && isInstance(disk) ? [disk] : [];
     const alone = { instances: own, getProfile: await this.readProfiles() };
@@ -114,10 +117,10 @@ export class Side {
     const metadata = { ...object.metadata, namespace: this.#namespace };
     return this.#ask(
       this.#api.create(resource, { ...object, apiVersion, kind, metadata } as T, this.#signal),
-    ); // all of it
+    ); // all fields are set
   }
 
-  /** Sends what differs, if nobody has changed the object since it was read. */
+  /** Patches what differs, provided that the object has not changed since it was read. */
   async change<T extends KubernetesObject>(resource: Resource<T>, stored: T, draft: T): Promise<void> {
     const patch = mergeDiff(stored, draft) as Partial<T> | undefined; // a diff of two objects is an object
     if (patch === undefined) return;
@@ -141,7 +144,7 @@ export class Side {
     if (problem !== undefined) throw new Error(`${problem} ${this.where}`);
   }
 
-  /** People have to know which of the two has refused. */
+  /** Wraps errors with the side's location, so that users know which side failed. */
   async #ask<T>(answer: Promise<T>): Promise<T> {
     try {
       return await answer;

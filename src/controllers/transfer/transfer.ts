@@ -49,7 +49,7 @@ const troubleRecheckMs = 5_000;
 const farewellMs = 120_000;
 const longestMessage = 1_000;
 
-/** Drives both sides through their APIs, so it is the same whichever of them is this cluster. */
+/** Drives both sides through their APIs, so the code is the same whichever side is this cluster. */
 export function createTransferController(transfers: Informer<Transfer>, tools: TransferTools): Controller {
   const { clock, random, logger } = tools;
   const queue = createWorkQueue({
@@ -113,7 +113,7 @@ function mayGo({ clock, events }: TransferTools, stored: Transfer): boolean {
   return true;
 }
 
-/** Begins a run, or calls one off. That is written before anything follows from it. */
+/** Starts or cancels a run, and returns whether it did. The change is stored before it is acted on. */
 function begin({ metadata, spec }: Transfer, status: TransferStatus): boolean {
   const { phase } = status;
   if (isDeleting(metadata)) {
@@ -164,7 +164,7 @@ async function advance(
   }
 }
 
-/** A refusal, as by a role, a quota or a schema, ends what can still be called off. */
+/** Whether the error fails the transfer: a refusal, as by a role, a quota or a schema, while it can still be cancelled. */
 function isLasting(error: unknown, { phase }: TransferStatus): boolean {
   if (phase === 'HandingOver' || phase === 'Tidying') return false;
   return (

@@ -63,7 +63,7 @@ export function createBookkeeping(
   const stops = [
     follow(members, (change) => {
       if (isOtherHost(change)) ledger.putMember(change.key, change.after);
-      // A limit in percent depends on it.
+      // Memory limits in percent depend on the member's total memory.
       if (totalMemoryBytes(change.before) !== totalMemoryBytes(change.after))
         for (const key of [...ledger.keysOn(change.key)]) book(key);
     }),
@@ -88,7 +88,7 @@ export function createBookkeeping(
     assumed: {
       assume(key, member) {
         const instance = instances.get(key);
-        // The cache was faster: no further change would end the assumption.
+        // The cache already shows the result, so no further change would end the assumption.
         if (instance === undefined || instance.status?.member === member) return;
         assumed.set(key, member);
         book(key);
@@ -106,12 +106,12 @@ export function createBookkeeping(
   };
 }
 
-/** An instance that has not been through placement yet is going to, and does not count. */
+/** An instance that has not been through placement yet is already queued for it, and does not count. */
 export function waitsForCapacity(instance: Instance | undefined): boolean {
   return (findCondition(instance?.status, 'Placed')?.status ?? 'True') !== 'True';
 }
 
-/** Anything but its count of instances and the progress of its evacuation, which change all the time. */
+/** Whether a Member changed, ignoring its instance count and evacuation progress, which change constantly. */
 export function isOtherHost({ before, after }: InformerChange<Member>): boolean {
   if (before === undefined || after === undefined) return true;
   const factsOf = ({ metadata, spec, status }: Member) => [
@@ -123,7 +123,7 @@ export function isOtherHost({ before, after }: InformerChange<Member>): boolean 
   return !isDeepStrictEqual(factsOf(before), factsOf(after));
 }
 
-/** What it reserves, where, or what rules see of it: not merely what its host reports. */
+/** Whether an instance's reservation, member or labels may have changed, rather than only its host's reports. */
 export function isOtherBooking(change: InformerChange<Instance>): boolean {
   return (
     isOtherSpec(change) ||
@@ -145,7 +145,7 @@ function targetOf(instance: Instance | undefined): string | undefined {
   return instance?.status?.move?.to;
 }
 
-/** What is there as if it had just come, then every change. */
+/** Calls back for each existing object as if it had just been created, and then for every change. */
 function follow<T extends KubernetesObject>(
   informer: Informer<T>,
   changed: (change: InformerChange<T>) => void,

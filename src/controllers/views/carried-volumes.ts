@@ -14,7 +14,7 @@ interface Sources {
   readonly references: References;
 }
 
-/** The volumes that are copied when the instance moves: made on its member, and used by no other. */
+/** Returns the volumes that are copied when the instance moves: those on its member that no other instance uses. */
 export function listCarriedVolumes(
   instance: Instance,
   { informers, references }: Sources,
@@ -28,7 +28,7 @@ export function listCarriedVolumes(
     .filter((volume) => references.countUsers(storageVolumes, keyOf(volume)) === 1);
 }
 
-/** The room that their volumes would take if these instances went to those members. */
+/** Returns the space that these instances' volumes would reserve on their planned targets. */
 export function claimPlannedVolumes(
   planned: Iterable<readonly [key: string, target: string]>,
   sources: Sources,
@@ -41,7 +41,7 @@ export function claimPlannedVolumes(
   });
 }
 
-/** The other volumes that have its name in its pool, on whichever member. */
+/** Returns the other volumes that have the same name in the same pool, on any member. */
 export function listNamesakes(
   volume: Pick<StorageVolume, 'metadata' | 'spec'>,
   informers: ControllerInformers,

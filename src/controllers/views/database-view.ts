@@ -3,7 +3,7 @@ import type { RemovalManner } from '../../reconcilers/member/removal.ts';
 import type { Silence } from '../../reconcilers/member/online.ts';
 import type { DatabaseRole } from '../../reconcilers/member/role-view.ts';
 
-/** After so long a silence a member may be gone: nothing is made to depend on it. */
+/** A member that has been silent for this long may be down, so no decision relies on it. */
 export const silentMs = 3_000;
 
 /** The controllers' interface to the consensus layer, provided by the daemon. */
@@ -58,7 +58,7 @@ export function createDatabaseView({ database, clock, memberName }: DatabaseView
   let heard: ReadonlyMap<string, number> = new Map();
   let heardUntilMs = -Infinity;
 
-  /** Each answer lists all members, and all are asked about in a row: it is kept a millisecond for every hundred. */
+  /** Each result lists all members, and callers query all in a row, so it is cached for 1 ms per hundred members. */
   function lastHeard(): ReadonlyMap<string, number> {
     if (clock.monotonicMs() >= heardUntilMs) {
       heard = database.lastHeard();

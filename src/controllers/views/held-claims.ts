@@ -4,7 +4,7 @@ import { Claims, claimsOfNetwork, claimsOfPort, type Claim } from '../../reconci
 import type { Informer } from '../../runtime/informer.ts';
 import type { ControllerInformers } from '../informers.ts';
 
-/** Keeps the claims as the caches have them. The key of a network has no slash, and so is never that of a port. */
+/** Keeps the claims in sync with the caches. A network's key has no slash, so it never collides with a port's. */
 export function followClaims({ networks, networkPorts }: ControllerInformers) {
   const claims = new Claims();
   const follow = <T extends KubernetesObject>(

@@ -37,7 +37,7 @@ export function keyOfSet(instance: Instance): string | undefined {
   return owner && keyBeside(instance, owner.name);
 }
 
-/** Of the instance for whose standby copy it was taken. A rename changes what it is of, and not its label. */
+/** Returns the key of the instance whose standby copy the snapshot is for. A rename changes `spec.of`, but not the label. */
 export function keyOfStandby(snapshot: Snapshot): string | undefined {
   const { of } = snapshot.spec;
   const name = snapshot.metadata.labels?.[standbyLabel];

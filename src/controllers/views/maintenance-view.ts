@@ -12,7 +12,7 @@ import { listSharedVolumes } from './shared-storage.ts';
 import type { World } from './world.ts';
 import { totalMemoryBytes } from '../../api/placement/allocatable.ts';
 
-/** What evacuation, restore and rebalancing are planned from. */
+/** The inputs for planning evacuations, restores and rebalancing. */
 export function viewMaintenance(
   { informers, indexes, ledger, references, findPlace }: World,
   clock: Clock,

@@ -3,7 +3,7 @@ import type { Network } from '../../api/generated/network.ts';
 import type { InformerChange } from '../../runtime/informer.ts';
 import { isOtherSpec } from '../../runtime/what-changed.ts';
 
-/** Other wishes, subnets or nodes: not merely what a member reports of its part. */
+/** Whether a network's spec, subnets, nodes or tunnel ID changed, rather than only a member's report. */
 export function isOtherLayout(change: InformerChange<Network>): boolean {
   const layoutOf = ({ status }: Partial<Network> = {}) => [
     status?.ipv4Address,

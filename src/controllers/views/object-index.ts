@@ -10,7 +10,7 @@ export interface ObjectIndex<T> {
   readonly close: () => void;
 }
 
-/** `groupOf` answers undefined for what is in no group. */
+/** `groupOf` returns undefined for an object that is in no group. */
 export function createObjectIndex<T extends KubernetesObject>(
   informer: Informer<T>,
   groupOf: (object: T) => string | undefined,

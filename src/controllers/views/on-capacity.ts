@@ -9,10 +9,10 @@ import { isNewsToUsers, isOtherSpec } from '../../runtime/what-changed.ts';
 import { isOtherBooking, isOtherHost, waitsForCapacity } from './bookkeeping.ts';
 import type { World } from './world.ts';
 
-// Shorter than that of the other wakers, which know no order: whoever is woken first is placed first.
+// Shorter than the window of the other triggers, which are unordered: the instance that is queued first is placed first.
 const quietMs = 40;
 
-/** Keys of the instances for which no member was found, in their order, whenever that may have changed. */
+/** Keys of the instances that wait for capacity, in placement order, whenever capacity may have changed. */
 export function onCapacity({ informers, listWaiting }: World, clock: Clock): KeyStream {
   const on = <T extends KubernetesObject>(
     source: Informer<T>,
@@ -29,7 +29,7 @@ export function onCapacity({ informers, listWaiting }: World, clock: Clock): Key
     on(informers.storageVolumes, isNewsToUsers),
     on(informers.storagePools, isNewsToUsers),
     on(informers.networks, isNewsToUsers),
-    // One that was deleted before the cache showed its placement has held room, too.
+    // An instance that was deleted before the cache showed its placement has also freed capacity.
     on(informers.instances, (change) =>
       change.after === undefined
         ? !waitsForCapacity(change.before)
@@ -43,7 +43,7 @@ export function onCapacity({ informers, listWaiting }: World, clock: Clock): Key
   );
 }
 
-/** Another instance that arrives may help it. */
+/** Whether the placement of another instance may make this one placeable. */
 function waitsForOthers(instance: Instance | undefined): boolean {
   const { affinity, topologySpreadConstraints } = instance?.spec.placement ?? {};
   return (affinity ?? topologySpreadConstraints) !== undefined && waitsForCapacity(instance);

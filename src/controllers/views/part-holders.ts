@@ -1,4 +1,4 @@
-/** Members that still have a part, and are there to remove it. Those that are away remove theirs later. */
+/** Returns the online members that still have a part to remove. Offline members remove theirs later. */
 export function partHolders(
   parts: readonly { readonly name: string }[] | undefined,
   online: readonly string[],

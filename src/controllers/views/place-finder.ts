@@ -24,7 +24,7 @@ interface Sources extends Pick<Bookkeeping, 'assumed' | 'ledger'> {
 
 const mostRemembered = 256;
 
-/** Gathers from the caches what `place` decides from. */
+/** Gathers the inputs of `place` from the caches. */
 export function createPlaceFinder(sources: Sources, compile: CompileExpression): FindPlace {
   const { informers, ledger, references } = sources;
   const { clusters, networks, placementGroups, storagePools } = informers;
@@ -72,7 +72,7 @@ export function createPlaceFinder(sources: Sources, compile: CompileExpression):
   };
 }
 
-/** The cluster groups that its namespace is kept to, if it is. */
+/** Returns the cluster groups to which the object's namespace is restricted, or undefined if it is not. */
 export function findAllowedGroups(
   { restrictions }: ControllerInformers,
   object: Pick<Instance, 'metadata'>,
@@ -113,7 +113,7 @@ function findNeed(
   };
 }
 
-/** One that is yet to be made goes to the first instance that names it, which may be on its way there. */
+/** Returns where a volume ties the instance. One not yet created goes to its first user's member, which may only be assumed. */
 function locateVolume(
   instance: Instance,
   name: string,
@@ -126,20 +126,20 @@ function locateVolume(
     .instancesOf(volumeResource, volume.metadata)
     .filter((other) => keyOf(other) !== keyOf(instance));
   if (volume.status?.path !== undefined && findSharedPool(informers, volume.spec.pool) !== undefined) {
-    // It follows its users, who only have to be together.
+    // A shared volume follows its users, which only have to be on the same member.
     const other = others.find((one) => assumed.memberOf(one) !== undefined);
     return other === undefined
       ? []
       : [{ name, member: assumed.memberOf(other), sharedWith: other.metadata.name }];
   }
-  // A copy goes where its snapshot is, which its own controller finds out.
+  // A copy is created on its snapshot's member, which the volume's controller determines.
   if (volume.status?.member !== undefined || volume.spec.from?.kind === 'Snapshot')
     return [{ name, member: volume.status?.member, sharedWith: others[0]?.metadata.name }];
   const member = volume.spec.member ?? others.map(assumed.memberOf).find((found) => found !== undefined);
   return member === undefined ? [] : [{ name, member }];
 }
 
-/** Keeps an answer as long as it rests on the very same objects: a cache replaces whatever changes. */
+/** Memoizes a result for as long as its inputs are the identical objects: a cache replaces every object that changes. */
 function createMemory<T>(): (key: string, inputs: readonly unknown[], compute: () => T) => T {
   const known = new Map<string, { readonly inputs: readonly unknown[]; readonly answer: T }>();
   return (key, inputs, compute) => {

@@ -74,9 +74,9 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
     ];
   };
 
-  // Seven controllers ask about both sides of each change, one after the other.
+  // Cached because seven controllers query both sides of each change, one after the other.
   let listed = new WeakMap<Instance, readonly string[]>();
-  // Subscribed before the referrers, which ask again when a profile changes.
+  // Subscribed before the referrers, which query again when a profile changes.
   const stopForgetting = profiles.subscribe(() => {
     listed = new WeakMap();
   });

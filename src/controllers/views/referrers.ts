@@ -12,7 +12,7 @@ export interface Referrers {
   close(): void;
 }
 
-/** An object as references name it. */
+/** Returns the string that identifies an object in references. */
 export function referenceTo<T extends KubernetesObject>(
   { kind }: Pick<Resource<T>, 'kind'>,
   { name, namespace }: Pick<ObjectMeta, 'name' | 'namespace'>,
@@ -20,7 +20,7 @@ export function referenceTo<T extends KubernetesObject>(
   return namespace === undefined ? `${kind} ${name}` : `${kind} ${namespace}/${name}`;
 }
 
-/** `listReferences` counts in what profiles refer to, so that a change of one concerns the instances that name it. */
+/** `listReferences` includes the references of profiles, so a profile's change reindexes the instances that use it. */
 export function createReferrers(
   { instances, profiles }: Pick<ControllerInformers, 'instances' | 'profiles'>,
   listReferences: (instance: Instance) => readonly string[],
@@ -43,7 +43,7 @@ export function createReferrers(
   for (const instance of instances.list()) put(keyOf(instance), instance);
   const stops = [
     instances.subscribe((change) => {
-      // What a host reports says nothing about references.
+      // A host's status reports do not change references.
       if (isOtherSpec(change)) put(change.key, change.after);
     }),
     profiles.subscribe((change) => {

@@ -4,7 +4,7 @@ import type { RemovalFacts } from '../../reconcilers/member/removal.ts';
 import { silentMs, type DatabaseView } from './database-view.ts';
 import type { World } from './world.ts';
 
-/** What the removal of a member is decided from. */
+/** The inputs for deciding on a member's removal. */
 export function viewRemoval({ informers, database, ledger }: World): RemovalFacts {
   const { cephClusters, cephDisks, members, images, storagePools, storageVolumes } = informers;
   return {
@@ -12,7 +12,7 @@ export function viewRemoval({ informers, database, ledger }: World): RemovalFact
     imagesOnlyOn: (member) => listImagesOnlyOn(member, images.list()),
     volumesOnlyOn: (member) => listVolumesOnlyOn(member, storageVolumes.list(), storagePools.list()),
     cephPartsOn: (member) => listCephPartsOn(member, cephClusters.get(cephName), cephDisks.list()),
-    // A Member that was applied for a host to come is none yet.
+    // A Member whose host has not joined yet does not count.
     countMembers: () => (database.nodes() ?? members.list()).length,
     countOtherVoters: (member) => countOtherVoters(database, member),
   };

@@ -6,13 +6,13 @@ import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { volumesOf, type Devices } from '../../reconcilers/instance/devices.ts';
 import type { ControllerInformers } from '../informers.ts';
 
-/** Undefined for a pool of which each member has its own. */
+/** Returns undefined for a pool that is local to each member. */
 export function findSharedPool({ storagePools }: ControllerInformers, name = ''): StoragePool | undefined {
   const pool = storagePools.get(name);
   return pool !== undefined && isSharedDriver(pool.spec.driver) ? pool : undefined;
 }
 
-/** The instance's volumes that are made, in shared pools. */
+/** Returns the instance's volumes that have been created in shared pools. */
 export function listSharedVolumes(
   informers: ControllerInformers,
   instance: Instance,

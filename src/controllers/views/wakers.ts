@@ -11,12 +11,12 @@ import { isOtherSpec } from '../../runtime/what-changed.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { World } from './world.ts';
 
-// Long enough to merge what one `kubectl apply` or one lost member changes, too short to be felt.
+// Long enough to merge the changes of one `kubectl apply` or one lost member, and too short to be noticed.
 export const quietMs = 50;
 const manyUsers = 4;
 const recountMs = 2_000;
 
-/** Keys of `targets` whenever a member becomes available, ceases to be, or joins; all of them unless something is said. */
+/** Keys of `targets` whenever a member joins or its availability changes. Without `concerns`, all targets are included. */
 export function onAvailability<T extends KubernetesObject>(
   { members }: ControllerInformers,
   targets: Informer<T>,
@@ -38,7 +38,7 @@ export interface Concern<S extends KubernetesObject, T extends KubernetesObject>
   readonly concerns?: (target: T, change: InformerChange<S>) => boolean;
 }
 
-/** Keys of the targets that a change of another kind concerns; all of them unless something is said. */
+/** Keys of the targets that a change of another kind concerns. By default, every change concerns all targets. */
 export function onChange<S extends KubernetesObject, T extends KubernetesObject>(
   source: Informer<S>,
   targets: Informer<T>,
@@ -55,7 +55,7 @@ export function onChange<S extends KubernetesObject, T extends KubernetesObject>
   return relatedKeys(source, toKeys, { quietMs, clock });
 }
 
-/** Keys of the objects of a kind that an instance refers to, or did until now. Of some there is one for each instance. */
+/** Keys of the objects of a kind that a changed instance refers to, or did before. Some kinds have one object per instance. */
 export function onReference<T extends KubernetesObject>(
   { informers: { instances }, ledger, references }: Pick<World, 'informers' | 'ledger' | 'references'>,
   resource: Resource<T>,
@@ -71,8 +71,8 @@ export function onReference<T extends KubernetesObject>(
 }
 
 /**
- * How long changes of instances are gathered before somebody counts them again. Counting takes the longer the more there
- * are, so it waits the longer: 5 s at 50,000. Its share of the leader's time then stays the same.
+ * Returns how long instance changes are batched before a recount. Counting takes longer with more instances, so the window
+ * grows too, to 5 s at 50,000. That keeps its share of the leader's time constant.
  */
 export function tallyQuietMs({ instanceCount }: World['ledger']): number {
   return quietMs + Math.floor(instanceCount / 10);
@@ -105,7 +105,7 @@ export interface Relief<S extends KubernetesObject, T extends KubernetesObject> 
   readonly waits: (target: T) => boolean;
 }
 
-/** Keys of the targets that wait, whenever something may have let them go on: looked for once for a burst of changes. */
+/** Keys of the waiting targets, whenever a change may have unblocked them. They are listed once per burst of changes. */
 export function onRelief<S extends KubernetesObject, T extends KubernetesObject>(
   source: Informer<S>,
   targets: Informer<T>,
@@ -115,12 +115,12 @@ export function onRelief<S extends KubernetesObject, T extends KubernetesObject>
   return burstKeys(source, when, () => targets.list().filter(waits).map(keyOf), { quietMs, clock });
 }
 
-/** Whether a change is one in the namespace of the target. */
+/** Whether the changed object is in the target's namespace. */
 export function isBeside({ metadata }: KubernetesObject, { key }: { readonly key: string }): boolean {
   return key.startsWith(`${metadata.namespace ?? ''}/`);
 }
 
-/** What an instance refers to, or where it is, changed: not merely what its host reports. */
+/** Whether an instance's references or member may have changed, rather than only its host's reports. */
 export function isReferenceChange({ before, after }: InformerChange<Instance>): boolean {
   if (before === undefined || after === undefined) return true;
   return (
