@@ -18,7 +18,7 @@ export interface Client {
     object: Manifest<NoInfer<T>>,
     options: ApplyOptions,
   ): Promise<T>;
-  /** The same for the status of an existing object. */
+  /** Server-side apply of an existing object's status. */
   applyStatus<T extends KubernetesObject>(
     resource: Resource<T>,
     object: Manifest<NoInfer<T>>,
@@ -39,7 +39,7 @@ export interface Client {
   ): Promise<T>;
 }
 
-/** The fields of an object that one manager wants. `apiVersion` and `kind` come from the resource. */
+/** The fields of an object that one field manager applies. `apiVersion` and `kind` come from the resource. */
 export type Manifest<T extends KubernetesObject> = Partial<Omit<T, 'metadata'>> & {
   readonly metadata: ObjectMeta;
 };
@@ -52,7 +52,7 @@ export interface ListOptions {
 }
 
 export interface WatchOptions extends ListOptions {
-  /** Gets each failure after which the watch reconnects by itself. */
+  /** Called with each failure after which the watch reconnects automatically. */
   readonly onRetry?: (error: Error) => void;
 }
 

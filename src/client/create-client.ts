@@ -79,7 +79,7 @@ function loadKubeConfig(): KubeConfig {
   return kubeConfig;
 }
 
-/** An empty name or a dot would lead to the whole collection, or to the namespace, and `delete` would take that. */
+/** Rejects an empty name or a dot: its path would address the whole collection or the namespace, which `delete` would remove. */
 function locate({ kind, namespaced }: AnyResource, given: ObjectName | string, home: string): ObjectName {
   const { name, namespace = home } = typeof given === 'string' ? { name: given } : given;
   if (![name, namespace].every(isPathSegment))
@@ -101,7 +101,7 @@ function scope<T extends ListOptions>(options: T, home: string): T {
   return options;
 }
 
-/** A kind that the cluster does not have is also a 404, but without details. That is a mistake, and not an absent object. */
+/** An unknown kind is also a 404, but without details. It is rethrown, because it does not mean that the object is absent. */
 function ignoreMissingObject(error: unknown): undefined {
   if (isApiError(error, 'NotFound') && error.status.details?.name !== undefined) return undefined;
   throw error;

@@ -32,7 +32,7 @@ export async function listObjects<T extends KubernetesObject>(
   return { version: metadata.resourceVersion, items: items.map((item) => ({ ...item, apiVersion, kind })) };
 }
 
-/** A failure of the first list is final, because it is usually a mistake. Later ones are retried unless they are refusals. */
+/** A failure of the first list is final, because it is usually a caller's mistake. Later ones are retried, except refusals. */
 export function follow<T extends KubernetesObject>(
   send: Transport,
   resource: Resource<T>,
@@ -52,7 +52,7 @@ class Follower<T extends KubernetesObject> {
   readonly #options: WatchOptions;
   readonly #emit: (followed: Followed<T>) => void;
   readonly #known = new Map<string, T>();
-  /** Undefined when the server no longer has the changes since then. */
+  /** The resourceVersion to resume from. Undefined when it has expired on the server. */
   #version: string | undefined;
 
   constructor(
@@ -85,7 +85,7 @@ class Follower<T extends KubernetesObject> {
     }
   }
 
-  /** Emits the difference from what is known, so that a gap in the watch loses no deletion. */
+  /** Lists again and emits the difference from the known objects, so that a gap in the watch loses no deletion. */
   async #relist(signal: AbortSignal): Promise<string> {
     const { items, version } = await listObjects(this.#send, this.#resource, this.#options, signal);
     const uids = new Set(items.map(({ metadata }) => metadata.uid));

@@ -1,4 +1,4 @@
-// The package's export. Every name here is a promise: see docs/reference/client.md.
+// The package's entry point. Every name here is public API: see docs/reference/client.md.
 export { ApiError } from '../api/api-error.ts';
 export { configMaps, events, namespaces, secrets } from '../api/builtin.ts';
 export type { ConfigMap, Event, Namespace, Secret } from '../api/builtin.ts';

@@ -46,7 +46,7 @@ export function createTransport(kubeConfig: KubeConfig): Transport {
       try {
         yield* (response.body.stream() as ReadableStream<Uint8Array<ArrayBuffer>>).pipeThrough(
           new TextDecoderStream(),
-        ); // that of fetch
+        ); // the stream type of fetch
       } catch (error) {
         fail(error);
       }

@@ -9,7 +9,7 @@ interface Reporting extends KubernetesObject {
 
 const longestMs = 2 ** 31 - 1;
 
-/** `changes` are those of one object, which `title` names in errors. */
+/** `changes` holds the changes of one object, which `title` names in errors. */
 export async function waitForCondition<T extends KubernetesObject>(
   changes: Observable<Change<T>>,
   title: string,
@@ -42,7 +42,7 @@ export async function waitForCondition<T extends KubernetesObject>(
   );
 }
 
-/** A condition that describes an earlier spec says nothing about this one. */
+/** Returns undefined if the condition is absent, or describes an earlier generation of the spec. */
 function findCurrent(
   { metadata: { generation = 0 }, status = {} }: Reporting,
   type: string,

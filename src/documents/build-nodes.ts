@@ -7,7 +7,7 @@ import { tooDeep, type EventStream } from './read-events.ts';
 
 type ValueEvent = Extract<Event, { readonly tagStart: number }>;
 
-/** What an alias costs, without walking the anchor's tree again. */
+/** An anchor's node with its size and height, so that an alias can be charged without walking the tree again. */
 interface Anchor {
   readonly node: YamlNode;
   readonly chars: number;
@@ -27,7 +27,7 @@ interface Builder extends EventStream {
   deepest: number;
 }
 
-// By memory rather than by text: `{}` is not small there.
+// Costs approximate memory use, not text length: `{}` is short to write but not small in memory.
 const cost = { collection: 16, scalar: 4 };
 const typeTags: ReadonlySet<string> = new Set(['!!bool', '!!float', '!!int', '!!null']);
 
@@ -106,7 +106,7 @@ function readValue(builder: Builder, event: ValueEvent, depth: number): YamlNode
   return { kind: 'mapping', entries: pairUp(builder, children), file, line };
 }
 
-/** A mapping's own keys win over merged ones wherever they stand, and earlier merges win over later ones. */
+/** A mapping's own keys override merged ones regardless of their position, and earlier merges override later ones. */
 function pairUp(builder: Builder, children: readonly YamlNode[]): Map<string, Entry> {
   const entries = new Map<string, Entry>();
   const ownLines = new Map<string, number>();

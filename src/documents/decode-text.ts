@@ -38,7 +38,7 @@ export function decodeLeniently(bytes: Uint8Array): DecodedText {
   return { text, encodingProblem: { line, problem: `the text ${cause}; ${remedy}` } };
 }
 
-/** By the byte order mark, or by the zero bytes of an ASCII first character, as section 5.2 of the YAML specification describes. */
+/** Uses the byte order mark, or the zero bytes of an ASCII first character (section 5.2 of the YAML specification). */
 function detectEncoding(bytes: Uint8Array): string {
   const start = Buffer.from(bytes.subarray(0, 4)).toString('hex');
   return signatures.find(([pattern]) => pattern.test(start))?.[1] ?? 'utf-8';

@@ -7,7 +7,7 @@ export interface Place {
   readonly line?: number;
 }
 
-/** Something to report about a place in a user's file. */
+/** A problem or warning at a place in a user's file. */
 export interface Remark extends Place {
   readonly problem: string;
 }

@@ -37,7 +37,7 @@ export class Fields {
     return this.#entries.has(name);
   }
 
-  /** Numbers and booleans stay as typed. */
+  /** Returns numbers and booleans as the text that the user typed. */
   text(name: string): string | undefined {
     const node = this.node(name);
     if (node === undefined || node.kind === 'scalar') return node?.text;
@@ -101,7 +101,7 @@ export class Fields {
     throw new DocumentError(this.placeOf(unknown), describeUnknownKey(unknown, this.path, [...this.#asked]));
   }
 
-  /** Of the key, or of the map if it has no such key. */
+  /** Returns the place of the key, or of the map if it has no such key. */
   placeOf(name: string): Required<Place> {
     const { file, line } = this.#entries.get(name)?.key ?? this.#node;
     return { file, line };

@@ -16,8 +16,9 @@ const notIndented = 'deficient indentation';
 const indentation = ' '.repeat(64);
 
 /**
- * YAML wants the later lines of a quoted string or a `[...]` list indented. kubectl, LXD and Compose do not, and real files
- * rely on that. Leading blanks mean nothing there, so such a line is indented and the text is parsed again.
+ * YAML requires the continuation lines of a quoted string or a `[...]` list to be indented. kubectl, LXD and Compose do not,
+ * and real files rely on that. Leading spaces are insignificant there, so such a line is indented and the text is parsed
+ * again.
  */
 export function readEvents(text: string, file: string): EventStream {
   // Files that were concatenated keep their byte order marks.
@@ -38,7 +39,7 @@ export function readEvents(text: string, file: string): EventStream {
   }
 }
 
-/** The lines are js-yaml's, which count from 0. */
+/** `line` and `firstIndented` come from js-yaml, and count from 0. */
 function toDocumentError(reason: string, file: string, line: number, firstIndented = line): DocumentError {
   if (reason.includes('maxDepth')) return new DocumentError({ file, line: line + 1 }, tooDeep);
   if (reason !== notIndented && !reason.startsWith('unexpected end of the'))

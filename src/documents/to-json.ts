@@ -33,7 +33,7 @@ interface Findings {
   readonly warnings: Remark[];
 }
 
-/** Of each sort: finding the nearest key takes time, and nobody reads more. */
+/** The limit for each kind of finding. Suggesting the nearest key is slow, and a longer list would not be read. */
 const maxFindings = 20;
 
 /** Gives each scalar the type that the schema expects. `path` names the node in messages. */
@@ -87,7 +87,7 @@ function convertMapping(node: MappingNode, schema: Schema, path: string, finding
   return Object.fromEntries(entries);
 }
 
-/** An empty field is an absent one, but the key of a label or of a ConfigMap says something by itself. */
+/** Returns the value of a key without one. An empty schema field is absent, but a label's or ConfigMap's key is kept. */
 function readEmpty(field: Schema | undefined, ofOthers: Schema): unknown {
   if ((field ?? ofOthers).nullable === true) return null;
   if (field !== undefined) return undefined;
@@ -113,7 +113,7 @@ function convertPlain(node: ScalarNode, schema: Schema, path: string, findings: 
   const { text } = node;
   const value = readByType(text, schema);
   if (typeof value === 'number' && !Number.isSafeInteger(value) && isDecimal(text)) return exactInteger(text);
-  // Where a number or a boolean stands for text, kubectl's object is refused: there is no second reading.
+  // No warning where the schema expects text: if kubectl reads a number or a boolean there, the API rejects its object.
   const isUntyped = schema.type === undefined && schema['x-kubernetes-int-or-string'] !== true;
   const theirs = typeof value === 'number' || isUntyped ? readAsKubectl(text) : value;
   if (value !== theirs) {
@@ -141,7 +141,7 @@ function isDecimal(text: string): boolean {
   return /^-?[1-9]\d*$/.test(text);
 }
 
-/** `JSON.stringify` writes the digits as they are, which a number would round. */
+/** Returns raw JSON, so that `JSON.stringify` writes the exact digits. A number would round them. */
 function exactInteger(digits: string): unknown {
   return (JSON as JSON & { rawJSON: (text: string) => unknown }).rawJSON(digits);
 }

@@ -1,7 +1,7 @@
 import { findMeant } from '../base/name-known.ts';
 import { briefLine } from '../base/plain-line.ts';
 
-/** `path` is that of the mapping that holds the key, and is empty at the top level. */
+/** `path` names the mapping that holds the key, and is empty at the top level. */
 export function describeUnknownKey(key: string, path: string, known: readonly string[]): string {
   const meant = findMeant(key, known);
   const listed = known.length === 0 ? 'it takes no keys' : `valid keys: ${known.toSorted().join(', ')}`;

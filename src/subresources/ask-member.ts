@@ -5,7 +5,7 @@ import type { ServingDeps } from './forward-request.ts';
 
 const deadlineMs = 5_000;
 
-/** Asks in the name of the cluster: whoever passes a question on has checked the rights to it. */
+/** Sends a request to another member with the cluster's identity. The caller must already have authorized the user. */
 export function createAskMember({ clock, find }: Omit<ServingDeps, 'memberName'>): OtherMembers['ask'] {
   return async (member, path, signal) => {
     const found = find();
@@ -15,7 +15,7 @@ export function createAskMember({ clock, find }: Omit<ServingDeps, 'memberName'>
     const connection = found.connections.to(address);
     const request = createRequester({ connection, server: address, clock, deadlineMs });
     return request<object>({ method: 'GET', path }, signal).catch((error: unknown) => {
-      // Those errors name its address, which is nothing for a tenant.
+      // These errors contain the member's address, which a tenant must not see.
       if (!isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
       throw apiError('ServiceUnavailable', `member ${member} does not answer`);
     });

@@ -34,7 +34,7 @@ type Serve = (
 
 /** A transfer must end before its temporary objects expire. */
 const limitMs = temporaryMs - 3_600_000;
-/** The end of an upload is read ahead, so that its sender may leave while the last disk is verified. */
+/** The end of an upload is read ahead, so that the client can disconnect while the last disk is verified. */
 const readAheadBytes = 8 * 1024 ** 2;
 const heartbeatMs = 10_000;
 
@@ -70,7 +70,7 @@ const serveExport: Serve = async ({ logger, spoolDirectory }, of, { query, respo
   const { snapshots } = readQuery(query, { snapshots: flag });
   const chunks = exportArchive(client, { of, withSnapshots: snapshots !== 'false', spoolDirectory });
   try {
-    // A refusal comes before the first chunk, and still gets a response of its own.
+    // A refusal is thrown before the first chunk, while an error response can still be sent.
     await chunks.next();
     response.setHeader('content-type', 'application/x-tar');
     response.setHeader('content-disposition', `attachment; filename="${of.name}.tar"`);
@@ -142,7 +142,7 @@ function readImportOrder({ kind, name }: SnapshotOf, { query, request }: Subreso
 const flag = /^(true|false)$/;
 const objectName = /^[a-z0-9][a-z0-9.-]{0,252}$/;
 
-/** Refuses other parameters: a `dryRun`, for one, must not be ignored. kubectl adds `timeout` by itself. */
+/** Rejects unknown parameters, so that `dryRun`, for example, is not silently ignored. kubectl adds `timeout` itself. */
 function readQuery(
   query: URLSearchParams,
   known: Readonly<Record<string, RegExp | undefined>>,

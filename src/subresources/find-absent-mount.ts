@@ -2,9 +2,9 @@ import { posix } from 'node:path';
 import type { DeviceSpec } from '../hostagent/device/driver.ts';
 import type { FileWork } from '../hostagent/instance/driver.ts';
 
-/** Of a stopped container only the root disk is there. This is the first mount that the work would miss, by its path inside. */
+/** A stopped container has only its root disk mounted. Returns the path of the first absent mount that the work would touch. */
 export function findAbsentMount(devices: readonly DeviceSpec[], work: FileWork): string | undefined {
-  // A tree around a mount may be read: that is how the files of one that cannot start are saved.
+  // Reading a tree that contains a mount is allowed, so that files can be rescued from an instance that cannot start.
   const changesTree = work.action === 'delete' ? work.isRecursive : work.action === 'unpack';
   return devices
     .filter((device) => device.type === 'directory' || device.type === 'tmpfs')

@@ -21,7 +21,7 @@ export interface Surroundings {
   readonly isOffline: (member: string) => boolean;
 }
 
-/** What a subresource knows of the member that serves it. */
+/** The dependencies that a subresource gets from the member that serves it. */
 export interface ServingDeps<More = unknown> {
   readonly memberName: string;
   readonly clock: Clock;
@@ -39,14 +39,14 @@ export interface ForwardDeps extends Surroundings {
 /** A member's port takes 16 KiB of URL and headers; only an in-process client can send much more. */
 const maxUrlBytes = 16_000;
 const answerDeadlineMs = 15_000;
-/** A member that has just come back answers before it is called online again. */
+/** A member that has just returned answers before it is marked online again. */
 const offlineLookMs = 3_000;
-/** Names who has passed a request on: it is not passed on twice. */
+/** Names the member that forwarded a request, so that it is never forwarded twice. */
 const forwardedHeader = 'muster-forwarded-by';
-/** Those of one connection alone, and those that say who asks, and from which page. */
+/** Headers that are not forwarded: hop-by-hop headers, and those that identify the user or the web page. */
 const ownHeaders =
   /^(?:authorization|connection|cookie|host|keep-alive|origin|transfer-encoding|upgrade|impersonate-.*|sec-fetch-.*)$/;
-/** How long a body is, and what comes with it, is said again on the way to the other member. */
+/** Body framing headers, which are set again for the request to the other member. */
 const framingHeaders = new Set(['content-length', 'expect', 'te', 'trailer']);
 
 /** Refuses the request until the host agent has started. */
@@ -57,8 +57,8 @@ export function requireStarted<More>({ memberName, clock, find }: ServingDeps<Mo
 }
 
 /**
- * Hands a request on to the member that an instance is on, in the name of who asked: that member checks their rights
- * itself, and writes them into its own log. Bytes pass as they come, in both directions.
+ * Forwards a request to the object's member, impersonating the user. That member authorizes the request itself, and writes
+ * it to its own audit log. Both directions are streamed.
  */
 export async function forwardRequest(
   asked: SubresourceRequest,
@@ -106,10 +106,10 @@ export async function forwardRequest(
       );
     });
     if (hasBody(request)) {
-      // The answer comes when all of it is there, however long that takes.
+      // The response comes only after the whole body has arrived, which may take any time.
       deadline.lift();
-      // Not a pipeline: where the other member fails, it would take the connection of the client along, and the answer.
-      // In a conversation the other member may be the first to speak.
+      // Not `pipeline`: if the other member fails, it would destroy the client's connection, and the error response with it.
+      // The headers are flushed because in a two-way exchange the other member may send first.
       request.pipe(outgoing).flushHeaders();
     } else {
       request.resume();
@@ -118,23 +118,24 @@ export async function forwardRequest(
     const [answer, socket, head] = await answered;
     deadline.lift();
     stopLooking();
-    // The connection of an answer that has all come may be somebody else's by now.
+    // After a complete response, the connection may already be serving another request.
     const isWhole = (): boolean => socket === undefined && answer.complete;
     stopLooking = cutWhenSilent(socket ?? answer.socket, clock, () => !isWhole() && isOffline(member));
     const upgrade = asUpgrade(response);
     if (socket !== undefined && upgrade !== undefined) {
-      // The other member sees a right end, but not a login. What the client has sent last still has to arrive there.
+      // The other member notices a revoked permission, but not a sign-out. `destroySoon` still delivers the client's last
+      // bytes.
       signal.addEventListener('abort', () => socket.destroySoon(), { once: true });
       await joinConnections(upgrade, { answer, socket, head });
     } else await passAnswer(answer, asked);
   } finally {
     stopLooking();
-    // Only a connection whose request and answer were both whole serves the next one, who may be somebody else.
+    // A connection is reused only if its request and response were both complete: the next request may be another user's.
     outgoing.destroy();
   }
 }
 
-/** The kernel of a member that stands still keeps its connections open for ever. */
+/** Destroys a silent socket once `isGivenUp`. The kernel of a hung member would keep the connection open forever. */
 function cutWhenSilent(socket: Socket, clock: Clock, isGivenUp: () => boolean): () => void {
   let heardBytes = 0;
   const look = (): void => {
@@ -145,8 +146,8 @@ function cutWhenSilent(socket: Socket, clock: Clock, isGivenUp: () => boolean): 
 }
 
 /**
- * Of what is asked for here, only a file that is written and a transfer have a body. Whatever else a client sends behind a request must not
- * reach the other member: without a frame around it, it would be read there as a request of this member's own.
+ * Only file writes and transfers, which are PUTs, have a body. Any other bytes that a client sends after its request must
+ * not be forwarded: without framing, the other member would read them as a new request from this member.
  */
 function hasBody({ method }: IncomingMessage): boolean {
   return method === 'PUT';
@@ -167,7 +168,7 @@ function passHeaders(request: IncomingMessage): Record<string, string> {
   };
 }
 
-/** Spaces at the ends are lost on the way, and other characters are read otherwise: it would be somebody else. */
+/** Names that survive as a header value. Outer spaces are trimmed and other characters misread, which would name another user. */
 const travels = /^[\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?$/;
 
 function describeUser({ name, groups }: User): Record<string, string> {
@@ -175,7 +176,7 @@ function describeUser({ name, groups }: User): Record<string, string> {
     const message = `user "${name}" must connect to the instance's own member, because the user name has unusual characters`;
     throw apiError('BadRequest', message);
   }
-  // A comma would make two groups of one. Who is in fewer groups has fewer rights, never more.
+  // A comma would split one group into two. Dropping a group is safe, because it can only remove permissions.
   const kept = groups.filter((group) => travels.test(group) && !group.includes(','));
   return { 'impersonate-user': name, ...(kept.length === 0 ? {} : { 'impersonate-group': kept.join(',') }) };
 }

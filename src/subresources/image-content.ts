@@ -21,8 +21,8 @@ export interface ImageContentDeps extends ServingDeps {
 }
 
 /**
- * GET serves what this member itself holds of an image; the other members fetch it from here. With `anyMember` it asks one that has it. PUT brings the file of an image
- * whose source is one, to whichever member is to have it.
+ * GET serves this member's copy of an image, which other members fetch. With `anyMember` it is forwarded to a member that
+ * has one. PUT uploads the content of an image whose source is a file, to the member that was chosen for it.
  */
 export function createImageContent(deps: ImageContentDeps): StreamedSubresource {
   return {
@@ -61,7 +61,7 @@ async function send(
   await pipeline(content.stream, response, { signal });
 }
 
-/** For who goes on after a cut. To any other range HTTP lets a server answer with the whole. */
+/** Returns the offset for resuming a download. For any other kind of range, HTTP allows sending the whole content. */
 function readRangeStart({ range = '', 'if-range': mark }: IncomingHttpHeaders, sizeBytes = 0): number {
   const start = Number(/^bytes=(\d{1,15})-$/.exec(range)?.[1] ?? 0);
   return mark === undefined && start < sizeBytes ? start : 0;
@@ -74,7 +74,7 @@ async function receive(deps: ImageContentDeps, image: Image, asked: SubresourceR
   if (image.spec.source.file === undefined)
     throw apiError('Conflict', `image ${name} does not come from a file`);
   if (member === undefined) throw apiError('Conflict', `no member has been chosen for image ${name} yet`);
-  // What has this very digest is what is being sent.
+  // With `spec.digest`, another upload is harmless: its content must have that same digest.
   if (image.status?.digest !== undefined && image.spec.digest === undefined) {
     throw apiError('Conflict', `image ${name} already has its content`);
   }

@@ -26,7 +26,7 @@ export interface InstanceSubresourcesDeps extends ServingDeps<{ readonly driver:
 
 type Serve = (asked: SubresourceRequest, driver: InstanceDriver) => Promise<void>;
 
-/** What the API serves from inside an instance, whichever member is asked. */
+/** The subresources that reach into an instance. Any member accepts them, and forwards them to the instance's member. */
 export function createInstanceSubresources(deps: InstanceSubresourcesDeps): readonly StreamedSubresource[] {
   const capacity = new SessionSlots();
   const sessions = new SessionServer(deps.clock, capacity);
@@ -67,7 +67,7 @@ export function createInstanceSubresources(deps: InstanceSubresourcesDeps): read
     ofInstance('portforward', ['create'], ports),
     ofInstance('log', ['get'], log),
     ofInstance('files', ['get', 'update', 'delete'], files),
-    // What kubectl has for Pods; the API server hands over the Instance behind one.
+    // The Pod subresources that kubectl uses. The API server passes the Instance behind the Pod.
     ofPod('exec', ['create'], exec),
     ofPod('attach', ['create'], console),
     ofPod('portforward', ['create'], ports),
@@ -75,7 +75,7 @@ export function createInstanceSubresources(deps: InstanceSubresourcesDeps): read
   ];
 }
 
-/** Leaves an Event that says who. Commands and paths may hold secrets, and are for the audit log alone. */
+/** Records an Event that names the user. Commands and paths may contain secrets, so only the audit log has them. */
 function recorded({ events }: InstanceSubresourcesDeps, reason: string, action: string, serve: Serve): Serve {
   return (asked, driver) => {
     const instance = asked.object as unknown as Instance; // the API server has validated it

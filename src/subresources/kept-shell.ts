@@ -5,7 +5,7 @@ import type { Clock } from '../base/clock.ts';
 import type { Session } from '../hostagent/exec/session.ts';
 
 export const replayedBytes = 64 * 1024;
-// What nobody looks at goes on, but no faster than a megabyte a second.
+// Without a client, the program keeps running, but its output is throttled to 1 MB/s.
 const unwatchedBytesPerMs = 1_000;
 
 interface View {
@@ -13,11 +13,11 @@ interface View {
   readonly signal: AbortSignal;
 }
 
-/** A program with a terminal that one client after another is joined with. */
+/** A program on a terminal that outlives its client. Clients attach to it one at a time. */
 export class KeptShell {
   readonly #session: Session;
   readonly #clock: Clock;
-  /** Twice what is replayed, so that it is seldom shifted. */
+  /** Twice the replay size, so that the contents rarely have to be shifted. */
   readonly #recent = Buffer.alloc(2 * replayedBytes);
   #recentLength = 0;
   #view: View | undefined;
@@ -32,7 +32,7 @@ export class KeptShell {
     });
   }
 
-  /** The program for one client, from its last output on. Once the signal has aborted, nothing of that client reaches it. */
+  /** Attaches one client, and replays the recent output. After the signal aborts, that client's input is discarded. */
   show(signal: AbortSignal): ServedProgram {
     const session = this.#session;
     const output = new PassThrough();
@@ -51,10 +51,10 @@ export class KeptShell {
     };
   }
 
-  /** Only when there is room: clients that come and go must not pile input up before a program that reads none. */
+  /** Waits for stdin to drain, so that successive clients cannot pile up input for a program that does not read it. */
   async #type(chunk: Buffer, signal: AbortSignal): Promise<void> {
     const { stdin } = this.#session;
-    if (stdin.writableNeedDrain) await once(stdin, 'drain', { signal }).catch(() => undefined); // either has gone
+    if (stdin.writableNeedDrain) await once(stdin, 'drain', { signal }).catch(() => undefined); // the client or the program has gone
     if (stdin.writable && !signal.aborted) stdin.write(chunk);
   }
 

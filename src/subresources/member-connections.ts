@@ -1,6 +1,6 @@
 import { openApiConnection, type ApiConnection, type ApiEndpoint } from '../runtime/api-connection.ts';
 
-/** To the other members, kept between forwarded requests: a handshake costs more than most of those. Idle ones end by themselves. */
+/** Connections to other members, reused because a handshake costs more than most requests. Idle ones close themselves. */
 export class MemberConnections {
   readonly #byAddress = new Map<string, ApiConnection>();
   readonly #endpoint: ApiEndpoint;
@@ -10,7 +10,7 @@ export class MemberConnections {
   }
 
   to(address: string): ApiConnection {
-    // Without a limit: a log that is followed holds its connection, and nobody may have to wait behind it.
+    // No connection limit: a followed log holds its connection, and other requests must not queue behind it.
     const connection =
       this.#byAddress.get(address) ??
       openApiConnection({ ...this.#endpoint, server: `https://${address}` }, Infinity);

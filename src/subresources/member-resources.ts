@@ -23,13 +23,13 @@ export interface MemberResourcesDeps extends ServingDeps<{ readonly host: Host }
 const lookMs = 60_000;
 
 /**
- * `members/NAME/resources`: its disks, interfaces and programs. A DELETE wipes one disk. That is a request and no field of
- * an object, because an object is carried out again: after a restore, or by Git.
+ * `members/NAME/resources`: the member's disks, interfaces and programs. A DELETE wipes one disk. Wiping is a request and
+ * not a spec field, because a spec can be applied again, after a restore or from Git.
  */
 export function createMemberResources(deps: MemberResourcesDeps): StreamedSubresource {
   const { clock, memberName } = deps;
   const looking: { now?: Promise<object> | undefined } = {};
-  /** All who ask at the same time get the same look. */
+  /** Concurrent requests share one scan. */
   async function look(host: Host): Promise<object> {
     using deadline = createDeadline(clock, lookMs, 'listing the disks', new AbortController().signal);
     return await readResources(host, deadline.signal);
@@ -56,7 +56,7 @@ async function wipe(
   const disk = (await listDisks(host, signal)).find((one) => one.path === path);
   if (disk === undefined) throw apiError('BadRequest', `this member has no disk "${path}"`);
   if (disk.inUse !== undefined) throw apiError('Conflict', `${path} was not wiped: ${disk.inUse}`);
-  // Another member may run it, over a SAN.
+  // Another member may be running this OSD, over a SAN.
   if (disk.osd !== undefined && (await isCephDisk(disk.osd, signal)))
     throw apiError('Conflict', `${path} was not wiped: it contains the OSD of a CephDisk`);
   if (!isDeepStrictEqual(Object.fromEntries(query), describeWipe(disk))) {

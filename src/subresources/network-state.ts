@@ -11,7 +11,7 @@ import { sendState } from './serve-state.ts';
 
 const lookMs = 10_000;
 
-/** `networks/NAME/state?member=MEMBER`; without a member, that of the one which is asked. */
+/** `networks/NAME/state?member=MEMBER`. The default is the member that receives the request. */
 export function createNetworkState(deps: ServingDeps<{ readonly host: Host }>): StreamedSubresource {
   const { clock, memberName } = deps;
   return {

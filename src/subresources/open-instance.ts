@@ -5,7 +5,7 @@ import { isHostError } from '../hostagent/exec/host-error.ts';
 import type { InstanceDriver, InstanceObservation } from '../hostagent/instance/driver.ts';
 import { instanceHostName } from '../hostagent/instance/names.ts';
 
-/** Opens something of an instance by the name that it has on this host; says to people why that is not possible. */
+/** Calls `open` with the instance's name on this host. Throws a user-facing error if the instance's state prevents that. */
 export async function openInstance<T>(
   driver: Pick<InstanceDriver, 'observe'>,
   { metadata: { name, namespace = 'default', uid }, status }: Instance,
@@ -15,11 +15,11 @@ export async function openInstance<T>(
   const hostName = instanceHostName(namespace, name);
   const notRunning = (): Error =>
     apiError('Conflict', `instance ${name} is not running: "muster start ${name}" starts it`);
-  // What is written to its disk now would stay behind.
+  // Writes to the disk would now be lost, because it is being moved or renamed.
   if (isHeldStill({ status }) && when !== 'in any state')
     throw apiError('Conflict', `instance ${name} is being moved or renamed; try again when that is done`);
   const observed = await driver.observe(hostName, new AbortController().signal);
-  // One that was deleted and recreated has the name of the old one, which may still be here.
+  // A recreated instance has the name of the deleted one, which may still exist on this host.
   if (observed === undefined || observed.uid !== uid) throw notRunning();
   if (when === 'only running' && observed.state !== 'Running') throw notRunning();
   if (observed.isFrozen && when !== 'in any state') {

@@ -2,7 +2,7 @@ import { apiError } from '../api/api-error.ts';
 
 const maxId = 0xffff_fffe;
 
-/** The number of a user or a group; root's where none is given. */
+/** Reads a numeric user or group ID. The default is 0. */
 export function readId(query: URLSearchParams, name: string): number {
   const text = query.get(name) ?? '0';
   const id = Number(text);

@@ -32,7 +32,7 @@ export interface UsageReader {
   readonly history: UsageHistory;
 }
 
-/** Asks each member once, all at the same time; of one that does not answer nothing is known. */
+/** `read` queries each member once, in parallel. A member that does not answer contributes no usage. */
 export function createUsageReader({ memberName, clock, find }: UsageDeps): UsageReader {
   const held: { meter?: UsageMeter } = {};
   const readOwn = async (): Promise<HostUsage | undefined> => {
@@ -45,11 +45,11 @@ export function createUsageReader({ memberName, clock, find }: UsageDeps): Usage
   const stateOf = (member: string): string => `/apis/${members.apiVersion}/${members.plural}/${member}/state`;
   const ask = async (member: string, signal: AbortSignal): Promise<HostUsage | undefined> => {
     if (member === memberName) return readOwn();
-    return (await askMember(member, stateOf(member), signal)) as HostUsage; // what its `readOwn` has answered
+    return (await askMember(member, stateOf(member), signal)) as HostUsage; // the result of that member's `readOwn`
   };
   const askForSamples: ReadSamples = async (member) => {
     if (member === memberName) return readOwn().then((usage) => usage && toSamples(usage));
-    // From its own copy, for it may have no quorum.
+    // `resourceVersion=0` reads from that member's cache, because it may have no quorum.
     const path = `${stateOf(member)}?samples=true&resourceVersion=0`;
     const answer = (await askMember(member, path, new AbortController().signal)) as MemberSamples; // as above
     // A member of an earlier release answers its counters instead.
@@ -73,7 +73,7 @@ export function createUsageReader({ memberName, clock, find }: UsageDeps): Usage
   return { readOwn, read, readSamples, history: new UsageHistory() };
 }
 
-/** Takes a sample every minute until the signal aborts. A look that fails leaves a gap. */
+/** Takes a sample every minute until the signal aborts. A failed measurement leaves a gap. */
 export async function recordHistory(
   { readOwn, history }: UsageReader,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
@@ -90,7 +90,7 @@ export async function recordHistory(
   }
 }
 
-/** Short, for it is asked of all members every few seconds while somebody looks at the web page. */
+/** Returns a compact form, because all members are polled every few seconds while the web page is open. */
 export function toSamples({ atMs, host, instances }: HostUsage): MemberSamples {
   const toSample = ({
     cpuCount,

@@ -15,11 +15,11 @@ interface Answer {
   readonly untilMs: number;
 }
 
-// A server is not asked for each press of a key.
+// Lists are cached, so that a keystroke does not cause a request to the image server.
 const keptMs = 5 * 60_000;
 const answerMs = 60_000;
 
-/** Says what a remote has, as the member that is asked sees it. */
+/** `imageremotes/NAME/images`: lists a remote's images, fetched by the member that receives the request. */
 export function createRemoteImages(clock: Clock): StreamedSubresource {
   const answers = new Map<string, Answer>();
   const ask = (remote: ImageRemote): Promise<RemoteImageList> => {
@@ -54,7 +54,7 @@ async function readList(clock: Clock, remote: ImageRemote): Promise<RemoteImageL
   return { items: findNewest(await listRemoteImages(web, remote, deadline.signal)) };
 }
 
-/** Of all versions, those that an alias brings. */
+/** Returns the newest version of each image, which is the one that its alias resolves to. */
 export function findNewest(images: readonly RemoteImage[]): readonly RemoteImageEntry[] {
   const newest = new Map<string, RemoteImage>();
   for (const image of images) {

@@ -29,8 +29,8 @@ const mostLineBytes = 8_192;
 const archiveType = 'application/x-tar';
 
 /**
- * `files?path=/etc/hosts`: GET reads a file, or says what is in a directory; PUT writes one; DELETE removes it. With
- * `archive=true` both carry a tar archive, of a whole tree if need be. Nothing is held in memory.
+ * `files?path=/etc/hosts`: GET reads a file or lists a directory, PUT writes a file, and DELETE removes it. With
+ * `archive=true`, GET and PUT carry a tar archive, which may hold a whole tree. All content is streamed.
  */
 export async function serveFiles(asked: SubresourceRequest, driver: InstanceDriver): Promise<void> {
   const { files } = driver;
@@ -91,7 +91,10 @@ function readWork({ verb, query }: SubresourceRequest): FileWork {
   }
 }
 
-/** These name their path `at`, so that an older member, which ignores `action`, refuses them instead of replacing a file. */
+/**
+ * These actions take their path as `at`, so that an older member, which ignores `action`, rejects them instead of replacing
+ * a file.
+ */
 function readAction(verb: SubresourceRequest['verb'], query: URLSearchParams): FileWork {
   const [action, path, target] = [query.get('action'), readPath(query, 'at'), query.get('target') ?? ''];
   if (verb === 'get' && action === 'look') return { action, path };
@@ -113,7 +116,7 @@ function readPath(query: URLSearchParams, name: string): string {
   throw apiError('BadRequest', `${name} must be an absolute path, not "${path}"`);
 }
 
-/** What replaces the owner and mode of an archive's entries. A user without a group gets group 0. */
+/** Returns the overrides for the owner and mode of an archive's entries. A user without a group gets group 0. */
 function readOverrides(query: URLSearchParams): Partial<FileOwner> {
   const mode = query.get('mode');
   return {
@@ -149,7 +152,7 @@ async function sendEntry(session: Session, work: FileWork, response: ServerRespo
   // Files of the kernel and of lxcfs report a size that has nothing to do with their content.
   if (entry.sizeBytes === 0 || /^\/(proc|sys)\//.test(work.path)) return sendToEnd(session, response);
   response.setHeader('content-length', `${entry.sizeBytes}`);
-  // A file that grows meanwhile would run into the next answer; one that shrinks breaks the connection off.
+  // Cut at the announced size: a growing file would overrun into the next response. A shrinking one breaks the connection.
   await pipeline(
     session.stdout,
     (chunks: AsyncIterable<Buffer>) => cutOff(chunks, entry.sizeBytes),
@@ -176,7 +179,7 @@ async function* cutOff(chunks: AsyncIterable<Buffer>, sizeBytes: number): AsyncG
 }
 
 async function sendArchive(session: Session, work: FileWork, response: ServerResponse): Promise<void> {
-  // Only an archive that begins can be refused no more.
+  // Wait for the first bytes, because an error response is no longer possible once the archive has begun.
   if (!session.stdout.readableEnded)
     await Promise.race([once(session.stdout, 'readable'), once(session.stdout, 'end')]);
   if (session.stdout.readableLength === 0) throw await explain(session, work);
@@ -196,7 +199,7 @@ async function receive(session: Session, work: FileWork, asked: SubresourceReque
   const sent =
     work.action === 'delete'
       ? Promise.resolve(session.stdin.end())
-      : pipeline(request, session.stdin).catch(() => undefined); // its end says what was wrong
+      : pipeline(request, session.stdin).catch(() => undefined); // `session.ended` reports the cause
   session.stdout.resume();
   const error = await session.ended;
   await sent;
@@ -262,7 +265,7 @@ function listRequiredIds(work: FileWork): readonly string[] {
   return ids.flatMap((id) => (work.owner?.[id] === undefined ? [] : [`${id} ${work.owner[id]}`]));
 }
 
-/** Up to a NUL, which is taken as well; undefined where the stream ends before. */
+/** Reads up to and including a NUL, and returns the text before it. Returns undefined if the stream ends first. */
 async function readLine(stream: Readable): Promise<string | undefined> {
   let found = Buffer.alloc(0);
   for (;;) {
@@ -282,7 +285,7 @@ async function readLine(stream: Readable): Promise<string | undefined> {
   }
 }
 
-/** As they come: a guest agent can invent a million of them at no cost, for each of many requests. */
+/** Streams the entries, because a guest agent can cheaply invent a million of them for each of many requests. */
 async function* formatEntries(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
   const decoder = new StringDecoder();
   let [rest, separator, bytes] = ['', '', 0];

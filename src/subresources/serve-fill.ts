@@ -24,7 +24,7 @@ interface Filled {
   readonly isDisk: boolean;
 }
 
-/** How `muster adopt` has a member take a disk from a directory of its host. That can be any directory, so no role gives the right. */
+/** `fill`: for `muster adopt`, copies a disk from a host directory. That can be any directory, so no role grants this verb. */
 export function createFillSubresources(deps: FillServerDeps): readonly StreamedSubresource[] {
   const beingFilled = new Set<string>();
   return [instances, storageVolumes].map(({ plural }) => ({
@@ -75,10 +75,10 @@ async function findFilled(
   signal: AbortSignal,
 ): Promise<Filled> {
   if (object.kind === storageVolumes.kind) {
-    const volume = object as StorageVolume; // by its kind
+    const volume = object as StorageVolume; // `kind` was checked
     return { volume: volumeIdOf(volume), isDisk: (volume.spec.contentType ?? 'filesystem') !== 'filesystem' };
   }
-  const instance = object as Instance; // by its kind
+  const instance = object as Instance; // the only other kind
   const { name, namespace = 'default' } = instance.metadata;
   const hostName = instanceHostName(namespace, name);
   const { state = 'Stopped' } = (await host.instances.observe(hostName, signal)) ?? {};

@@ -30,7 +30,7 @@ export async function serveLog(
     const instance = asked.object as unknown as Instance; // the API server has validated it
     const chunks = await openInstance(driver, instance, open, 'in any state');
     const output = await beginAnswer(asked);
-    // A silent console would otherwise be waited for after the client has gone.
+    // Otherwise the log of a silent console would still be followed after the client has disconnected.
     output.once('close', () => over.abort(new Error('the client has gone')));
     await pipeline(takeBytes(chunks, mostBytes), output);
   } finally {
@@ -84,7 +84,7 @@ async function beginAnswer({ request, response }: SubresourceRequest): Promise<W
   return response;
 }
 
-/** Ends also a log that is followed. */
+/** Yields at most `mostBytes`, and then ends even a followed log. */
 async function* takeBytes(chunks: AsyncIterable<Buffer>, mostBytes = Infinity): AsyncGenerator<Buffer> {
   let leftBytes = mostBytes;
   for await (const chunk of chunks) {

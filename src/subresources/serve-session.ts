@@ -21,10 +21,10 @@ const openMs = 10_000;
 const portProtocols = { spdy: 'portforward.k8s.io', websocket: 'SPDY/3.1+portforward.k8s.io' } as const;
 const usualTerminal = { columns: 80, rows: 24 };
 
-/** Opens one by the name that the instance has on this host. */
+/** Opens a session, given the instance's name on this host. */
 export type OpenSession = (hostName: string, signal: AbortSignal) => Promise<Session>;
 
-/** Serves sessions in the instances of this host, each for as long as its client stays. */
+/** Serves sessions in this host's instances. Each lasts as long as its client is connected. */
 export class SessionServer {
   readonly #clock: Clock;
   readonly #slots: SessionSlots;
@@ -50,7 +50,7 @@ export class SessionServer {
     return this.#serve(asked, driver, (hostName, signal) => driver.console(hostName, signal));
   }
 
-  /** Connections to whatever listens inside, as many as the client makes. */
+  /** Port forwarding: opens any number of connections to ports inside the instance. */
   async ports(asked: SubresourceRequest, driver: InstanceDriver): Promise<void> {
     const { request, signal } = asked;
     const response = requireUpgrade(asked);
@@ -83,7 +83,7 @@ export class SessionServer {
     const protocol = chooseProtocol(request, channelProtocols);
     const instance = asked.object as unknown as Instance; // the API server has validated it
     const leave = this.#slots.enter(instance);
-    // What runs ends with its client, also where the client ends in order.
+    // The program ends with its client, even if the client closes the connection cleanly.
     const over = new AbortController();
     try {
       const session = await this.#open(driver, instance, AbortSignal.any([signal, over.signal]), open);
@@ -119,11 +119,11 @@ export class SessionServer {
     signal: AbortSignal,
     open: (hostName: string, signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
-    // Not disposed of: with the signal that is given, it ends the session later on.
+    // Not disposed of, because its signal has to end the session later, when `signal` aborts.
     const deadline = createDeadline(this.#clock, openMs, 'opening a session', signal);
     try {
       const session = await openInstance(driver, instance, (name) => open(name, deadline.signal));
-      session?.ended.catch(() => undefined); // told to the client, if there still is one
+      session?.ended.catch(() => undefined); // reported to the client, if there still is one
       return session;
     } finally {
       deadline.lift();
@@ -137,7 +137,7 @@ export function requireUpgrade({ response }: SubresourceRequest): UpgradeRespons
   throw apiError('BadRequest', 'this endpoint requires a WebSocket upgrade');
 }
 
-/** The parameters are those of Kubernetes, and what LXD has besides. */
+/** Reads Kubernetes' exec parameters, and LXD's additional ones. */
 function readProgram(query: URLSearchParams): InstanceProgram {
   const directory = query.get('directory');
   return {
@@ -150,7 +150,7 @@ function readProgram(query: URLSearchParams): InstanceProgram {
   };
 }
 
-/** A resize arrives only after the program has started, and may have read the size. */
+/** The initial size is a parameter, because a resize arrives only after the program may already have read the size. */
 function readTerminal(query: URLSearchParams): typeof usualTerminal {
   const read = (name: keyof typeof usualTerminal): number => {
     const text = query.get(name);

@@ -3,7 +3,10 @@ import { isTrue } from '../apiserver/http/request-info.ts';
 import type { SubresourceRequest } from '../apiserver/subresources/streamed-subresource.ts';
 import { toSamples, type UsageReader } from './read-usage.ts';
 
-/** What this member and its instances use now; with `history=true` the member's last hour instead, with `samples=true` only the rates. */
+/**
+ * Serves the current usage of this member and its instances. `history=true`: the member's last hour. `samples=true`: only
+ * rates.
+ */
 export async function serveMemberState(
   asked: SubresourceRequest,
   { history, readOwn }: UsageReader,
@@ -16,7 +19,7 @@ export async function serveMemberState(
   sendState(asked, usage !== undefined && isTrue(asked.query.get('samples')) ? toSamples(usage) : usage);
 }
 
-/** The same of one instance. Its history outlasts it, for whoever asks why it ended. */
+/** Serves the usage or history of one instance. The history is kept after it stops, to help diagnose why it ended. */
 export async function serveInstanceState(
   asked: SubresourceRequest,
   { history, readOwn }: UsageReader,

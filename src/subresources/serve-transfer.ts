@@ -46,7 +46,10 @@ export interface TransferDeps {
 
 type Admit = (asked: SubresourceRequest, call: TransferCall) => Sending;
 
-/** How other members fetch disks from this one, and linked clusters snapshots and machines that are offered to them. People cannot, whatever their roles say: they have `content`. */
+/**
+ * `transfer`: members fetch disks from this member, and linked clusters fetch the snapshots and VMs offered to them. Users
+ * cannot call it, whatever their roles; they use `content`.
+ */
 export function createTransferSubresources(deps: TransferDeps): readonly StreamedSubresource[] {
   const subresource = (plural: string, admit: Admit): StreamedSubresource => ({
     ...{ group: musterGroup, plural, name: 'transfer', verbs: ['update'] },
@@ -62,7 +65,7 @@ export function createTransferSubresources(deps: TransferDeps): readonly Streame
 const admitMove: Admit = ({ object, user }, call) => {
   const instance = object as unknown as Instance; // the API server has validated it
   const { name, namespace = 'default' } = instance.metadata;
-  // The target of a cancelled move still says that it is done.
+  // The target of a cancelled move may still send `end`.
   if (call.kind !== 'end' && user.name !== `system:member:${instance.status?.move?.to ?? ''}`) {
     throw apiError('Forbidden', `instance ${name} is not moving to ${user.name}`);
   }
@@ -76,7 +79,7 @@ const admitCarried: Admit = ({ object, user }, call) => {
   return { volume: volumeIdOf(volume), call };
 };
 
-/** The snapshot stands in the place of its volume: no files but its own are sent. */
+/** Redirects the call from the volume to the snapshot, so that only the snapshot's files are sent. */
 const admitCopy: Admit = ({ object }, call) => {
   const snapshot = object as unknown as Snapshot; // the API server has validated it
   const place = locateSnapshot(snapshot);
@@ -94,7 +97,7 @@ async function serve(
   const { metadata, status } = object as unknown as Instance | Snapshot | StorageVolume; // the API server has validated it
   if (!user.groups.includes(membersGroup)) {
     requireLinkedFetch(asked, admit);
-    // Another cluster asks whichever member it reaches.
+    // A linked cluster may reach any member, so forward its request.
     const member = status?.member ?? memberName;
     const surroundings = findSurroundings();
     if (member !== memberName && surroundings !== undefined)
@@ -118,7 +121,7 @@ async function serve(
   });
 }
 
-/** Calls that only read the one snapshot: no others are named to it, and nothing is kept or dropped for it. */
+/** Allows a linked cluster only calls that read this one snapshot. It may not list others, or keep or drop anything. */
 function requireLinkedFetch({ query, user }: SubresourceRequest, admit: Admit): void {
   const isMachine = admit === admitMove && query.has('machine');
   if (linkOfUser(user.name) === undefined || (admit !== admitCopy && !isMachine))
@@ -126,7 +129,7 @@ function requireLinkedFetch({ query, user }: SubresourceRequest, admit: Admit): 
       'Forbidden',
       'only members may transfer disks; use "muster export" to write one to a file',
     );
-  if (isMachine) return; // Its own member decides.
+  if (isMachine) return; // the VM's own member decides
   const call = query.has('machine') ? undefined : readCall(query);
   if (call === undefined || !['archive', 'blocks', 'files', 'state', 'survey'].includes(call.kind))
     throw apiError('Forbidden', 'a linked cluster may fetch only the files of a snapshot');
@@ -149,7 +152,7 @@ async function sendMachine(
   const terms = link === undefined ? findMove(instance, asked) : findOffer(instance, link);
   if (memory === undefined || terms === undefined)
     throw apiError('Forbidden', `instance ${name} is not moving live to ${user.name}`);
-  // An offer stands for as long as the other cluster likes.
+  // An offer lasts as long as the other cluster wants, so check that the link still allows live moves.
   if (link !== undefined && !(await allowsLiveMoves(link, signal)))
     throw apiError('Forbidden', `a live move requires spec.liveMoves in the ClusterLink ${link}`);
   await answer(asked, () =>
@@ -167,7 +170,7 @@ function findMove(instance: Instance, { query, user }: SubresourceRequest): Term
     : undefined;
 }
 
-/** Another cluster does not choose how long a machine stands still here. */
+/** The limits come from this cluster's own report, so that the other cluster cannot choose how long the VM is paused. */
 function findOffer(instance: Instance, link: string): Terms | undefined {
   const { step, cluster } = findLiveRequest(instance) ?? {};
   const report = findLiveReport(instance, instance.spec.hold);
@@ -189,7 +192,7 @@ function readCall(query: URLSearchParams): TransferCall {
   }
 }
 
-/** Whether it went well is known only after the last byte, so a trailer says it. */
+/** Streams the response. Success is known only after the last byte, so an HTTP trailer reports it. */
 async function answer(
   { request, response, signal }: SubresourceRequest,
   read: () => AsyncIterable<Buffer>,

@@ -3,16 +3,16 @@ import type { Instance } from '../api/generated/instance.ts';
 import { defaultNamespace } from '../api/names.ts';
 import { Counts } from '../apiserver/flow/counts.ts';
 
-export const mostSessions = 1_000; // a process of the host each
+export const mostSessions = 1_000; // each is a process on the host
 
 /**
- * Room for what is open into the instances of this host: programs, consoles, ports, logs and files. A namespace holds no more than
- * what is still free, whoever asks in it, so that no tenant keeps others out.
+ * Limits the open sessions into this host's instances: programs, consoles, ports, logs and files. A namespace may hold no
+ * more slots than remain free, regardless of the user, so that one tenant cannot lock out the others.
  */
 export class SessionSlots {
   readonly #open = new Counts();
 
-  /** Throws `TooManyRequests`. The answer is called when the session is over. */
+  /** Takes a slot, and returns a function that releases it. Throws `TooManyRequests`. */
   enter({ metadata: { namespace = defaultNamespace } }: Pick<Instance, 'metadata'>): () => void {
     const count = this.#open.of(namespace);
     if (count < mostSessions - this.#open.total) return this.#open.add(namespace);

@@ -22,14 +22,14 @@ export interface Joining {
 
 interface Kept {
   readonly shell: Promise<KeptShell>;
-  /** Aborts when it ends for good. */
+  /** Aborts when the shell ends permanently. */
   readonly life: AbortController;
-  /** Of whoever has come last. */
+  /** Aborts the most recent client. */
   client?: AbortController;
   stopWaiting?: () => void;
 }
 
-/** Shells that wait for their person: after a reload, a lost connection, or the loss of the member that it came through. */
+/** Keeps shells for their user to reattach after a page reload, a lost connection, or the loss of the forwarding member. */
 export class ShellRegistry {
   readonly #clock: Clock;
   readonly #slots: SessionSlots;
@@ -83,7 +83,7 @@ export class ShellRegistry {
     return kept;
   }
 
-  /** Only the Session tells a sign-out on another member from the loss of that member. */
+  /** Polls the Session, because only it distinguishes a sign-out on another member from the loss of that member. */
   #wait(kept: Kept, session: SubresourceRequest['session'], finish: () => void): void {
     const endMs = this.#clock.monotonicMs() + keptMs;
     const look = (): void => {

@@ -14,7 +14,7 @@ import { forwardRequest, requireStarted, type ServingDeps } from './forward-requ
 
 type SnapshotContentDeps = ServingDeps<{ readonly host: Host; readonly clusterApi: ClusterApi }>;
 
-/** Sends the disk of a snapshot, packed as it goes, whichever member is asked. */
+/** Streams a snapshot's disk, compressing it on the fly. Any member accepts the request. */
 export function createSnapshotContent(deps: SnapshotContentDeps): StreamedSubresource {
   return {
     ...{ group: musterGroup, plural: snapshots.plural, name: 'content', verbs: ['get'] },

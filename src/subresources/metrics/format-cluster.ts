@@ -19,7 +19,7 @@ type Reading<T> = readonly [name: string, help: string, read: (object: T) => boo
 
 const holds = (type: string) => (object: Conditioned) => isTrue(object.status, type);
 
-/** What the objects say of the cluster as a whole, in Prometheus' form. For the leader to serve: one view, and a current one. */
+/** Formats cluster-wide metrics for Prometheus. Only the leader serves them, so that there is a single, current view. */
 export function formatCluster({ list }: Pick<StoreView, 'list'>, nowMs: number): string {
   const all = list(members);
   const voters = all.filter(({ status }) => status?.databaseRole === 'voter');

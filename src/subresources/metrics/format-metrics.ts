@@ -8,7 +8,7 @@ export interface MetricFamily {
   readonly samples: readonly (readonly [labels: Labels, value: number | undefined])[];
 }
 
-/** In Prometheus' form. */
+/** Returns Prometheus' text format. */
 export function formatMetrics(families: readonly MetricFamily[]): string {
   return families
     .flatMap(({ name, type, help, samples }) => [
@@ -21,7 +21,7 @@ export function formatMetrics(families: readonly MetricFamily[]): string {
     .join('');
 }
 
-/** Root inside names its interfaces: a quote in one would cost the whole member its metrics. */
+/** Escapes the values. A guest's root names its interfaces, and an unescaped quote would break the member's whole scrape. */
 function formatLabels(labels: Labels): string {
   return Object.entries(labels)
     .map(([name, value]) => `${name}="${value.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`)

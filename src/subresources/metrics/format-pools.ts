@@ -14,7 +14,7 @@ const gauges: Readonly<Record<string, Gauge>> = {
   warnings: ["Number of warnings in the pool's status.", ({ warnings = [] }) => warnings.length],
 };
 
-/** One member's parts of the pools, as it has last told them, in Prometheus' form. A scrape asks no disk. */
+/** Formats one member's pool metrics from its last reported status. A scrape does not touch any disk. */
 export function formatPools(member: string, pools: readonly StoragePool[]): string {
   const parts = pools.flatMap(({ metadata, spec, status }) => {
     const part = status?.members?.find((one) => one.name === member);

@@ -17,7 +17,7 @@ const gauges: Readonly<Record<string, Gauge>> = {
   failed: ['Whether the last run failed.', ({ lastRunStatus }) => Number(lastRunStatus === 'Failed')],
 };
 
-/** In Prometheus' form. Every member says the same. */
+/** Formats the metrics of Replicators. Every member reports the same values. */
 export function formatReplicators(replicators: readonly Replicator[], nowMs: number): string {
   return formatMetrics(
     Object.entries(gauges).map(([name, [help, read]]) => ({

@@ -17,7 +17,7 @@ const traffic = (direction: 'received' | 'sent', figure: keyof Traffic): Family[
 const directions = { receive: 'received', transmit: 'sent' } as const;
 const figures = { bytes: 'bytes', packets: 'packets', errs: 'errors', drop: 'dropped' } as const;
 
-/** By the names that LXD has for them, after their prefix. */
+/** Named as in LXD, without the prefix. */
 const families: readonly Family[] = [
   {
     ...{ name: 'cpu_seconds_total', type: 'counter', help: 'CPU time.' },
@@ -71,7 +71,7 @@ interface Measured {
   readonly usage: InstanceUsage;
 }
 
-/** One member and its instances, in Prometheus' form. */
+/** Formats the usage metrics of one member and its instances. */
 export function formatUsage(member: string, all: HostUsage | undefined): string {
   if (all === undefined) return '';
   const instances = Object.values(all.instances).map((usage) => ({
