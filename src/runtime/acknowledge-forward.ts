@@ -5,8 +5,8 @@ import { defaultNamespace } from '../api/names.ts';
 import type { ClusterWriter } from './cluster-api.ts';
 
 /**
- * Reports that the members have applied this revision of the forward. The patch names no resourceVersion, so that members do
- * not conflict with each other. The uid keeps it from a later forward of the same name.
+ * Reports that the members have applied this revision of the forward. The patch has no resourceVersion, so that members do
+ * not conflict with each other. The uid keeps it from applying to a later forward of the same name.
  */
 export async function acknowledgeForward(
   clusterApi: Pick<ClusterWriter, 'mergePatch'>,

@@ -66,7 +66,7 @@ export interface ApiConnection extends Disposable {
   close(): void;
 }
 
-// A burst waits for connections that are there, and does not shake hands for each request. Watches keep theirs.
+// A burst of requests queues for the existing connections instead of a handshake each. Watches keep their connections.
 const mostConnections = 64;
 // Longer than the pauses between the requests of a busy controller, shorter than the 30 s that servers keep them.
 const keepAliveMs = 20_000;
@@ -75,7 +75,7 @@ export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): A
   const { credentialSource } = endpoint;
   let current = endpoint;
   let agent = chooseAgent(endpoint, maxSockets);
-  // Those of earlier client certificates, which may still carry watches.
+  // The agents of earlier client certificates, which may still carry watches.
   let formerAgents: PlainAgent[] = [];
   const protocol = endpoint.connectInside === undefined ? 'https:' : 'http:';
   const { hostname, port, pathname } = new URL(endpoint.server);
@@ -117,15 +117,15 @@ export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): A
     async send({ body, headers, ...head }, signal) {
       signal.throwIfAborted();
       if (credentialSource !== undefined) await authenticate(signal);
-      // Node announces the length of a DELETE's body only when it is told.
+      // Node sends the length of a DELETE's body only if it is set explicitly.
       const framing = body === undefined ? {} : { 'content-length': `${Buffer.byteLength(body)}` };
       const asked = begin({ ...head, headers: { ...headers, ...framing } }, signal);
-      // An error that comes after the answer has begun is that of the response too.
+      // An error after the response has started is also emitted on the response.
       asked.on('error', () => undefined).end(body);
       try {
-        // A request that waits for a free connection tells of its end only when it gets one.
-        const [response] = (await once(asked, 'response', { signal })) as [IncomingMessage]; // what the event carries
-        // Who reads it hears of an error there; who has stopped reading has no use for one.
+        // The signal is needed here too: a request that waits for a free connection reports its abort only when it gets one.
+        const [response] = (await once(asked, 'response', { signal })) as [IncomingMessage]; // the event's argument
+        // A reader gets the error from its read, and a caller that has stopped reading does not need it.
         response.on('error', () => undefined);
         return response;
       } catch (error) {
@@ -146,7 +146,7 @@ function isInUse({ sockets, freeSockets }: PlainAgent): boolean {
   return Object.keys({ ...sockets, ...freeSockets }).length > 0;
 }
 
-/** Whoever speaks another protocol than HTTP there connects in the same way. */
+/** Also used by clients of other protocols than HTTP, which connect in the same way. */
 export function chooseAgent(endpoint: ApiEndpoint, maxSockets = mostConnections): PlainAgent {
   const { caPem, certPem, keyPem, serverName, connectInside, isServer } = endpoint;
   if (connectInside !== undefined) return new InnerAgent(connectInside);
@@ -157,17 +157,17 @@ export function chooseAgent(endpoint: ApiEndpoint, maxSockets = mostConnections)
     ca: caPem,
     cert: certPem,
     key: keyPem,
-    // The last certificate of a chain that people have installed need not be a root.
+    // The last certificate of a chain that an operator has installed need not be a root.
     allowPartialTrustChain: true,
     ...(serverName === undefined ? {} : { servername: serverName }),
-    // A chain that decides nothing is neither checked nor sent.
+    // With `isServer` the CA is irrelevant, so the chain is neither checked nor sent.
     ...(isServer === undefined ? {} : { ca: [], rejectUnauthorized: false }),
   };
   return isServer === undefined ? new PromptAgent(options) : new PinningAgent(options, isServer);
 }
 
 const doNothing = (): void => undefined;
-/** What Node's client asks of a connection that it keeps; without a network there is nothing to do for it. */
+/** The socket methods that Node's client calls on a kept connection. An in-process connection needs none of them. */
 const likeSocket = { ref: doNothing, unref: doNothing, setKeepAlive: doNothing, setTimeout: doNothing };
 
 class InnerAgent extends PlainAgent {
@@ -184,19 +184,19 @@ class InnerAgent extends PlainAgent {
 }
 
 /**
- * Node's own reads the keys again for each connection, and leaves Nagle's algorithm on: the end of a body would wait until its
- * beginning is acknowledged.
+ * Node's default agent parses the keys again for each connection, and leaves Nagle's algorithm on, so the end of a body would
+ * wait until its beginning is acknowledged. This agent avoids both.
  */
 export class PromptAgent extends Agent {
   #context: SecureContext | undefined;
 
   override createConnection(options: RequestOptions): Duplex {
     const prepared = { ...options, secureContext: (this.#context ??= createSecureContext(options)) };
-    return (super.createConnection(prepared) as TLSSocket).setNoDelay(); // what an agent for HTTPS makes
+    return (super.createConnection(prepared) as TLSSocket).setNoDelay(); // an HTTPS agent returns a TLSSocket
   }
 }
 
-/** Recognises the server in another way than by its CA, before a request is sent. */
+/** Verifies the server with `isServer` instead of a CA, before a request is sent. */
 class PinningAgent extends Agent {
   readonly #isServer: (certificate: X509Certificate) => boolean;
   #context: SecureContext | undefined;
@@ -209,11 +209,11 @@ class PinningAgent extends Agent {
     this.#isServer = isServer;
   }
 
-  /** The request gets it before the handshake: without a connection it could not be aborted. */
+  /** Returns the socket before the handshake, because a request without a connection could not be aborted. */
   override createConnection(options: ConnectionOptions): Duplex {
     this.#context ??= createSecureContext(options);
     const stream = connectTls({ ...options, secureContext: this.#context }).setNoDelay();
-    // In the turn in which Node checks a CA. What was written leaves after it, so nothing may be awaited here.
+    // Runs in the same tick in which Node checks a CA. Buffered writes are sent right after it, so nothing may be awaited here.
     return stream.once('secureConnect', () => {
       const certificate = readPeerCertificate(stream);
       if (certificate === undefined || !this.#isServer(certificate))
@@ -223,7 +223,7 @@ class PinningAgent extends Agent {
 }
 
 export function requestHeaders({ token, extraHeaders }: ApiEndpoint): Record<string, string> {
-  // The server calls whoever does not say more about himself by this name.
+  // The server uses this name for a client that does not identify itself further.
   return {
     'user-agent': 'muster',
     ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),

@@ -9,15 +9,15 @@ export interface BackoffRange {
 export type Random = () => number;
 
 /**
- * Doubles with each failure up to the limit; the upper half is random, so that what failed together does not
- * come back together.
+ * Doubles with each failure, up to the limit. The upper half is random jitter, so that callers that failed together do not
+ * retry together.
  */
 export function backoffMs({ initialMs, maxMs }: BackoffRange, failures: number, random: Random): number {
   const ceilingMs = Math.min(maxMs, initialMs * 2 ** Math.min(failures - 1, 30));
   return Math.ceil(ceilingMs / 2 + (random() * ceilingMs) / 2);
 }
 
-/** Sleeps, and tells whether to go on: false when the signal ended the wait. */
+/** Sleeps. Returns false if the signal aborted the wait, and true otherwise. */
 export async function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<boolean> {
   if (signal.aborted) return false;
   try {

@@ -85,8 +85,8 @@ function isSameList(before: unknown, after: unknown): boolean {
 }
 
 /**
- * Whether two versions of an object want the same. Their resourceVersion does not tell: the cluster itself writes
- * status and finalizers between a look and a write.
+ * Whether two versions of an object have the same desired state. The resourceVersion cannot show that, because the cluster
+ * itself writes status and finalizers between a read and a write.
  */
 export function isSameRequest(before: KubernetesObject, after: KubernetesObject): boolean {
   return isDeepStrictEqual(requestOf(before), requestOf(after));

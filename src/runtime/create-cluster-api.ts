@@ -26,8 +26,8 @@ export interface ClusterApiConnection extends ClusterApi, Disposable {
 const defaultDeadlineMs = 15_000;
 
 /**
- * Not through client-node: its typed path drops metadata that it does not know and turns times into `Date`s that
- * are written back in another form, and it costs every member that loads it 60 MB.
+ * Does not use client-node: its typed path drops unknown metadata and turns times into `Date`s that are written back in
+ * another format, and loading it costs every member 60 MB.
  */
 export function createClusterApi(options: ClusterApiOptions): ClusterApiConnection {
   const { deadlineMs = defaultDeadlineMs, mostAnswerBytes: mostBytes = Infinity, fieldValidation } = options;

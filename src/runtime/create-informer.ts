@@ -20,11 +20,11 @@ export interface InformerOptions {
 }
 
 const backoff = { initialMs: 250, maxMs: 15_000 };
-// A new cluster defines its kinds within seconds. With pauses that double, its first member would wait up to as long again.
+// A new cluster defines its kinds within seconds. Exponential backoff could double the time that its first member waits.
 const promptTriesForKind = 20;
-// A watch that lived this long was healthy: what ends it is not counted as one more failure in a row.
+// A watch that lasted this long was healthy, so its end resets the count of consecutive failures.
 const healthyWatchMs = 10_000;
-// Finds what a watch lost without anybody noticing.
+// A periodic relist picks up any change that a watch has silently missed.
 const relistMs = 10 * 60_000;
 
 export function createInformer<T extends KubernetesObject>(
@@ -44,7 +44,7 @@ class Reflector<T extends KubernetesObject> implements Informer<T> {
   readonly #firstList = Promise.withResolvers<undefined>();
   readonly synced: Promise<void> = this.#firstList.promise;
   #listed: readonly T[] | undefined;
-  /** Where the next watch starts; undefined asks for a new list. */
+  /** Where the next watch starts. Undefined forces a new list. */
   #resourceVersion: string | undefined;
   #failures = 0;
   #triesForKind = 0;
@@ -104,12 +104,12 @@ class Reflector<T extends KubernetesObject> implements Informer<T> {
   }
 
   #note(error: unknown): void {
-    // Without an answer the place in history still holds; after a refusal only a new list helps.
+    // If the server was only unavailable, the watch can resume at the same version. Other errors need a new list.
     if (!isApiError(error, 'ServiceUnavailable', 'TooManyRequests')) this.#resourceVersion = undefined;
     const fields = { reason: describeError(error), failures: this.#failures };
     const message = 'watching the API failed, retrying';
-    // History that is gone is normal after a long absence, as is a kind that a new cluster has not defined yet; and
-    // one line tells an outage.
+    // Expired history after a long absence is normal, as is a kind that a new cluster has not defined yet. An outage logs one
+    // warning.
     const isUsual = isApiError(error, 'Expired') || this.#isKindMissing(error);
     if (isUsual || this.#failures > 0) this.#logger.debug(fields, message);
     else this.#logger.warn(fields, message);
@@ -117,8 +117,8 @@ class Reflector<T extends KubernetesObject> implements Informer<T> {
 
   async #relist(signal: AbortSignal): Promise<string> {
     const { clusterApi, scope } = this.#options;
-    // The first list may be old, so that a member without quorum still knows what it knew; later ones may not
-    // go back behind what was seen.
+    // The first list may be stale, so that it works on a member without quorum. Later lists must not be older than what was
+    // seen.
     const version = this.#hasSynced ? {} : { resourceVersion: '0' };
     const { items, resourceVersion } = await clusterApi.list(
       this.#resource,
@@ -173,7 +173,7 @@ class Reflector<T extends KubernetesObject> implements Informer<T> {
     this.#report(before === undefined ? { key, after } : { key, before, after });
   }
 
-  /** Of metadata, most texts are the object's alone. */
+  /** Skips the metadata, where most strings are unique to the object. */
   #shareTexts({ metadata: _own, ...content }: T): void {
     this.#texts.share(content);
   }
@@ -195,19 +195,19 @@ function isSame(before: KubernetesObject, after: KubernetesObject): boolean {
   return resourceVersion === before.metadata.resourceVersion && before.metadata.uid === after.metadata.uid;
 }
 
-/** Texts that objects have in common, one copy of each: what comes from the API as JSON is new with each object. */
+/** Interns the strings that objects have in common. Parsing JSON from the API creates a new copy for each object. */
 interface SharedTexts {
-  /** Exchanges the texts in it for equal ones, in place. */
+  /** Replaces the value's strings with their interned copies, in place. */
   share(value: object): void;
 }
 
-// What is the same everywhere is hardly ever long, and what is long would be most of what this keeps.
+// Common strings are rarely long, and long ones would take most of the table's memory.
 const maxTexts = 4_096;
 const lengths = { least: 4, most: 256 };
 
 /**
- * Thousands of objects of one kind say the same things of themselves: types, reasons and messages of conditions, times,
- * digests. These are half of what a cache of them takes.
+ * Thousands of objects of one kind repeat the same strings: condition types, reasons and messages, times and digests. These
+ * make up half of a cache's memory.
  */
 function createSharedTexts(): SharedTexts {
   const texts = new Map<string, string>();

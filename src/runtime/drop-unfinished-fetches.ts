@@ -1,7 +1,10 @@
 import { snapshots } from '../api/generated/resources.ts';
 import type { ClusterApi } from './cluster-api.ts';
 
-/** For a promotion: what was on its way from the former leader can never take a disk's place now, and would keep that busy. */
+/**
+ * For a promotion: deletes the snapshots still being fetched from the former primary. They can never be applied, and would
+ * keep their disks busy.
+ */
 export async function dropUnfinishedFetches(
   clusterApi: Pick<ClusterApi, 'delete' | 'list'>,
   namespace: string,

@@ -6,7 +6,7 @@ import type { Informer } from './informer.ts';
 import { mergeKeys, relatedKeys, type KeyStream } from './key-stream.ts';
 import { bothSides, isOtherSpec } from './what-changed.ts';
 
-// The serial rises no faster than the clock, which a recreated zone begins with.
+// Keeps the serial from rising faster than the clock, from which a recreated zone takes its first serial.
 const quietMs = 1_000;
 
 /** The keys of the zones whose records may have changed with a port or with another zone. */

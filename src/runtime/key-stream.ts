@@ -20,7 +20,7 @@ import type { ChangeSource } from './follow-changes.ts';
 import type { Informer, InformerChange } from './informer.ts';
 import type { WorkQueue } from './work-queue.ts';
 
-/** A source of work-queue keys. Events end here: what follows sees only keys. */
+/** A source of work-queue keys. Changes are reduced to keys here, so consumers never see events. */
 export class KeyStream {
   readonly keys: Observable<string>;
 
@@ -34,7 +34,7 @@ export class KeyStream {
     return [new KeyStream(passed), new KeyStream(others)];
   }
 
-  /** The keys of each window come at its end, each once. */
+  /** Emits the keys of each window at its end, without duplicates. */
   inWindows(quietMs: number, clock: Clock): KeyStream {
     return new KeyStream(inWindows(this.keys, quietMs, clock));
   }
@@ -47,7 +47,7 @@ export class KeyStream {
   }
 }
 
-/** The keys of the informer's own objects: all that it holds at the start, then each that changes, if that matters. */
+/** The keys of the informer's own objects: all of them at the start, and then each whose change `matters`. */
 export function ownKeys<T extends KubernetesObject>(
   informer: Informer<T>,
   matters: (change: InformerChange<T>) => boolean = () => true,
@@ -64,8 +64,8 @@ export function ownKeys<T extends KubernetesObject>(
 }
 
 /**
- * The keys that a change of another kind concerns. `quietMs` merges a burst: the keys of one window come at
- * its end, each once, however many changes named it.
+ * The keys that a change of another kind concerns. `quietMs` merges a burst: the keys of one window are emitted at its end,
+ * without duplicates.
  */
 export function relatedKeys<T extends KubernetesObject>(
   informer: Informer<T>,
@@ -79,17 +79,14 @@ export function relatedKeys<T extends KubernetesObject>(
   );
   const keys = changes.pipe(
     map((change) => [...toKeys(change)]),
-    // Most changes concern nobody, and each list that goes on costs a subscription.
+    // Most changes yield no keys, and each list that is passed on costs a subscription.
     filter((found) => found.length > 0),
     mergeAll(),
   );
   return new KeyStream(window === undefined ? keys : inWindows(keys, window.quietMs, window.clock));
 }
 
-/**
- * Keys that are looked for once for each burst of changes, at its end: for what any such change may concern, among
- * thousands.
- */
+/** Calls `toKeys` once at the end of each burst of changes. For changes that may concern any of thousands of objects. */
 export function burstKeys<T extends KubernetesObject>(
   informer: Informer<T>,
   matters: (change: InformerChange<T>) => boolean,
@@ -100,7 +97,7 @@ export function burstKeys<T extends KubernetesObject>(
   return new KeyStream(marks.keys.pipe(mergeMap(() => from([...toKeys()]))));
 }
 
-/** The same keys again and again, for what nothing announces. */
+/** Emits the keys periodically, for state that changes without an event. */
 export function periodicKeys(
   toKeys: () => Iterable<string>,
   everyMs: number | (() => number),
@@ -116,7 +113,7 @@ export function periodicKeys(
   );
 }
 
-/** The keys that any word of a source without objects of its own concerns. */
+/** Emits the keys on every notification from a source that has no objects of its own. */
 export function notifiedKeys(source: ChangeSource, toKeys: () => Iterable<string>): KeyStream {
   return new KeyStream(
     new Observable<string>((observer) =>

@@ -38,7 +38,7 @@ export async function runWhileLeading(options: LeaderRunOptions, signal: AbortSi
     const unsubscribe = leadership.subscribe(() => {
       if (leadership.leadingTerm !== term) changed.abort(new Error(`term ${term} is over`));
     });
-    // A run that hangs may go on, because its writes carry a term that is over.
+    // A run that hangs can be abandoned, because its writes carry a term that is over.
     const ofTerm = AbortSignal.any([signal, changed.signal]);
     if (term !== undefined) {
       logger.info({ term }, 'this member is the leader: starting the controllers');

@@ -4,19 +4,19 @@ import { openApiConnection, type ApiEndpoint } from './api-connection.ts';
 import { createRequester } from './request.ts';
 
 /**
- * The other cluster of a ClusterLink, as the link's identity, for whatever takes an endpoint (`createClusterApi`,
- * `sendContent`, `openRemoteSource`). `own` is how the caller reaches the API of its own cluster: that holds the link's key,
- * tries the remote addresses in turn, and passes bodies, trailers and upgrades on as they come. So the caller needs the right
- * to `clusterlinks/proxy`, which controllers and host agents have, and no key.
+ * Returns an endpoint for the other cluster of a ClusterLink, authenticated as the link, for `createClusterApi`,
+ * `sendContent` or `openRemoteSource`. Requests go through `own`, the caller's own API server, which holds the link's key,
+ * tries the remote addresses in turn, and streams bodies, trailers and upgrades. So the caller needs no key, only the
+ * permission `clusterlinks/proxy`, which controllers and host agents have.
  *
- * A link that is gone, pending or unreachable answers `ServiceUnavailable`, never `NotFound`: that is always the other
- * cluster's word. Of the headers that are Muster's own, those that begin with `muster-` pass. What comes back is a stranger's.
+ * A link that is missing, pending or unreachable yields `ServiceUnavailable`; `NotFound` always comes from the other cluster.
+ * Of Muster's own headers, those that begin with `muster-` are passed on. Responses are untrusted.
  */
 export function linkEndpoint(own: ApiEndpoint, linkName: string): ApiEndpoint {
   return { ...own, server: own.server.replace(/\/$/, '') + linkProxyPath(linkName) };
 }
 
-/** One small GET in the other cluster, which holds nobody up for long. */
+/** Sends one GET to the other cluster, with a short deadline and a small size limit. */
 export async function askLinked(
   own: ApiEndpoint,
   link: string,

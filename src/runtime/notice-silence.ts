@@ -5,8 +5,8 @@ const askMs = 15_000;
 const mostUnanswered = 4;
 
 /**
- * The kernel of a member that stands still keeps its connections open for ever. Questions are counted, not seconds: it
- * may be this process that has stood still, after Ctrl-Z.
+ * Detects a hung member, whose kernel would keep the connection open forever. Counts unanswered pings rather than seconds,
+ * because this process may have been suspended itself, as by Ctrl-Z.
  */
 export function noticeSilence(socket: WebSocket, clock: Clock, giveUp: (why: Error) => void): void {
   let unanswered = 0;

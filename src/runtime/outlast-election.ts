@@ -4,7 +4,7 @@ import { isApiError } from '../api/api-error.ts';
 const patienceMs = 60_000;
 const pauseMs = 300;
 
-/** For a step of a long command, which must bear being repeated: the leader may change meanwhile, often because of that command. */
+/** Retries an idempotent step of a long command during a leader change, which that command itself often causes. */
 export async function outlastElection<T>(step: () => Promise<T>): Promise<T> {
   const endMs = performance.now() + patienceMs;
   for (;;) {

@@ -2,7 +2,7 @@ import type { UpgradeWorld } from '../api/cluster/upgrade.ts';
 import { cephClusters, members, storagePools } from '../api/generated/resources.ts';
 import type { ClusterReader } from './cluster-api.ts';
 
-/** From the API and not from a cache: a host is switched off on the strength of it. */
+/** Reads from the API rather than a cache, because the result decides whether a host is taken down. */
 export async function readUpgradeWorld(
   clusterApi: ClusterReader,
   signal: AbortSignal,

@@ -33,7 +33,7 @@ export interface EventRecorderOptions {
   readonly logger: Logger;
 }
 
-// Per object: a burst of news, then one in a while, so that a loop cannot fill the store.
+// A token bucket per object: a burst of Events, and then one per interval, so that a loop cannot fill the store.
 const burst = 25;
 const refillMs = 60_000;
 const pendingMax = 1_000;
@@ -45,7 +45,7 @@ interface Pending {
   times: number;
 }
 
-/** The same event about the same object is one Event object with a count, also across members and restarts. */
+/** Repeats of an event about the same object become one Event object with a count, even across members and restarts. */
 export function createEventRecorder(options: EventRecorderOptions): EventRecorder {
   const { clusterApi, clock, delayMs, logger, random } = options;
   const pending = new Map<string, Pending>();
@@ -58,7 +58,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
     try {
       await upsert(clusterApi, entry, signal);
     } catch (error) {
-      // Its namespace is being deleted, or the object is: nobody is left to tell.
+      // These errors mean that the namespace or the object is being deleted, so the Event is dropped.
       if (!isApiError(error, 'NotFound', 'Forbidden', 'Invalid')) {
         if (!pending.has(key)) pending.set(key, entry);
         throw error;
@@ -103,7 +103,7 @@ async function upsert(
   { event, name, times }: Pending,
   signal: AbortSignal,
 ): Promise<void> {
-  // Nearly every event is new: looking first would double the requests.
+  // Create first: nearly every Event is new, so reading first would double the requests.
   try {
     await clusterApi.create(events, { ...event, count: times }, signal);
     return;
@@ -111,7 +111,7 @@ async function upsert(
     if (!isApiError(error, 'AlreadyExists')) throw error;
   }
   const stored = await clusterApi.get(events, name, signal);
-  // It expired in this moment: the queue tries again.
+  // The Event has just expired. The queue retries.
   if (stored === undefined) throw apiError('Conflict', `the Event ${name.name} has just been deleted`);
   const { resourceVersion } = stored.metadata;
   const { lastTimestamp } = event;
@@ -134,7 +134,7 @@ function buildEvent(
   return {
     apiVersion: 'v1',
     kind: 'Event',
-    // An object's name may be as long as an Event's, which carries the digest besides.
+    // Truncated, because an object's name may be as long as an Event's, which also has to hold the digest.
     metadata: { name: `${name.slice(0, 200)}.${digest}`, namespace: namespace ?? 'default' },
     involvedObject: { apiVersion: about.apiVersion, kind: about.kind, name, namespace, uid, resourceVersion },
     type,
@@ -158,12 +158,12 @@ function createEventLimit(clock: Clock): (event: Event) => boolean {
   const buckets = new Map<string, Bucket>();
   let lookAtSize = pendingMax;
 
-  /** Full buckets say nothing that a new one would not. */
+  /** A full bucket is equivalent to a new one. */
   function forgetFull(nowMs: number): void {
     for (const [key, { tokens, filledMs }] of buckets) {
       if (tokens + (nowMs - filledMs) / refillMs >= burst) buckets.delete(key);
     }
-    // Thousands that are in use are not looked through again for each that comes.
+    // Doubling the threshold avoids rescanning thousands of active buckets for each new one.
     lookAtSize = Math.max(pendingMax, 2 * buckets.size);
   }
 

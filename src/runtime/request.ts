@@ -29,7 +29,7 @@ export interface RequesterOptions {
   readonly onWarning?: ((text: string) => void) | undefined;
 }
 
-/** Sends one request and answers the parsed body; rejects with an `ApiError`, or with the signal's reason. */
+/** Sends one request and returns the parsed body. Rejects with an `ApiError`, or with the signal's reason. */
 export type Requester = <T>(apiRequest: ApiRequest, signal: AbortSignal) => Promise<T>;
 
 export function createRequester(options: RequesterOptions): Requester {
@@ -48,7 +48,7 @@ export function createRequester(options: RequesterOptions): Requester {
   };
 }
 
-/** One request over a connection of its own, for what a `ClusterApi` has no word for. */
+/** Sends one request over its own connection, for calls that `ClusterApi` does not offer. */
 export async function requestOnce<T>(
   endpoint: ApiEndpoint,
   apiRequest: ApiRequest,
@@ -110,7 +110,7 @@ function parseWarnings(header: string | readonly string[] = ''): readonly string
   return quoted.map(([, text = '']) => text.replaceAll(/\\(.)/g, '$1')).toArray();
 }
 
-// About what real objects have. Three bytes, "{},", become a hundred in memory.
+// About the average of real objects. Limits memory use, because the three bytes "{}," become a hundred in memory.
 const bytesPerValue = 16;
 
 function checkValues(json: string, most: number): void {
@@ -119,7 +119,7 @@ function checkValues(json: string, most: number): void {
     if (count >= most) throw new Error(`the response has more than ${most} values`);
 }
 
-/** An answer that is longer is an error: its sender may be another party. */
+/** Fails for a response longer than `mostBytes`, because the server may be untrusted. */
 export async function readText(answer: AsyncIterable<Buffer>, mostBytes: number): Promise<string> {
   const chunks: Buffer[] = [];
   let bytes = 0;

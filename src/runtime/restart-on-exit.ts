@@ -18,7 +18,7 @@ export async function restartOnExit(
   for (let failures = 1; !isAborted(signal); failures += 1) {
     const startedMs = clock.monotonicMs();
     try {
-      // One that hangs must not keep the member from handing its leadership over.
+      // A part that hangs must not keep the member from handing over its leadership.
       await stopInTime(run(signal), { part, clock, logger }, signal);
     } catch (error) {
       if (isAborted(signal)) return;

@@ -44,9 +44,9 @@ export async function runRemote(
     perMessageDeflate: false,
   });
   const ended = follow(socket, streams, doing);
-  ended.catch(() => undefined); // who has no use for the end is not made to wait for it
+  ended.catch(() => undefined); // callers need not await the end
   await new Promise<void>((resolve, reject) => {
-    // Not ws's handshakeTimeout: on a kept connection that comes after the few seconds for which it may be idle.
+    // Not ws's handshakeTimeout, which on a reused connection fires after the few seconds for which that may be idle.
     const cancel = systemClock.after(handshakeMs, () => {
       reject(unreachable(doing, new Error(`no answer within ${handshakeMs / 1_000} s`)));
       socket.terminate();
@@ -81,7 +81,7 @@ function follow(socket: WebSocket, { stdout, stderr }: RemoteStreams, doing: str
     stream.once('drain', () => socket.resume());
   };
   socket.on('message', (data) => {
-    const message = data as Buffer; // as long as the type of binary messages is not changed
+    const message = data as Buffer; // holds while binaryType is the default
     const content = message.subarray(1);
     if (message[0] === channels.stdout) take(stdout, content);
     else if (message[0] === channels.stderr) take(stderr, content);
@@ -121,7 +121,7 @@ function readOutcome(content: Buffer): { readonly error: Error } | { readonly ex
 
 function feed(socket: WebSocket, stdin: Readable): void {
   stdin.on('data', (chunk: Buffer) => {
-    // The next piece is read when this one has left.
+    // Backpressure: the next chunk is read once this one has been sent.
     stdin.pause();
     socket.send(Buffer.concat([Buffer.of(channels.stdin), chunk]), () => stdin.resume());
   });

@@ -13,8 +13,8 @@ export interface ContentExchange {
 }
 
 /**
- * One request whose body or answer may have any size. Resolves when the answer begins, which the caller reads at its own
- * pace; rejects with the API's refusal.
+ * Sends one request whose body or response may have any size. Resolves when the response starts, which the caller reads at
+ * its own pace. Rejects with the API's error.
  */
 export async function sendContent(
   endpoint: ApiEndpoint,
@@ -24,7 +24,7 @@ export async function sendContent(
   const connection = openApiConnection(endpoint);
   const doing = `${method} ${endpoint.server}${path.replace(/\?.*/, '')}`;
   if (endpoint.credentialSource !== undefined) {
-    // An error of the body meanwhile is thrown below.
+    // If the body fails during the authentication, its error is thrown below.
     body?.on('error', () => undefined);
     await connection.authenticate(signal);
     if (body?.errored) throw body.errored;
@@ -32,11 +32,11 @@ export async function sendContent(
   const asked = connection.begin({ method, path, headers: {} }, signal);
   const answered = once(asked, 'response') as Promise<[IncomingMessage]>;
   if (body === undefined) asked.end();
-  // Not a pipeline: a refusal comes before the end of the body, and has to be read.
+  // Not `pipeline`, because a refusal arrives before the end of the body and has to be read.
   else body.once('error', (error) => asked.destroy(error)).pipe(asked);
   try {
     const [response] = await answered;
-    asked.on('error', () => undefined); // whoever reads the answer hears of it there
+    asked.on('error', () => undefined); // the response's reader gets the error
     response.once('close', () => connection.close());
     if (response.statusCode === 200) return response;
     throw refusalFrom(response.statusCode ?? 0, await text(response), doing);

@@ -3,7 +3,7 @@ import type { Logger } from '../base/logger.ts';
 
 const stopMs = 5_000;
 
-/** Ends with the work, or some seconds after the abort: what does not stop is left behind, and holds up nobody. */
+/** Resolves when the work ends, or a few seconds after the abort. Work that does not stop by then is abandoned. */
 export async function stopInTime(
   work: Promise<void>,
   { part, clock, logger }: { readonly part: string; readonly clock: Clock; readonly logger: Logger },

@@ -1,7 +1,7 @@
 import { ApiError, apiError, reasonsByCode, type Status } from '../api/api-error.ts';
 import { parseJson } from '../base/json-object.ts';
 
-/** Turns the answer of a refused request into the error that the server meant. */
+/** Converts the response to a refused request into an `ApiError`. */
 export function refusalFrom(code: number, body: string, doing: string): ApiError {
   // Any other body comes from a proxy or another server, and is of no use to users.
   const status = parseJson(body);
@@ -10,7 +10,7 @@ export function refusalFrom(code: number, body: string, doing: string): ApiError
   return new ApiError({ ...error.status, code });
 }
 
-/** Not reached, or lost on the way: nothing is known but that the API did not answer. */
+/** Returns the error for a request that got no response. Whether it reached the server is unknown. */
 export function unreachable(doing: string, cause: unknown): ApiError {
   return new ApiError(apiError('ServiceUnavailable', doing).status, { cause });
 }

@@ -19,8 +19,8 @@ const defaultPatienceMs = 120_000;
 const retryMs = 300;
 
 /**
- * Follows an object from the version that the caller has. Returns undefined once it is deleted. Gives up when `check` has
- * said the same for `patience` milliseconds.
+ * Watches an object from the version that the caller has. Returns undefined once it is deleted. Throws when `check` has
+ * returned the same text for `patience` milliseconds.
  */
 export async function waitFor<T extends KubernetesObject>(
   waiter: Waiter,
@@ -46,7 +46,7 @@ export async function waitFor<T extends KubernetesObject>(
   return undefined;
 }
 
-/** The same, for an object that must not be deleted meanwhile. */
+/** Like `waitFor`, but throws if the object is deleted meanwhile. */
 export async function waitUntil<T extends KubernetesObject>(
   ...order: Parameters<typeof waitFor<T>>
 ): Promise<T> {

@@ -19,7 +19,7 @@ export interface WatchRequest {
 }
 
 const answerLimitMs = 15_000;
-// The server sends a bookmark after 24 s: a connection this silent is dead, though nobody said so.
+// The server sends a bookmark after 24 s, so a connection that is silent for longer is dead, even without an error.
 const silenceLimitMs = 30_000;
 
 /**
@@ -62,12 +62,15 @@ async function open(
 }
 
 interface Progress {
-  /** Whether the reader waits for the next chunk; while it is busy, silence says nothing. */
+  /**
+   * Whether the reader is waiting for the next chunk. While it is busy, receiving nothing does not indicate a dead
+   * connection.
+   */
   isReading: boolean;
   hasHeard: boolean;
 }
 
-/** Looks once in a while whether anything came, which costs less than a timer that every chunk moves. */
+/** Checks periodically whether any data arrived, which is cheaper than resetting a timer for every chunk. */
 function endWhenSilent(response: IncomingMessage, progress: Progress, clock: Clock): () => void {
   const look = (): void => {
     if (progress.isReading && !progress.hasHeard)
@@ -94,7 +97,7 @@ async function* linesOf(
 }
 
 function parseEvent<T extends KubernetesObject>(line: string, doing: string): WatchEvent<T> {
-  const { type, object } = JSON.parse(line) as { readonly type: string; readonly object: T }; // the API's own form
+  const { type, object } = JSON.parse(line) as { readonly type: string; readonly object: T }; // the format of the watch protocol
   if (type === 'ERROR') throw errorEvent(object, doing);
   if (type === 'BOOKMARK') return { type, resourceVersion: object.metadata.resourceVersion ?? '' };
   return { type: type as 'ADDED' | 'DELETED' | 'MODIFIED', object }; // the remaining types of the protocol

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Condition, KubernetesObject } from '../api/meta.ts';
 import type { InformerChange } from './informer.ts';
 
-/** Another object, or other wishes for it: what is reported of it does not count. */
+/** Whether the object was created, deleted or replaced, or its spec changed. Status changes do not count. */
 export function isOtherSpec({ before, after }: InformerChange<KubernetesObject>): boolean {
   if (before === undefined || after === undefined) return true;
   return (
@@ -11,8 +11,8 @@ export function isOtherSpec({ before, after }: InformerChange<KubernetesObject>)
 }
 
 /**
- * Who uses an object is written on it, for people to read. Were that news to its users, each new one would have all the
- * others looked at again.
+ * Whether a change matters to the object's users. Ignores the `InUse` condition, which is informational: otherwise each new
+ * user would requeue all the others.
  */
 export function isNewsToUsers(change: InformerChange<Reported>): boolean {
   return isOtherSpec(change) || !isDeepStrictEqual(reportOf(change.before), reportOf(change.after));

@@ -68,7 +68,7 @@ class KeyQueue implements WorkQueue {
   /** A Set keeps insertion order: it is the FIFO and its own index. */
   readonly #waiting = new Set<string>();
   readonly #running = new Set<string>();
-  /** Added while running; go back to `#waiting` when their handler returns. */
+  /** Keys that were added while running. They go back to `#waiting` when their handler returns. */
   readonly #again = new Set<string>();
   readonly #timers = new Map<string, Timer>();
   readonly #failures = new Map<string, number>();
@@ -158,7 +158,7 @@ class KeyQueue implements WorkQueue {
       this.#failures.delete(key);
       if (result?.recheckMs !== undefined) this.addAfter(key, inStepIfLong(clock, result.recheckMs));
     } catch (error) {
-      // What a handler throws after the stop is the stop itself.
+      // An error after the stop is caused by the stop itself, and is not retried.
       if (!isAborted(signal)) this.#retry(key, error);
     }
     this.#running.delete(key);
