@@ -1,6 +1,6 @@
 import { systemCodeOf } from './system-code-of.ts';
 
-/** One line for people: the message and its causes, without stacks. */
+/** Returns one line for users, with the error's message and its causes but no stack. */
 export function describeError(error: unknown): string {
   return describe(error, 0);
 }
@@ -20,7 +20,7 @@ function describe(error: unknown, depth: number): string {
   return parts.size === 0 ? (systemCodeOf(error) ?? error.name) : [...parts].join(': ');
 }
 
-/** For what is a mistake of ours: where it happened says more than its message. */
+/** Returns the stack, for programming errors, where the location is more useful than the message. */
 export function describeStack(error: unknown): string {
   return error instanceof Error && error.stack !== undefined ? error.stack : describeError(error);
 }

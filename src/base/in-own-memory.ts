@@ -1,6 +1,6 @@
 /**
- * The bytes in memory of their own, copied where they are not. A small Buffer is a view of a block of 64 KiB that Node
- * shares out: what is kept for a while would keep all of it alive, and everything else that happens to lie there.
+ * Returns the bytes in their own allocation, copying them if necessary. A small Buffer is a view of Node's shared 64 KiB
+ * pool, so keeping it would keep the whole block alive.
  */
 export function inOwnMemory(bytes: Uint8Array): Buffer {
   const { buffer, byteLength } = bytes;

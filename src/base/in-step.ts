@@ -4,8 +4,8 @@ const minuteMs = 60_000;
 const unhurriedMs = 10_000;
 
 /**
- * About `ms`, so that it is over at a full second of this process, or another step; from a minute on at every tenth. To wake a
- * process that rests costs more than the little that most timers do then: those that need not be exact go off together.
+ * Returns about `ms`, rounded so that the timer fires on a multiple of `stepMs` of the monotonic clock: 1 s, or 10 s for a
+ * minute and more. Waking an idle process costs more than the work of most timers, so inexact timers should fire together.
  */
 export function inStep(
   clock: Pick<Clock, 'monotonicMs'>,
@@ -18,7 +18,7 @@ export function inStep(
   return Math.ceil(steps * stepMs - nowMs);
 }
 
-/** The same for long waits, where the wait may also be a short one that somebody meant as it is. */
+/** Like `inStep`, but leaves a short wait unchanged, because its caller may need it to be exact. */
 export function inStepIfLong(clock: Pick<Clock, 'monotonicMs'>, ms: number): number {
   return ms < unhurriedMs ? ms : inStep(clock, ms);
 }

@@ -19,12 +19,12 @@ export function ownProperty(object: JsonObject, key: string): unknown {
   return Object.hasOwn(object, key) ? object[key] : undefined;
 }
 
-/** Without the members that are undefined: for objects that are put together of what is known. */
+/** Returns the object without its undefined properties. */
 export function knownOf(object: JsonObject): JsonObject {
   return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined));
 }
 
-/** What keys and indexes lead to; undefined where they lead nowhere. */
+/** Returns the value at a path of keys and indexes, or undefined if there is none. */
 export function valueAt(root: unknown, place: readonly string[]): unknown {
   let value = root;
   for (const key of place) {
@@ -35,7 +35,7 @@ export function valueAt(root: unknown, place: readonly string[]): unknown {
   return value;
 }
 
-// Clients may send anything, and stored objects may lack what they need not have: what is not there is empty.
+// Returns an empty object for any other value, because clients may send anything and stored objects may lack optional fields.
 
 export function asObject(value: unknown): JsonObject {
   return isJsonObject(value) ? value : {};

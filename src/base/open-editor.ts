@@ -6,7 +6,7 @@ import path from 'node:path';
 
 const usualEditors = 'editor || vi || emacs || nano';
 
-/** Lets the person edit the text in $VISUAL, $EDITOR, or what the host has; answers what was saved. */
+/** Opens the text in $VISUAL, $EDITOR or an editor that the host has, and returns what the user saved. */
 export async function openEditor(
   text: string,
   { VISUAL, EDITOR }: Readonly<Record<string, string | undefined>>,
@@ -16,7 +16,7 @@ export async function openEditor(
   try {
     await writeFile(file, text, { mode: 0o600 });
     const chosen = VISUAL ?? EDITOR;
-    // The variables may hold arguments ("code --wait"), so that a shell has to take them apart.
+    // The variables may contain arguments ("code --wait"), so a shell has to split them.
     const script =
       chosen === undefined
         ? `for e in ${usualEditors.split(' || ').join(' ')}; do command -v $e >/dev/null && exec $e "$1"; done; exit 127`

@@ -1,4 +1,4 @@
-/** Something that the person at the terminal can put right. The message is one sentence and says how. */
+/** An error that the operator can fix. The message is one sentence that explains how. */
 export class OperatorError extends Error {
   override readonly name = 'OperatorError';
 }

@@ -1,4 +1,4 @@
-/** What the work brings, or the signal's reason as soon as that aborts. The work itself goes on. */
+/** Returns the work's result, or rejects with the signal's reason as soon as that aborts. The work is not cancelled. */
 export async function orAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   const { promise: aborted, reject } = Promise.withResolvers<never>();
   const abort = (): void => {

@@ -1,7 +1,7 @@
-// Controls, what reverses or hides text, line separators, and halves of characters.
+// Control characters, format characters that reverse or hide text, line separators, and lone surrogates.
 const unsafe = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
 
-/** Somebody else's text as one line that a terminal shows and does not obey. The escapes are those of JSON. */
+/** Returns untrusted text as one line that is safe to print to a terminal. Unsafe characters get JSON escapes. */
 export function plainLine(text: string): string {
   return text.replace(unsafe, (found) =>
     found
@@ -11,7 +11,7 @@ export function plainLine(text: string): string {
   );
 }
 
-/** The same for a message or a status, where the gist is enough: what is unsafe becomes a blank, and what is too much is cut. */
+/** Like `plainLine`, for a message or a status: unsafe characters become spaces, and long text is truncated. */
 export function briefLine(text: string, mostChars: number): string {
   const line = text
     .slice(0, 4 * mostChars)
@@ -21,7 +21,7 @@ export function briefLine(text: string, mostChars: number): string {
   return (line.length > mostChars ? `${line.slice(0, mostChars - 1)}…` : line).toWellFormed();
 }
 
-/** The same for text of several lines. */
+/** Like `plainLine`, but keeps line breaks. */
 export function plainLines(text: string): string {
   return text.split('\n').map(plainLine).join('\n');
 }

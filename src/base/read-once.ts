@@ -1,4 +1,4 @@
-/** Reads at the first call, and answers all others with that. A failure is not remembered: the next call tries again. */
+/** Reads on the first call, and returns that result to all later calls. A failure is not cached, so the next call retries. */
 export function readOnce<T>(read: () => Promise<T>): () => Promise<T> {
   const held: { answer?: Promise<T> } = {};
   return () =>

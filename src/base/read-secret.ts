@@ -4,11 +4,11 @@ const interrupt = '\u0003';
 const endOfInput = '\u0004';
 const erase = new Set(['\u007F', '\b']);
 
-/** Reads a secret from standard input: one that is typed is not shown, one that is piped ends with its last line. */
+/** Reads a secret from standard input. Typed input is not echoed, and piped input loses its final newline. */
 export async function readSecret(question: string): Promise<string> {
   const { stdin, stderr } = process;
   if (!stdin.isTTY) return (await text(stdin)).replace(/\r?\n$/, '');
-  // Before the question: whoever sees that may answer at once.
+  // Echo is turned off before the prompt, because input may follow the prompt immediately.
   stdin.setRawMode(true);
   stderr.write(`${question}: `);
   stdin.setEncoding('utf8');

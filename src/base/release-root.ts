@@ -13,7 +13,7 @@ export function findReleaseRoot(moduleUrl: string): string {
   return directory;
 }
 
-/** The release, from package.json: the one place where it is written. */
+/** Returns the version from package.json, the only place where it is stored. */
 export function readVersion(): string {
   const text = readFileSync(path.join(findReleaseRoot(import.meta.url), 'package.json'), 'utf8');
   return (JSON.parse(text) as { readonly version: string }).version; // our own file

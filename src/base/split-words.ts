@@ -1,4 +1,4 @@
-/** The words of a command line, with quotes and backslashes as a shell takes them and nothing expanded. Undefined: a quote is open. */
+/** Splits a command line with a shell's quoting rules, but expands nothing. Returns undefined for an unclosed quote. */
 export function splitWords(line: string): string[] | undefined {
   const pieces = /(\s+)|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\]+)|./gs;
   const words: string[] = [];

@@ -1,4 +1,4 @@
-/** The `ENOENT` of an error that Node's own functions threw. */
+/** Returns the `code` of an error from Node, such as `ENOENT`. */
 export function systemCodeOf(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error)) return undefined;
   return typeof error.code === 'string' ? error.code : undefined;

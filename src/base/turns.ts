@@ -1,6 +1,6 @@
 import { orAborted } from './or-aborted.ts';
 
-/** For each key one task at a time, in the order in which they came. */
+/** Runs one task at a time for each key, in order of arrival. */
 export class Turns {
   readonly #last = new Map<string, Promise<unknown>>();
 
@@ -8,7 +8,7 @@ export class Turns {
     return this.#last.has(key);
   }
 
-  /** The signal ends the wait. A task that has begun is waited for. */
+  /** The signal aborts only the wait. A task that has started is awaited. */
   async take<T>(key: string, signal: AbortSignal, task: () => Promise<T>): Promise<T> {
     const before = this.#last.get(key) ?? Promise.resolve();
     const turn = orAborted(before, signal).then(() => {
@@ -22,7 +22,7 @@ export class Turns {
     return turn;
   }
 
-  /** As `take`, for a wait that nothing ends. */
+  /** Like `take`, but the wait cannot be aborted. */
   run<T>(key: string, task: () => Promise<T>): Promise<T> {
     return this.take(key, new AbortController().signal, task);
   }

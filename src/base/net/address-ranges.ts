@@ -8,7 +8,7 @@ export interface AddressRange {
   readonly last: bigint;
 }
 
-/** Of an address or a subnet; undefined for any other text. */
+/** Parses an address or a subnet. Returns undefined for any other text. */
 export function parseRange(text: string): AddressRange | undefined {
   const [, address = '', prefix] = /^([\da-f:.]+)(?:\/(\d{1,3}))?$/i.exec(text) ?? [];
   if (isIP(address) === 0 || !ipaddr.isValid(address)) return undefined;
@@ -20,7 +20,7 @@ export function parseRange(text: string): AddressRange | undefined {
   return { bits, first, last: first + (1n << hostBits) - 1n };
 }
 
-/** The fewest subnets that have all of the first list and nothing of the second, in order. They are spelled again. */
+/** Returns the fewest subnets that cover the first list except the second, sorted and in canonical form. */
 export function mergeSubnets(texts: readonly string[], except: readonly string[] = []): readonly string[] {
   const holes = mergeRanges(except);
   return mergeRanges(texts)

@@ -1,6 +1,6 @@
 import { isIPv6, SocketAddress } from 'node:net';
 
-/** The one spelling that the host itself prints: IPv6 has many for the same address. */
+/** Returns the canonical form that the host itself prints. An IPv6 address has many spellings. */
 export function canonicalIp(address: string): string {
   return isIPv6(address) ? new SocketAddress({ address, family: 'ipv6' }).address : address;
 }

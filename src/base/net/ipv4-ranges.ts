@@ -8,7 +8,7 @@ export interface Ipv4Range {
   readonly last: number;
 }
 
-/** What may be lent: the ranges that are given, else the whole subnet without its first and last address. */
+/** Returns the ranges to allocate from: the DHCP ranges if any, else the subnet without its first and last address. */
 export function lendableRanges(ipv4: { readonly address: string; readonly dhcpRanges: readonly string[] }) {
   const usable = usableRange(ipv4.address);
   if (ipv4.dhcpRanges.length === 0) return [usable];
@@ -28,7 +28,7 @@ export function countRanges(ranges: readonly Ipv4Range[]): number {
   return ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0);
 }
 
-/** Each address once, from a place that follows from the seed: one that was given up is not at once another's. */
+/** Yields each address once, from a start that depends on the seed, so that a released address is not reused at once. */
 export function* walkRanges(ranges: readonly Ipv4Range[], seed: string): Generator<string, undefined> {
   const count = countRanges(ranges);
   const start = createHash('sha256').update(seed).digest().readUInt32BE();

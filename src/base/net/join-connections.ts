@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** The answer to a client, which has not begun. */
+/** The response to a client, which must not have started yet. */
 interface Upgradable {
   takeOver(): { readonly connection: Socket; readonly head: Buffer };
 }
@@ -12,7 +12,7 @@ interface Upgraded {
   readonly head: Buffer | undefined;
 }
 
-/** Tells the client that another server has switched protocols, and passes bytes between the two until either ends. */
+/** Relays another server's 101 response to the client, and then pipes bytes between the two until either side closes. */
 export async function joinConnections(
   response: Upgradable,
   { answer, socket, head }: Upgraded,
@@ -23,10 +23,10 @@ export async function joinConnections(
   );
   connection.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('\r\n')}\r\n\r\n`);
   connection.write(head ?? '');
-  socket.on('error', () => undefined); // the end, which follows, is all that matters
+  socket.on('error', () => undefined); // only the close that follows matters
   socket.write(sent);
   connection.pipe(socket).pipe(connection);
-  // Whichever side ends or breaks, the other one has nobody to talk to once it has what was sent.
+  // When either side closes or fails, the other is closed once its buffered data has been written.
   const closed = [connection, socket].map(
     (one) => new Promise<void>((resolve) => one.once('close', resolve)),
   );

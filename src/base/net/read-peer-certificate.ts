@@ -5,7 +5,10 @@ export interface Certified {
   getPeerCertificate(): { readonly raw?: Buffer } | null;
 }
 
-/** Node 24's own `getPeerX509Certificate` never frees the rest of the chain: 8 kB for each certificate that anybody sends along. */
+/**
+ * Node 24's `getPeerX509Certificate` never frees the rest of the chain, and so leaks 8 kB for each certificate that a peer
+ * adds.
+ */
 export function readPeerCertificate(connection: Certified | undefined): X509Certificate | undefined {
   const raw = connection?.getPeerCertificate()?.raw;
   return raw === undefined ? undefined : new X509Certificate(raw);

@@ -2,8 +2,8 @@ import type { LookupAddress } from 'node:dns';
 import { Resolver } from 'node:dns/promises';
 
 /**
- * The addresses of a name that a tenant or another cluster has chosen; rejects where it has none. Asked by itself and not through the C library,
- * whose few threads a slow name server could hold up for everybody.
+ * Resolves a name that a tenant or another cluster has chosen, and rejects if it has no address. Queries DNS directly: the C
+ * library's resolver runs on a few shared threads, which a slow name server could block for the whole process.
  */
 export async function resolveName(host: string, signal?: AbortSignal): Promise<readonly LookupAddress[]> {
   signal?.throwIfAborted();

@@ -1,6 +1,6 @@
 import ipaddr from 'ipaddr.js';
 
-/** Under which DNS has the name of an address. */
+/** Returns the name of an address's PTR record. */
 export function reverseNameOf(address: string): string {
   const bytes = ipaddr.parse(address).toByteArray().toReversed();
   if (bytes.length === 4) return `${bytes.join('.')}.in-addr.arpa`;

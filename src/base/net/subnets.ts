@@ -1,7 +1,7 @@
 import ipaddr from 'ipaddr.js';
 import { canonicalIp } from './canonical-ip.ts';
 
-/** Each is a subnet or a single address. What is neither contains nothing, and lies in nothing. */
+/** Each argument is a subnet or a single address. Returns false if either is invalid. */
 export function containsSubnet(outer: string, inner: string): boolean {
   const [wide, narrow] = [outer, inner].map(parse);
   if (wide === undefined || narrow === undefined) return false;
@@ -12,13 +12,13 @@ export function overlaps(one: string, other: string): boolean {
   return containsSubnet(one, other) || containsSubnet(other, one);
 }
 
-/** Without the bits of a host, which the kernel refuses in a route. */
+/** Clears the host bits, which the kernel rejects in a route. */
 export function canonicalSubnet(subnet: string): string {
   const family = subnet.includes(':') ? ipaddr.IPv6 : ipaddr.IPv4;
   return `${family.networkAddressFromCIDR(subnet).toString()}/${ipaddr.parseCIDR(subnet)[1]}`;
 }
 
-/** `10.5.0.1` of `10.5.0.1/24`. */
+/** Returns `10.5.0.1` for `10.5.0.1/24`. */
 export function hostOfCidr(cidr: string): string {
   return canonicalIp(cidr.replace(/\/\d+$/, ''));
 }

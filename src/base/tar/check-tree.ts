@@ -1,12 +1,12 @@
 import { showName, type Entry } from './entry.ts';
 
-/** Of all names of one tree, which are held in memory. */
+/** The limit for all names of one tree, which are held in memory. */
 const mostNameBytes = 1024 ** 3;
 const bytesBesideName = 100;
 
 /**
- * Answers a function that fails for an entry which no tree of files could have had. A member unpacks without rights and
- * would come to no harm, but what it made of such an archive would be anybody's guess.
+ * Returns a function that throws for an entry that no real file tree could contain. A member unpacks without privileges and
+ * would not be harmed, but the result of unpacking such an archive would be unpredictable.
  */
 export function createTreeCheck(): (entry: Pick<Entry, 'name' | 'target' | 'type'>) => void {
   const isDirectory = new Map([['', true]]);
@@ -14,7 +14,7 @@ export function createTreeCheck(): (entry: Pick<Entry, 'name' | 'target' | 'type
   const remember = (name: string, value: boolean): void => {
     heldBytes += name.length + bytesBesideName;
     if (heldBytes > mostNameBytes) throw new Error(`it has more than ${isDirectory.size} files in one tree`);
-    // A part of a string would keep all of that alive.
+    // Copied, because a substring would keep its whole parent string alive.
     isDirectory.set(Buffer.from(name, 'latin1').toString('latin1'), value);
   };
   return ({ name, target, type }) => {

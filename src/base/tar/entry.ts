@@ -35,13 +35,13 @@ export interface Piece {
   readonly bytes: Buffer;
 }
 
-/** For what is a file in the archive that we make, and was none in the one that we read. */
+/** Builds the entry for a file that we add to an archive, and that was not an entry of the source archive. */
 export function describeFile(name: string, sizeBytes: number, content: Entry['content']): Entry {
   const owner = { mode: 0o600, uid: 0, gid: 0, mtime: '0', records: new Map<string, string>() };
   return { name, type: 'file', target: '', isWhiteout: false, ...owner, sizeBytes, content };
 }
 
-/** A name for a terminal, which must not obey it. */
+/** Returns the name without control characters, so that it is safe to print to a terminal. */
 export function showName(name: string): string {
   return showText(Buffer.from(name.slice(0, 200), 'latin1').toString());
 }
@@ -50,7 +50,7 @@ export function showText(text: string): string {
   return text.replaceAll(/\p{C}/gu, '?');
 }
 
-/** Of a file that says something about the rest. */
+/** Reads a small metadata file as text. */
 export async function readText({ name, sizeBytes, content }: Entry, mostBytes: number): Promise<string> {
   if (sizeBytes > mostBytes) throw new Error(`${showName(name)} has more than ${mostBytes} bytes`);
   const whole = Buffer.alloc(sizeBytes);

@@ -4,7 +4,7 @@ import type { Entry } from './entry.ts';
 const pageBytes = 4_096;
 const mostExtents = 2 ** 20;
 
-/** The bytes of a file without its runs of zeros, which LXD writes out. `extents` is told where they belong. */
+/** Yields a file's bytes without its runs of zeros, which LXD stores in full. Appends their positions to `extents`. */
 export async function* withoutHoles(
   { content, sizeBytes }: Pick<Entry, 'content' | 'sizeBytes'>,
   extents: { readonly at: number; lengthBytes: number }[],
@@ -18,7 +18,7 @@ export async function* withoutHoles(
     end += bytes.length;
     yield bytes;
   }
-  // Parts begin and end with a page: tar reads each of them in whole blocks.
+  // Extents are aligned to pages, because tar reads each of them in whole blocks.
   const endOfPage = (): number => Math.min(sizeBytes, Math.ceil(end / pageBytes) * pageBytes);
   for await (const piece of content) {
     for (const { at, bytes } of findRuns(piece.at, piece.bytes)) {
@@ -35,7 +35,7 @@ export async function* withoutHoles(
   yield* extend(Buffer.alloc(endOfPage() - end));
 }
 
-/** What is left of the bytes without the pages that are zero. */
+/** Yields the runs of bytes that remain without the pages that are all zero. */
 function* findRuns(at: number, bytes: Buffer): Generator<{ at: number; bytes: Buffer }> {
   if (isZero(bytes)) return;
   let from = 0;

@@ -3,7 +3,7 @@ import { formatTarHeader, tarPadding } from './header.ts';
 import { formatPax } from './pax.ts';
 import type { Extent } from './read-extents.ts';
 
-/** All that goes before the bytes of these extents, in pax; a file with holes as GNU tar has it there. */
+/** Returns the pax headers that precede the bytes of these extents. A sparse file uses GNU tar's sparse format 1.0. */
 export function formatHeaders(entry: Entry, extents: readonly Extent[]): Buffer {
   const dataBytes = extents.reduce((sum, { lengthBytes }) => sum + lengthBytes, 0);
   const isSparse = dataBytes < entry.sizeBytes;
@@ -34,7 +34,7 @@ export function formatHeaders(entry: Entry, extents: readonly Extent[]): Buffer 
   return Buffer.concat([formatPax(records), header, map]);
 }
 
-/** An empty part at the end gives the file its length. */
+/** An empty extent at the end gives the file its length. */
 function formatMap({ sizeBytes }: Entry, extents: readonly Extent[]): Buffer {
   const lines = extents.map(({ at, lengthBytes }) => `${at}\n${lengthBytes}\n`);
   const text = `${extents.length + 1}\n${lines.join('')}${sizeBytes}\n0\n`;

@@ -102,7 +102,7 @@ export function readNumber(header: Buffer, at: number, length: number): number {
   return Number.parseInt(digits || '0', 8);
 }
 
-/** The bytes are at fault, and not the stream that brings them. */
+/** The archive's content is invalid, as opposed to a failure of the stream that delivers it. */
 export class MalformedArchive extends Error {}
 
 export function damaged(why: string): Error {

@@ -22,7 +22,7 @@ const types = new Map<string, Entry['type']>([
   ...['\0', '7', 'S'].map((letter) => [letter, 'file'] as const),
 ]);
 
-/** Reads ustar, pax and the format of GNU tar, to the last byte: that is where a decompressor says whether all was right. */
+/** Reads ustar, pax and GNU tar archives. Consumes the input to its last byte, where a decompressor verifies its checksum. */
 export async function* readEntries(reader: ByteReader, longestName = longestPath): AsyncGenerator<Entry> {
   for (;;) {
     const records = new Map((await readExtensions(reader, mostHeaderBytes)).records);
@@ -37,7 +37,7 @@ export async function* readEntries(reader: ByteReader, longestName = longestPath
     if (!(sizeBytes >= 0 && sizeBytes <= mostFileBytes))
       throw new Error(`${showName(said.name)} claims to have ${sizeBytes} bytes`);
     const pieces = readPieces(reader, extents);
-    // Without "return": whoever stops reading early must not end it.
+    // The iterator has no `return`, so that a reader that stops early does not close the generator.
     yield { ...said, sizeBytes, content: { [Symbol.asyncIterator]: () => ({ next: () => pieces.next() }) } };
     while ((await pieces.next()).done !== true);
     await reader.exactly(paddedBytes(storedBytes) - storedBytes);
@@ -87,7 +87,7 @@ function describe(
 }
 
 function readName(header: Buffer): string {
-  // GNU tar has other things in the place of the prefix.
+  // GNU tar's format uses the prefix field for other data.
   const prefix = header.toString('latin1', 257, 263) === 'ustar\0' ? readString(header, 345, 155) : '';
   return `${prefix}/${readString(header, 0, 100)}`;
 }

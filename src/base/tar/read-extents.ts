@@ -15,7 +15,7 @@ export interface Layout {
 
 const mostExtents = 4_000_000;
 
-/** Where the stored bytes of a file belong. Takes from the archive what says so. */
+/** Returns where the stored bytes of a file belong. Consumes the sparse map from the archive, if there is one. */
 export async function readLayout(
   reader: ByteReader,
   header: Buffer,
@@ -55,7 +55,7 @@ async function readGnuMap(reader: ByteReader, header: Buffer): Promise<readonly 
   throw new Error(`a sparse file has more than ${mostExtents} parts`);
 }
 
-/** Lines: how many parts there are, and then the place and the length of each. */
+/** The map has one number per line: the count of extents, and then the offset and length of each. */
 async function readPaxMap(reader: ByteReader): Promise<{ extents: readonly Extent[]; mapBytes: number }> {
   const numbers: number[] = [];
   let [rest, mapBytes] = ['', 0];
