@@ -9,7 +9,7 @@ import type { Chunks, BackupStore } from './backup-store.ts';
 const labelFile = 'backup.json';
 const indexFile = 'index.json';
 export const storeFile = 'store.tar';
-/** All that is ever written into a directory besides its label. */
+/** Matches every file that Muster writes into a backup's directory, except the label. */
 const ownFile =
   /^(backup\.json\.part|probe(\.part)?|(index\.json|store\.tar|disk-[\da-f-]{36})(\.age)?(\.part)?)$/;
 const formats: readonly unknown[] = Object.values(labelFormats);
@@ -39,7 +39,7 @@ export class BackupDirectory {
     return { file, ...measured.finish() };
   }
 
-  /** Fails at its end if it is not what was written. */
+  /** Throws at the end of the file if the checksum does not match. */
   async *read({ file, digest, restic }: StoredFile, signal: AbortSignal): Chunks {
     const measured = measure(
       restic ? this.#readSnapshot(file, restic, signal) : await this.#open(file, signal),
@@ -59,7 +59,7 @@ export class BackupDirectory {
 
   async writeIndex(index: BackupIndex, signal: AbortSignal): Promise<void> {
     const bytes = formatJson(index);
-    // No restore could read it, and the backup would replace those that can be read.
+    // No restore could read such an index, and the backup would replace older ones that are readable.
     if (bytes.length > mostIndexBytes)
       throw new Error(
         `the index of the backup exceeds ${mostIndexBytes / 1024 ** 2} MiB; split the schedule with spec.namespaces`,
@@ -75,7 +75,7 @@ export class BackupDirectory {
       Array.isArray(index['items']) &&
       Array.isArray(index['missing'])
     )
-      return index as unknown as BackupIndex; // whoever writes these writes all of it
+      return index as unknown as BackupIndex; // these fields imply the others
     throw new Error(`${this.#id}/${this.#nameOf(indexFile)} is damaged`);
   }
 
@@ -83,12 +83,12 @@ export class BackupDirectory {
     return this.#backupStore.write(this.#id, labelFile, Readable.from([formatJson(label)]), signal);
   }
 
-  /** Undefined for a directory that is no backup, or a copy of one under another name. */
+  /** Returns undefined for a directory that is not a backup, or is a copy of one under another name. */
   async readLabel(signal: AbortSignal): Promise<BackupLabel | undefined> {
     const chunks = await this.#backupStore.open(this.#id, labelFile, signal);
     const label = chunks && (await readJson(chunks, mostLabelBytes));
     const isOurs = isJsonObject(label) && formats.includes(label['format']) && label['id'] === this.#id;
-    return isOurs ? (label as unknown as BackupLabel) : undefined; // whoever writes the format writes all of it
+    return isOurs ? (label as unknown as BackupLabel) : undefined; // the format implies the other fields
   }
 
   /** Throws if this host cannot write here. */
@@ -148,7 +148,7 @@ function formatJson(content: object): Buffer {
   return Buffer.from(`${JSON.stringify(content, undefined, 2)}\n`);
 }
 
-/** Undefined for what is none, or too long. What cannot be read at all is an error. */
+/** Returns undefined for content that is not JSON or is too long. Throws if it cannot be read. */
 async function readJson(chunks: Chunks, mostBytes: number): Promise<unknown> {
   const held: Uint8Array[] = [];
   let sizeBytes = 0;

@@ -20,10 +20,10 @@ export interface BackupLabel {
   readonly state: 'Complete' | 'Partial' | 'Unfinished';
   readonly isEncrypted: boolean;
   readonly sizeBytes?: number;
-  /** Of an Incremental backup: the directory of its repository, and how much it has added there. */
+  /** For an Incremental backup: the directory of its repository, and how many bytes it added there. */
   readonly repository?: string | undefined;
   readonly addedBytes?: number | undefined;
-  /** Which fiftieth of the repository's data it has read again. */
+  /** Which fiftieth of the repository's data this backup has verified. */
   readonly checkedPart?: number | undefined;
   /** Its schedule selects namespaces or labels, so it does not have every disk. */
   readonly isSelective?: true | undefined;
@@ -60,7 +60,7 @@ export interface BackupItem extends Pick<ImageSpec, 'type'>, StoredFile, Subject
 }
 
 export interface BackupIndex {
-  /** What `muster backup store` writes. */
+  /** The store's archive, as `muster backup store` writes it. */
   readonly store: StoredFile;
   readonly items: readonly BackupItem[];
   /** What the backup should contain but does not. */

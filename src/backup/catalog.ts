@@ -8,13 +8,13 @@ import { isBucket, type BackupStore } from './backup-store.ts';
 
 const idPattern = /^[a-z][a-z\d-]*-\d{8}-\d{6}-[\da-f]{6}$/;
 
-/** Two clusters may write to one place, under one name and in the same second. */
+/** The random suffix is needed because two clusters may write to one destination, with the same name and in the same second. */
 export function nameBackup(schedule: string, nowMs: number): string {
   const stamp = formatTimestamp(nowMs).replaceAll(/[-:Z]/g, '').replace('T', '-');
   return `${schedule}-${stamp}-${randomBytes(3).toString('hex')}`;
 }
 
-/** A directory of one backup stands for its place and its id. Undefined: it is not named as one. */
+/** Splits the path of one backup's directory into its destination and ID. Returns undefined if the name is not a backup ID. */
 export function splitBackupDirectory(
   directory: string,
 ): { readonly place: string; readonly id: string } | undefined {
@@ -41,7 +41,10 @@ export async function listBackups(
   return labels.toSorted((a, b) => compareText(b.startedAt, a.startedAt));
 }
 
-/** Of those of one place, newest first: the one that is named, else the newest complete one, else the newest. One with all disks is preferred. */
+/**
+ * Chooses among a destination's backups, given newest first: the named one, else the newest complete one, else the newest.
+ * Backups with all disks are preferred.
+ */
 export function chooseBackup(labels: readonly BackupLabel[], id: string | undefined): BackupLabel {
   const usable = labels.filter((one) => one.state !== 'Unfinished' && (id ?? one.id) === one.id);
   const whole = usable.filter(({ isSelective }) => isSelective !== true);
@@ -55,7 +58,7 @@ export function chooseBackup(labels: readonly BackupLabel[], id: string | undefi
   return chosen;
 }
 
-/** The others that the same schedule of the same cluster has made: nothing else is ever removed. */
+/** Returns the other backups of the same schedule and cluster. No other backup is ever removed. */
 export function listSiblings(labels: readonly BackupLabel[], own: BackupLabel): readonly BackupLabel[] {
   return labels.filter(
     ({ id, clusterId, schedule }) =>

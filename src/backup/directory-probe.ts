@@ -6,15 +6,15 @@ import { orAborted } from '../base/or-aborted.ts';
 const answerMs = 60_000;
 
 /**
- * Throws where a directory does not answer. A call to a file server that is gone keeps one of Node's four threads for good,
- * and the member needs those: so no further directory is asked until the last one has answered.
+ * Returns a probe that throws if a directory does not respond. A call to a dead file server blocks one of Node's four I/O
+ * threads for good, and the member needs those, so no other directory is probed until the last probe has returned.
  */
 export function createDirectoryProbe(clock: Clock, ask: (directory: string) => Promise<unknown> = readdir) {
   const held: { asked?: { readonly directory: string; readonly answer: Promise<unknown> } | undefined } = {};
   return async (directory: string, signal: AbortSignal): Promise<void> => {
     for (let isOwn = false; !isOwn;) {
       isOwn = held.asked === undefined;
-      // What it answers is for the run to find.
+      // Only the response time matters here. The backup run reports any error.
       const asked = (held.asked ??= {
         directory,
         answer: ask(directory)

@@ -39,7 +39,7 @@ export function openDirectoryStore(root: string): BackupStore {
         await rm(draft, { force: true });
         throw ['ENOSPC', 'EDQUOT'].includes(systemCodeOf(error) ?? '') ? new Error(`${root} is full`) : error;
       }
-      // Older backups are removed once this one is written.
+      // Must be durable, because older backups are removed once this one is written.
       await sync(parent);
     },
     async open(directory, file, signal, { start = 0, end = Infinity } = { start: 0 }) {
@@ -80,7 +80,7 @@ export function openDirectoryStore(root: string): BackupStore {
   };
 }
 
-/** A path in this very directory, even if it is renamed or replaced meanwhile. */
+/** Returns a path that stays within this open directory, even if that is renamed or replaced meanwhile. */
 function pathIn({ fd }: FileHandle, name: string): string {
   return `/proc/self/fd/${fd}/${name}`;
 }

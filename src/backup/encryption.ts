@@ -10,7 +10,7 @@ export interface BackupKey {
 
 const load = () => import('age-encryption');
 
-/** As `age-keygen` writes it. */
+/** Returns a new key in the format of `age-keygen`. */
 export async function createKeyText(): Promise<string> {
   return `${await (await load()).generateX25519Identity()}\n`;
 }
@@ -24,7 +24,7 @@ export function parseKeys(text: string, what: string): Promise<readonly BackupKe
 export async function parseKey(text: string, what: string): Promise<BackupKey> {
   const { Decrypter, Encrypter, identityToRecipient } = await load();
   const identity = /^AGE-SECRET-KEY-\S+/m.exec(text)?.[0] ?? '';
-  // Without its cause: the library repeats what it cannot read.
+  // The cause is dropped, because the library's error quotes the text that it cannot parse.
   const recipient = await identityToRecipient(identity).catch(() => {
     throw new Error(`${what} contains no key: expected a line AGE-SECRET-KEY-1…, as age-keygen writes it`);
   });

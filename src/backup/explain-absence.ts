@@ -2,8 +2,9 @@ import type { Instance } from '../api/generated/instance.ts';
 import type { Subject } from './backup-index.ts';
 
 /**
- * Why a backup lacks an instance that has gone while it ran; undefined when that was deleted, and so is not missed. A rename
- * leaves a new object with the same disk, and after two of them nothing names the first: any new heir may be the one.
+ * Returns why a backup lacks an instance that disappeared during the run, or undefined if it was deleted and so is not
+ * missing. A rename creates a new object with the same disk, and after two renames nothing names the first, so any newly
+ * renamed instance may be the one.
  */
 export function explainAbsence(
   { namespace }: Subject,

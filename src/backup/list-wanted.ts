@@ -24,8 +24,8 @@ interface Objects {
 export type Selection = Pick<BackupScheduleSpec, 'namespaces' | 'selector'>;
 
 /**
- * What a backup has to hold besides the store. Also what is being deleted, which may be in use for long. An image of a remote
- * is left to that while nothing refers to it: remotes drop their old versions.
+ * Returns what a backup must contain besides the store. That includes objects being deleted, which may stay in use for long.
+ * An image from a remote is included only while an instance refers to it, because remotes drop their old versions.
  */
 export function listWanted(objects: Objects, selection: Selection = {}): readonly Wanted[] {
   const { instances, volumes, images } = select(objects, selection);
@@ -74,7 +74,7 @@ function select(
   };
 }
 
-/** Of an instance or a volume: its member has deleted the disk, and somebody else's finalizer keeps the object. */
+/** Whether the member has deleted the instance's or volume's disk, and only another finalizer keeps the object. */
 export function isRemnant({
   kind,
   metadata: { deletionTimestamp, finalizers = [] },

@@ -1,7 +1,7 @@
 import { openDirectoryStore } from './directory-store.ts';
 import { isBucket, type BucketAccess, type BackupStore } from './backup-store.ts';
 
-/** A directory, or a bucket, for which alone the access is asked for. */
+/** Opens a directory or a bucket. `readAccess` is called only for a bucket. */
 export async function openBackupStore(
   place: string,
   readAccess: () => BucketAccess | Promise<BucketAccess>,
@@ -10,7 +10,7 @@ export async function openBackupStore(
   return (await import('./s3-store.ts')).openS3Store(place, await readAccess());
 }
 
-/** By the names that all tools for S3 use: keys do not belong on a command line. */
+/** Reads the standard AWS environment variables, because keys do not belong on a command line. */
 export function readBucketAccess(environment: NodeJS.ProcessEnv): BucketAccess {
   const {
     AWS_ACCESS_KEY_ID: accessKeyId,

@@ -17,7 +17,7 @@ export interface OpenedBackup {
   readonly directory: BackupDirectory;
 }
 
-/** For a person at a terminal, and without a cluster. Tells which one it is, and what that lacks. */
+/** Opens a backup for a command-line user, without a cluster. Reports which backup it chose, and what that lacks. */
 export async function openBackup(
   given: string,
   { id: chosen, keyFile }: BackupChoice,
@@ -33,14 +33,14 @@ export async function openBackup(
   const labels = await listBackups(backupStore, signal, report);
   const label = chooseBackup(labels, id);
   const newest = labels.find((one) => one.state !== 'Unfinished' && one.isSelective === label.isSelective);
-  // One disk that always fails makes all partial, and the last complete one may be from long ago.
+  // A disk that always fails makes every backup partial, so the last complete one may be very old. The user has to choose.
   if (id === undefined && newest !== label)
     throw new Error(
       `the newest backup, ${newest?.id ?? ''}, is partial, and ${label.id} is the newest complete one; choose with --id`,
     );
   if (label.isEncrypted && keyFile === undefined)
     throw new Error(`${label.id} is encrypted: pass --key-file`);
-  // Whoever can write to the place could put one of their own there.
+  // An attacker who can write to the destination could otherwise substitute an unencrypted backup.
   if (!label.isEncrypted && keyFile !== undefined)
     throw new Error(`${label.id} is not encrypted; to use it anyway, omit --key-file`);
   const keys = keyFile === undefined ? [undefined] : await parseKeys(await readTextFile(keyFile), keyFile);
@@ -54,7 +54,7 @@ export async function openBackup(
   return { label, index, directory };
 }
 
-/** After a change of the key, a key file may have several. */
+/** Tries each key, because a key file may have several after a key change. */
 async function readWithAny(
   directories: readonly BackupDirectory[],
   signal: AbortSignal,

@@ -22,7 +22,7 @@ export interface Content {
   readonly metadataBytes: number | undefined;
 }
 
-/** From a member that has it. */
+/** Opens the image's content on the first member that can serve it. */
 export async function openImage(
   deps: ContentDeps,
   { namespace, name }: Subject,

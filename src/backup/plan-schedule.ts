@@ -12,13 +12,13 @@ type Running = NonNullable<BackupScheduleStatus['running']>;
 const mostNamed = 20;
 
 /**
- * The status of a schedule for which no backup is being written here. It has `running`, under the name `id`, if one is to begin.
- * Times that were missed are made up for by one run.
+ * Returns the status of a schedule for which no backup is running here. It has `running`, with this `id`, if one is to start.
+ * One run makes up for all missed times.
  */
 export function planSchedule(stored: BackupSchedule, id: string, nowMs: number): BackupScheduleStatus {
   const { spec } = stored;
   const { running, ...status } = structuredClone(stored.status ?? {});
-  // Only once: it may be the backup that ends its member.
+  // An interrupted backup is repeated only once, because it may be the backup that kills its member.
   const isRepeated = running !== undefined && status.lastRun?.state !== 'Interrupted';
   if (running !== undefined)
     status.lastRun = endRun(running, 'Interrupted', 'its member stopped, or another took over', nowMs);
@@ -41,7 +41,7 @@ export function chooseFormat(
   );
 }
 
-/** The status after a run: with its backup, or with why there is none. */
+/** Returns the status after a run, with its backup or its failure. */
 export function reportRun(
   stored: BackupSchedule,
   running: Running,
@@ -76,7 +76,10 @@ export function reportRun(
   return complete(stored, status, nowMs);
 }
 
-/** The store in a backup is from before that has ended, and would name the run before it as the last. */
+/**
+ * Returns the status for a restored cluster. The store in a backup predates the end of that backup, and would name the
+ * previous run as the last.
+ */
 export function reportRestored(
   { status = {} }: BackupSchedule,
   label: BackupLabel | undefined,
@@ -85,7 +88,7 @@ export function reportRestored(
   if (label === undefined || running?.id !== label.id || label.state === 'Unfinished') return status;
   const { id, startedAt } = running;
   const { state, sizeBytes = 0 } = label;
-  // When it has ended is written nowhere.
+  // The backup's end time is not recorded, so its start time is used.
   const lastRun = endRun(running, state, 'this cluster was restored from it', Date.parse(startedAt));
   const lastComplete = { id, startedAt, verifiedAt: startedAt, sizeBytes };
   return { ...rest, lastRun, ...(state === 'Complete' && { lastComplete }) };
@@ -102,7 +105,7 @@ function endRun(
   return { id, state, startedAt, endedAt: formatTimestamp(nowMs), message };
 }
 
-/** With all that follows from the runs. */
+/** Adds the fields that derive from the runs: the next run, the overdue time and `Ready`. */
 function complete(
   { metadata, spec }: BackupSchedule,
   status: BackupScheduleStatus,
@@ -114,7 +117,7 @@ function complete(
     ms === undefined || schedule === '' ? undefined : findDueMs(isDue, ms, 1);
   const format = (ms: number | undefined) => (ms === undefined ? undefined : formatTimestamp(ms));
   status.nextRunAt = suspend ? undefined : format(after(nowMs));
-  // Also of one that is suspended: its backups grow old all the same.
+  // Also set for a suspended schedule, whose backups still age.
   status.overdueAt = format(
     after(after(Date.parse(status.lastComplete?.verifiedAt ?? metadata.creationTimestamp ?? ''))),
   );

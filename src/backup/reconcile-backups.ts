@@ -34,7 +34,7 @@ type Running = NonNullable<BackupScheduleStatus['running']>;
 
 const fieldManager = 'muster-backup';
 const longestRunMs = 7 * 24 * 3_600_000;
-// The clock of the host may be set meanwhile.
+// Caps the wait, because the host's clock may be changed meanwhile.
 const longestRestMs = 10 * 60_000;
 const reportTries = 10;
 const reportAgainMs = 3_000;
@@ -114,7 +114,7 @@ async function run(
   return runBackup(deps, { place, spec, label, report: notify, warn }, signal);
 }
 
-/** Patiently: hours of work are not to be lost to an election. Throws once the run is not this schedule's any more. */
+/** Retries, so that an election does not lose hours of work. Throws once the schedule no longer lists this run as running. */
 async function report(
   { clusterApi, clock, events }: BackupDeps,
   name: string,

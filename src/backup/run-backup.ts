@@ -43,14 +43,15 @@ export async function runBackup(deps: TakingDeps, run: Run, signal: AbortSignal)
   const directory = new BackupDirectory(place.backupStore, label.id, place.key);
   const removeUnfinished = (work: Work): Promise<void> =>
     removeBackups(place, label, (siblings) => siblings.filter(({ state }) => state === 'Unfinished'), work);
-  // Without the label of an interrupted run, nothing would name its repository. On a full disk, the order must be the reverse.
+  // Write the label first: once an interrupted run's label is removed, nothing else names its repository. On a full disk,
+  // remove first.
   await inTime((work) =>
     directory
       .writeLabel(label, work.signal)
       .catch(() => removeUnfinished(work).then(() => directory.writeLabel(label, work.signal))),
   );
   await tidy(removeUnfinished);
-  // restic takes seconds to create a repository, in which the store is tested and the first disk captured.
+  // restic takes seconds to create a repository. Meanwhile the store is tested and the first disk is captured.
   const created = inTime(async (work) => (chosen?.isNew === true ? repository?.create(work) : undefined));
   const settled = created.catch(() => undefined);
   const writer = repository

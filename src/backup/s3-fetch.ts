@@ -25,7 +25,7 @@ export class EmbeddedS3Error extends Error {
   }
 }
 
-/** The `fetch` of s3mini, which itself knows no signal, no session token and no error inside a 200. */
+/** The `fetch` for s3mini. It adds what s3mini lacks: an abort signal, session tokens, and errors inside a 200 response. */
 export function createS3Fetch(
   { sessionToken = '', secretAccessKey }: BucketAccess,
   signal: AbortSignal,

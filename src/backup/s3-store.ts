@@ -17,7 +17,7 @@ const transientCodes = [
 const retryAfterMs = [1_000, 10_000];
 const abortLimitMs = 30_000;
 
-/** `place` is `https://HOST/BUCKET`, perhaps with a directory behind it. */
+/** `place` is `https://HOST/BUCKET`, optionally followed by a directory. */
 export function openS3Store(place: string, access: BucketAccess): BackupStore {
   const { accessKeyId, secretAccessKey, region = 'us-east-1', sessionToken = '' } = access;
   // Checked here, because the error of an invalid header would quote the token.
@@ -105,7 +105,7 @@ async function upload(
       },
     );
   } catch (error) {
-    // Its parts would be kept, and paid for, where no listing shows them.
+    // Abort the upload, or its parts would be kept and billed although no listing shows them.
     if (uploadId !== undefined)
       await connect(AbortSignal.timeout(abortLimitMs))
         .abortMultipartUpload(key, uploadId)
@@ -143,7 +143,7 @@ async function retried<T>(ask: () => Promise<T>, signal: AbortSignal): Promise<T
 function isTransient(error: unknown): boolean {
   if (transientCodes.includes(systemCodeOf(error) ?? '')) return true;
   if (error instanceof EmbeddedS3Error) return false;
-  // Without a status, no whole answer has arrived.
+  // An error without a status means that no complete response arrived.
   const status = statusOf(error) ?? 500;
   return status >= 500 || status === 429;
 }

@@ -46,7 +46,7 @@ export async function takeBackup(
 ): Promise<BackupIndex> {
   const { writer, schedule, selection } = order;
   const atStart = listWanted(await listObjects(deps, signal), selection);
-  // Between two lists, which then have every disk that the store knows of; and it has none of our snapshots.
+  // Packed between two listings, which therefore cover every disk in the store, and before any of our snapshots exists.
   const archive = await whileMoving(
     deps.clock,
     async (_, until) => buffer(await deps.packStore(until)),
@@ -71,7 +71,7 @@ export async function takeBackup(
   const savingDisks = (writer.isConcurrent ? Promise.resolve() : savingStore).then(() =>
     saveGroups(deps, order, { groups: groupSubjects(wanted, objects), progress }, until),
   );
-  // The disks' members send those, so this member is free for the images meanwhile. Only one of the two reports.
+  // The disks' members send the disks, so this member can save the images meanwhile. Only one of the two reports progress.
   let report: BackupOrder['report'] = () => Promise.resolve();
   const disksDone = savingDisks.then(() => (report = order.report));
   const savingImages = (writer.isConcurrent ? savingStore : disksDone).then(() =>
@@ -118,7 +118,7 @@ async function saveGroups(
         if (reason !== undefined) missing.push({ ...one, reason });
       }
     }
-    // What cannot be deleted now goes with the next group, or expires.
+    // Snapshots that cannot be deleted now are deleted with the next group, or expire.
     if (group[0]?.kind !== 'Image')
       await removeSnapshots(deps, order.schedule, signal).catch(() => undefined);
   }
@@ -199,7 +199,7 @@ interface Lack {
   readonly atStart: readonly Wanted[];
 }
 
-/** Undefined for what has been deleted since the backup began: that is not missed. */
+/** Returns why the backup lacks the subject, or undefined if it was deleted since the backup began and so is not missing. */
 async function explainLack(
   { clusterApi }: TakingDeps,
   { one, failure, atStart }: Lack,

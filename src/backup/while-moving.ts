@@ -6,8 +6,8 @@ const stillMinutes = 15;
 const minuteMs = 60_000;
 
 /**
- * For work whose length nobody knows: it may take as long as it keeps calling `moved`. Does not wait for work that ignores its
- * signal, as a call to a file server that is gone does.
+ * Runs work of unknown length, and aborts it once it stops calling `moved`. Does not wait for work that ignores its signal,
+ * such as a call to a dead file server.
  */
 export async function whileMoving<T>(
   clock: Clock,
@@ -28,7 +28,7 @@ export async function whileMoving<T>(
       signal,
     );
   } catch (error) {
-    // A member would go on sending what nobody reads.
+    // Abort the transfer, or the member would keep sending data that is no longer read.
     ending.abort(error);
     throw error;
   } finally {

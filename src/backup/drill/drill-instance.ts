@@ -97,7 +97,7 @@ async function check(
       if (nowMs - steady.sinceMs >= steadySeconds * 1_000)
         return `restored, and ran for ${steadySeconds} s; it has no readiness probe`;
     }
-    // A start that was in time may still complete its seconds.
+    // An instance that started in time may finish its `steadySeconds` after the timeout.
     const isSettling =
       steady !== undefined && steady.sinceMs <= untilMs && nowMs <= untilMs + steadySeconds * 1_000 + pollMs;
     if (nowMs > untilMs && !isSettling)

@@ -20,7 +20,7 @@ export type DrillOutcome =
   | { readonly results: readonly InstanceResult[]; readonly cursor: string | undefined }
   | { readonly state: 'Failed' | 'Skipped'; readonly message: string };
 
-// Besides the sample. This bounds the status and the duration of a drill.
+// The most failed instances that are retested in addition to the sample. Bounds the status and the duration of a drill.
 const mostRetested = 20;
 
 /**
@@ -37,7 +37,7 @@ export function planDrill(stored: BackupSchedule, id: string, nowMs: number): Ba
   const { run = drill.request, schedule } = spec.drill ?? {};
   const isScheduled = schedule !== undefined && Date.parse(drill.nextRunAt ?? '') <= nowMs;
   const isDue = run !== drill.request || (spec.suspend !== true && (running !== undefined || isScheduled));
-  // It waits for the backup that is being written, which may prune the newest one.
+  // A drill waits for the running backup, which may prune the newest one.
   if (isDue && status.running !== undefined) return status;
   const next: DrillStatus = { ...drill, nextRunAt: findNextRun(stored, nowMs) };
   if (isDue) {

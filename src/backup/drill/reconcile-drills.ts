@@ -27,7 +27,7 @@ import {
 
 const fieldManager = 'muster-drill';
 const longestRunMs = 7 * 24 * 3_600_000;
-// The clock of the host may be set meanwhile.
+// Caps the wait, because the host's clock may be changed meanwhile.
 const longestIdleMs = 10 * 60_000;
 const memberCheckMs = 30_000;
 const reportTries = 30;
@@ -94,7 +94,7 @@ async function reconcile(
   return { recheckMs: 0 };
 }
 
-/** On the leader, for the schedule of another member: its restored instance must not run for as long as that is offline. */
+/** On the leader: removes the drill of a member that is offline, so that its restored instance does not keep running. */
 async function cleanUpIfOffline(
   deps: BackupDeps,
   { metadata, spec, status }: BackupSchedule,
@@ -159,7 +159,7 @@ function listInstances(deps: BackupDeps, stored: BackupSchedule, backup: string,
   );
 }
 
-/** Retries, because the backups write the same status. Throws once the drill is no longer this schedule's. */
+/** Retries, because backups write the same status. Throws once the schedule no longer lists this drill as running. */
 async function report(
   { clusterApi, clock }: BackupDeps,
   name: string,

@@ -6,7 +6,7 @@ import type { Disk } from './open-disk.ts';
 import { findBelow, readSubtree } from './read-subtree.ts';
 
 export interface ListedFile extends FileEntry {
-  /** Of a symbolic link. For a hard link, the path of the file's first name, which has its size. */
+  /** The target of a symbolic link. For a hard link, the path of the file's first name, whose entry has the size. */
   readonly target?: string;
 }
 

@@ -5,7 +5,7 @@ import type { Disk } from './open-disk.ts';
 /** Each link costs another read from the start. */
 const mostLinks = 16;
 
-/** A user's path as the name of an entry. */
+/** Converts a user's path to the name of an entry. */
 export function nameEntry(path: string): string {
   return resolve(Buffer.from(path).toString('latin1'));
 }

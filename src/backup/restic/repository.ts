@@ -86,7 +86,9 @@ export class Repository {
     }
   }
 
-  /** Checks the structure, and reads that part of the data. Rejects if it cannot tell. */
+  /**
+   * Checks the structure, and reads the given part of the data. Returns the damage, if any. Rejects if the check cannot run.
+   */
   async findDamage([part, parts]: readonly [number, number], work: Work): Promise<string | undefined> {
     if (!(await this.files.has({ type: 'config', name: 'config' }, work.signal)))
       return `${this.files.name}/config is missing`;

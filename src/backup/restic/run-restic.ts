@@ -36,7 +36,7 @@ export async function* runRestic(
       ...launch,
       serve: (request, response) =>
         void session.handle(request, response, signal).catch((error: unknown) => {
-          // restic has dropped the request itself, and its exit says why.
+          // restic has dropped the request itself, and its exit reports the cause.
           if (error !== request.errored || systemCodeOf(error) !== 'ECONNRESET') fail(error);
         }),
     },
@@ -65,7 +65,7 @@ export async function* runRestic(
 
 /** Closes the pipe only after complete input: restic takes any end of its input for the end of the disk. */
 async function feed(stdin: Writable, input: Chunks | readonly never[], signal: AbortSignal): Promise<void> {
-  // If restic stops reading, its exit says why.
+  // If restic stops reading, its exit reports the cause.
   stdin.on('error', () => undefined);
   for await (const chunk of input) {
     if (stdin.write(chunk)) continue;

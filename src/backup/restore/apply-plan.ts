@@ -19,10 +19,10 @@ import { supplyImage, type Source } from './supply-content.ts';
 
 const mostNotes = 100;
 
-/** Has the API check the disks as the requester, for permissions, quotas and restrictions. Changes nothing. */
+/** Dry-runs the disks' objects as the requester, so that the API checks permissions, quotas and restrictions. */
 export async function tryPlan(job: Job, plan: RestorePlan): Promise<void> {
   const { clusterApi, signal } = job.user;
-  // The API would refuse them for what the restore has yet to create.
+  // The API would reject the disks, because they depend on objects that the restore has yet to create.
   if (plan.first.length > 0) return;
   for (const { object, existing } of [...plan.volumes, ...plan.instances])
     if (existing === undefined)
@@ -95,7 +95,7 @@ async function release(job: Job, { metadata, spec }: Instance, original: Instanc
   await patch(job.user, instances, current, { metadata: buildReplica(set, metadata.name).metadata });
 }
 
-/** A set deletes an instance of its own beyond its size. */
+/** Whether the name is within the set's size. A set deletes its instances beyond that. */
 function hasReplica(set: InstanceSet, name: string): boolean {
   return Array.from({ length: set.spec.replicas }, (_, ordinal) => nameReplica(set, ordinal)).includes(name);
 }

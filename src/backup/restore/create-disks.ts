@@ -30,7 +30,7 @@ export async function createVolume(
     job,
     storageVolumes,
     withImage(object, image.metadata.name) as StorageVolume,
-  ); // as it was given
+  ); // the kind is unchanged
   if (object.spec.member === undefined) await requestMember(job, volume, member);
   await waitUntil(job.own, storageVolumes, volume, ({ status }) => isTrue(status, 'Ready'));
   await remove(job.own, images, image);

@@ -13,7 +13,7 @@ export const kindsBeforeDisks: Kinds = [
 
 export const kindsWithContent: Kinds = [ours.images, ours.storageVolumes, ours.instances];
 
-/** A set would create empty replicas, and a limit may be newer than the instances that exceed it. */
+/** Created last, because a set would create empty replicas, and a limit may be newer than the instances that exceed it. */
 export const kindsAfterDisks: Kinds = [
   ...[ours.instanceSets, ours.disruptionBudgets, ours.networkForwards],
   ...[ours.restrictions, limitRanges, resourceQuotas],

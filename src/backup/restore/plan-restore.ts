@@ -172,7 +172,7 @@ function checkDisks(facts: Facts, disks: readonly PlannedDisk[]): void {
   }
 }
 
-/** An instance needs its Image even with a disk. If no Image is to be had, the disk itself serves as one. */
+/** An instance needs its Image even with a disk. If no Image is available, the disk itself serves as one. */
 function planImages(
   facts: Facts,
   planned: readonly PlannedDisk<Instance>[],
@@ -214,7 +214,9 @@ function planImages(
   return { images: wanted, instances: withImages };
 }
 
-/** It is uploaded like a file. Its remote and its expiry come last: it would be downloaded, or deleted while it is unused. */
+/**
+ * The image is uploaded like a file. Its remote and expiry are set last, or it would be downloaded, or deleted while unused.
+ */
 function planImage({ namespace, request }: Facts, original: Image, item: Item): PlannedImage {
   const { apiVersion, kind, metadata } = original;
   const { source, type, description, cached, expiresAt, autoUpdate, digest = null } = original.spec;

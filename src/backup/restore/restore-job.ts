@@ -24,7 +24,7 @@ interface Reported extends KubernetesObject {
   readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
 }
 
-/** A network or an Image that was just created, or an election, causes shorter trouble. */
+/** How long a failure is tolerated. A newly created network or Image, or an election, causes a shorter one. */
 const troubleMs = 20_000;
 const troubleReasons = ['Failed', 'MemberOffline', 'NoSuitableMember'];
 

@@ -21,14 +21,14 @@ export interface Facts {
   readonly namespace: string;
   /** The target namespace, the objects in it, and the networks. */
   readonly present: readonly KubernetesObject[];
-  /** Of all namespaces. */
+  /** The instances of all namespaces. */
   readonly instances: readonly Instance[];
   readonly members: readonly Member[];
   readonly pools: readonly StoragePool[];
 }
 
 export interface PlannedDisk<T extends Instance | StorageVolume = Instance | StorageVolume> {
-  /** The object as it is to be in the end. */
+  /** The object in its final form. */
   readonly object: T;
   readonly original: T;
   /** Absent for a volume that had no content yet. */

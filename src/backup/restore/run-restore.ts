@@ -48,7 +48,7 @@ export async function runRestore(deps: RunDeps, job: Job, of: BackupRestoreOf): 
     checkSpace(facts, plan, await readStaging(deps, job, facts));
     checkDiskID(job, of, plan);
     await tryPlan(job, plan);
-    // Claims before it looks, so that of two restores that start together, at least one sees the other.
+    // Claims the disks before checking for others, so that of two concurrent restores at least one sees the other.
     await job.report('checking other restores', {
       restored: [...plan.volumes, ...plan.instances].map(describeDisk),
     });

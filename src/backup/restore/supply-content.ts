@@ -19,7 +19,7 @@ import {
 } from './read-contents.ts';
 import { createMarked, reread, type Job } from './restore-job.ts';
 
-/** Where the objects and the bytes of a backup come from. */
+/** The source of a backup's objects and content. */
 export interface Source {
   readonly contents: Contents;
   /** Resolves when the Image has the item's content. */

@@ -10,7 +10,7 @@ export interface FileSystem {
 }
 
 export interface Inode {
-  /** With the type. */
+  /** Includes the file type. */
   readonly mode: number;
   readonly uid: number;
   readonly gid: number;
