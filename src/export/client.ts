@@ -24,7 +24,7 @@ export const temporaryMs = 24 * 3_600_000;
 /** A member reports no progress while it copies a disk. */
 const copyLimitMinutes = 180;
 
-/** Shorter trouble is normal while objects are new, or after an election. */
+/** How long a failure is tolerated. Shorter ones are normal while objects are new, or after an election. */
 const troubleMs = 5_000;
 const pollMs = 300;
 

@@ -29,7 +29,7 @@ export class CreatedObjects {
       return await outlastElection(() => clusterApi.create(resource, wanted, signal));
     } catch (error) {
       if (isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
-      // A repeated request is refused if the first one was stored: for its name, or earlier for a quota.
+      // A repeated request is refused if the first one was stored: as a duplicate name, or before that by a quota.
       const own = await this.#findOwn(resource, wanted).catch(ignoreReasons('Forbidden'));
       if (own !== undefined) return own;
       this.#all.pop();
@@ -57,7 +57,7 @@ export class CreatedObjects {
     const { uid = '' } = metadata;
     const isInstance = resource.kind === instances.kind;
     const unprotected = { metadata: { uid }, spec: { security: { protectedFromDeletion: false } } };
-    // If this is refused, the instance may well not be protected.
+    // A refusal is ignored, because the instance may not be protected anyway.
     if (isInstance)
       await clusterApi.mergePatch(resource, metadata, unprotected, {}, signal).catch(() => undefined);
     await outlastElection(() => clusterApi.delete(resource, metadata, { uid }, signal));

@@ -17,7 +17,7 @@ interface Accepted extends Received {
   readonly snapshots: readonly Snapshot[];
 }
 
-/** The snapshots of a namesake that was just deleted need moments to go. */
+/** How long to wait for the snapshots of a just-deleted object with the same name to be removed. */
 const namesakeMs = 30_000;
 
 /**
@@ -64,7 +64,10 @@ export async function importArchive(
   }
 }
 
-/** The instance or volume comes last, so that this one write decides. Without it, the snapshots are deleted as abandoned. */
+/**
+ * Creates the instance or volume last, so that this one write commits the import. Without it, the snapshots are deleted as
+ * abandoned.
+ */
 async function commit(
   client: Client,
   created: CreatedObjects,
@@ -105,8 +108,8 @@ async function waitForDisks(
 }
 
 /**
- * An Image that is still needed expires instead of being deleted: it stays usable, and goes with its last user. An instance
- * refers to its Image for good, and needs the templates in it after a copy or a move.
+ * An Image that is still needed expires instead of being deleted: it stays usable, and is deleted after its last user. An
+ * instance refers to its Image permanently, and needs the templates in it after a copy or a move.
  */
 async function releaseImages(client: Client, { staged, subject }: Accepted, isDone: boolean): Promise<void> {
   const { clusterApi, signal } = client;

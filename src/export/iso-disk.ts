@@ -2,7 +2,7 @@ import { createByteReader, readSome } from '../base/tar/byte-reader.ts';
 import { tarEnd } from '../base/tar/header.ts';
 import { packTexts, streamFile } from '../base/tar/plain-files.ts';
 
-/** Where ISO 9660 and UDF name themselves. */
+/** The offset of the ISO 9660 or UDF signature. */
 const signatureAt = 0x8001;
 
 export const isoMetadata = packTexts([['metadata.yaml', 'architecture: x86_64\n']], 0);

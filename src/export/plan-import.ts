@@ -79,7 +79,10 @@ export async function planImport(
   };
 }
 
-/** A VM from LXD or another system is new here. Once it refers to its uploaded disk, it would count as an old one of Muster. */
+/**
+ * Keeps the hardware version of the dry run. A VM from another system is new, but would count as an old Muster VM once it
+ * refers to its uploaded disk.
+ */
 function withHardwareOf(admitted: Subject, subject: Subject): Subject {
   if (!isInstance(admitted) || !isInstance(subject)) return subject;
   const { hardwareVersion } = admitted.spec;
