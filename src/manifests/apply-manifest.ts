@@ -8,14 +8,14 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { isSameRequest } from '../runtime/commit.ts';
 
 export const manifestFieldManager = 'muster-manifests';
-/** Which text of a seed was applied last. */
+/** The digest of the seed's text that was last applied. */
 const seedAnnotation = 'muster.dev/manifest-sha256';
 
-/** What wins when a person has changed a field that the file sets too. */
+/** Which side wins when a user has changed a field that the file also sets. */
 export type ManifestPolicy =
-  /** The file: what it says is put back. */
+  /** The file wins: the change is reverted. */
   | 'enforce'
-  /** The person: a file is where objects start from, and only a new version of the file changes them again. */
+  /** The user wins: the file provides the initial objects, and only a new version of it changes them again. */
   | 'seed';
 
 export interface ApplyTarget {
@@ -35,7 +35,7 @@ export interface ApplyResult {
   readonly resourceVersion: string | undefined;
 }
 
-/** Makes one object what its file says. Repeating it changes nothing. */
+/** Applies one object from its file. Idempotent. */
 export async function applyManifest(
   clusterApi: Pick<ClusterApi, 'apply' | 'get'>,
   target: ApplyTarget,
@@ -71,7 +71,7 @@ async function apply(
     return await clusterApi.apply(resource, object, options, signal);
   } catch (error) {
     if (policy === 'enforce' || !isApiError(error, 'Conflict')) throw error;
-    // A person has made these fields his own; the rest of the new version is applied.
+    // A user has taken ownership of these fields, so the new version is applied without them.
     const taken = (error.status.details?.causes ?? []).map(({ field = '' }) => field);
     return clusterApi.apply(resource, dropFields(object, taken), options, signal);
   }
@@ -83,13 +83,13 @@ function isSown(desired: KubernetesObject, live: KubernetesObject): boolean {
   );
 }
 
-/** What is sent for an object of a file. */
+/** Returns the object to send for an object in a file. */
 export function buildDesired({
   object,
   origin,
   policy,
 }: Pick<ApplyTarget, 'object' | 'origin' | 'policy'>): KubernetesObject {
-  // A status in a file is a left-over of "get -o yaml"; so are the fields that the server owns.
+  // A status in a file is left over from "get -o yaml", as are the server-owned fields. Both are dropped.
   const { status: _status, ...rest } = object as KubernetesObject & { status?: unknown };
   const { name, namespace, labels, annotations, finalizers, ownerReferences } = object.metadata;
   const metadata = {
@@ -108,14 +108,14 @@ export function buildDesired({
 }
 
 /**
- * The object without the fields that a conflict names, such as `.spec.driver`. Of a list only the whole can be left
- * out: half of it would be another request.
+ * Returns the object without the fields that a conflict names, such as `.spec.driver`. A list is dropped as a whole, because
+ * part of it would be a different request.
  */
 export function dropFields(object: KubernetesObject, paths: readonly string[]): KubernetesObject {
   return paths.reduce((rest, path) => dropField(rest, path), object);
 }
 
-/** Names may hold dots, so the path is matched against the names that there are, the longest first. */
+/** Keys may contain dots, so the path is matched against the existing keys, longest first. */
 function dropField<T extends object>(object: T, path: string): T {
   const names = Object.keys(object).toSorted((left, right) => right.length - left.length);
   const name = names.find((candidate) => startsWithStep(path, candidate));
@@ -123,7 +123,7 @@ function dropField<T extends object>(object: T, path: string): T {
   const below = path.slice(name.length + 1);
   const { [name]: value, ...others } = object as Readonly<Record<string, unknown>>;
   const rest = isJsonObject(value) && below !== '' ? { [name]: dropField(value, below) } : {};
-  return { ...others, ...rest } as T; // the same object with less in it
+  return { ...others, ...rest } as T; // the same object with fewer fields
 }
 
 function startsWithStep(path: string, name: string): boolean {

@@ -22,10 +22,10 @@ export function createSync(
   let settled:
     { readonly files: DirectoryFiles; readonly revision: number; readonly result: SyncResult } | undefined;
   return async ({ isRecheck }, signal) => {
-    // Read first: what is written meanwhile, also by this pass, is compared the next time.
+    // Read first, so that any write from here on, including this pass's own, causes a comparison next time.
     const revision = deps.revision();
     const files = await read({ trustsTimestamps: !isRecheck });
-    // To compare every object once a minute would be much of what an idle member does.
+    // Skip if nothing changed: comparing every object once a minute would be much of an idle member's work.
     if (revision === settled?.revision && isDeepStrictEqual(files, settled.files)) return settled.result;
     if (isRecheck) await forgetChanged(deps.clusterApi, memory.applied, signal);
     const result = await syncDirectory(deps, { ...source, files }, memory, signal);

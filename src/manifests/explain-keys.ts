@@ -5,7 +5,7 @@ import type { ManifestObject } from './parse-manifest.ts';
 
 type Keyed = Pick<ManifestObject, 'object' | 'unknownKeys'>;
 
-/** Replaces the API's refusal of an undeclared field, which knows neither the line nor the key that was meant. */
+/** Replaces the API's error for an undeclared field with one that has the line and the key that was probably meant. */
 export function explainRefusal(keyed: Keyed, error: unknown): Remark | undefined {
   const isAboutKey = isApiError(error) && error.message.includes('field not declared in schema');
   return isAboutKey ? describeKeys(keyed, (path) => !isDropped(path))[0] : undefined;

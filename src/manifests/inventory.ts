@@ -6,11 +6,11 @@ import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import { manifestFieldManager } from './apply-manifest.ts';
 import { formatRef, type ObjectRef } from './object-ref.ts';
 
-/** Which objects came from which file: what tells a vanished object from one that was never ours. */
+/** Records which objects came from which file, to distinguish a removed object from one that was never ours. */
 export type Inventory = ReadonlyMap<string, readonly ObjectRef[]>;
 
 const inventoryKey = 'inventory.json';
-/** Stands for a file: what no file has any more, and is still there. */
+/** A pseudo file name for objects that are in no file any more, but still exist. */
 export const vanishedFile = '(vanished)';
 
 export function inventoryName(source: string): { readonly name: string; readonly namespace: string } {
@@ -30,9 +30,9 @@ function buildInventory(source: string, directory: string, inventory: Inventory)
   };
 }
 
-/** A text that is not ours counts as an empty inventory: then nothing is pruned. */
+/** An unparsable text counts as an empty inventory, so that nothing is pruned. */
 export function parseInventory(stored: ConfigMap | undefined): Inventory {
-  // Somebody may have edited it by hand; a guess could delete what is not ours.
+  // A user may have edited it, and a guess could delete objects that are not ours.
   const files = parseJson(stored?.data?.[inventoryKey] ?? '') ?? {};
   return new Map(Object.entries(files as Record<string, ObjectRef[]>));
 }
@@ -51,7 +51,7 @@ export function withVanished(inventory: Inventory, refs: readonly ObjectRef[]): 
   return refs.length === 0 ? inventory : new Map([...inventory, [vanishedFile, refs]]);
 }
 
-/** Writes nothing where it says that already. */
+/** Writes nothing if the stored inventory is already equal. */
 export async function writeInventory(
   clusterApi: Pick<ClusterWriter, 'apply'>,
   { id, directory }: { readonly id: string; readonly directory: string },

@@ -37,7 +37,7 @@ export function listKinds(definitions: readonly Definition[]): Kinds {
   return createKinds([...known, ...definitions.flatMap(listDefined)]);
 }
 
-/** What an object serves, if it is a CustomResourceDefinition. Nobody need have checked it yet. */
+/** Returns the kinds that a CustomResourceDefinition serves; none for another object. It need not have been validated. */
 export function listDefined(object: Definition): readonly AnyResource[] {
   if (object.kind !== builtin.customResourceDefinitions.kind || !isJsonObject(object.spec)) return [];
   const { group, names, scope, versions } = object.spec;
@@ -49,7 +49,7 @@ export function listDefined(object: Definition): readonly AnyResource[] {
   });
 }
 
-/** These go into paths, and each is repeated for every version. */
+/** Limited because these names go into paths, and each is repeated for every version. */
 function isName(value: unknown): value is string {
   return typeof value === 'string' && /^[a-z0-9][a-z0-9.-]{0,252}$/i.test(value);
 }

@@ -13,18 +13,18 @@ export function refOf({ apiVersion, kind, metadata: { name, namespace } }: Kuber
   return { apiVersion, kind, ...(namespace === undefined ? {} : { namespace }), name };
 }
 
-/** The version is left out: another version of a kind shows the same object. */
+/** The version is left out, because all versions of a kind show the same object. */
 export function formatRef({ apiVersion, kind, namespace, name }: ObjectRef): string {
   const group = apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
   return `${kind}.${group}/${namespace ?? ''}/${name}`;
 }
 
-/** For people: `Instance default/web`. */
+/** Returns a display name, such as `Instance default/web`. */
 export function describeRef({ kind, namespace, name }: ObjectRef): string {
   return `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
 }
 
-// What others refer to comes first; whatever is not listed comes between the settings and the instances.
+// Dependencies come first. Unlisted kinds sort at the empty entry, between the settings and the instances.
 const order = [
   'Namespace',
   'CustomResourceDefinition',
@@ -53,7 +53,7 @@ const order = [
   'Snapshot',
 ];
 
-/** Sorts what is needed before what needs it; names decide among equals. */
+/** Sorts dependencies before their users, and otherwise by name. */
 export function compareByDependency(left: ObjectRef, right: ObjectRef): number {
   return rankOf(left) - rankOf(right) || compareText(formatRef(left), formatRef(right));
 }

@@ -28,7 +28,7 @@ export interface ManifestObject {
   readonly object: KubernetesObject;
   /** Its first line, counted from 1. */
   readonly line: number;
-  /** The API refuses most of them, and this says better where they are. The others are warnings. */
+  /** The API refuses most of them, and these entries give the better location. The others are warnings. */
   readonly unknownKeys: readonly UnknownKey[];
 }
 
@@ -124,7 +124,7 @@ function listObjects(
 }
 
 function listItems(list: MappingNode, itemKind: string, warnings: Remark[]): MappingNode[] {
-  // To read it as empty would prune its objects.
+  // Reading the list as empty would prune its objects.
   if (!list.entries.has('items')) throw findMisspelt(list, 'items', '') ?? missing(list, 'items');
   const items = childOf(list, 'items');
   if (items !== undefined && items.kind !== 'sequence')

@@ -20,12 +20,12 @@ export interface DirectoryPlan {
   readonly inventory: Inventory;
 }
 
-/** Completes what a file leaves to the kind: the default namespace, or none. */
+/** Adds the default namespace or removes the namespace, as the object's kind requires. */
 export type CompleteObject = (object: KubernetesObject) => KubernetesObject;
 
 /**
- * Compares the files with what they were last time. What a broken file held before stays as it is: its objects are
- * neither changed nor pruned until the file can be read again.
+ * Compares the files with the previous inventory. The objects of a broken file are neither changed nor pruned until the file
+ * can be read again.
  */
 export function planDirectory(
   files: readonly (ParsedFile | Remark)[],
@@ -73,7 +73,7 @@ export function planDirectory(
   };
 }
 
-/** What the inventory has and the files have no more, by `formatRef`, in the order in which it is to be deleted. */
+/** Returns the inventory's objects that no file has any more, in deletion order. `present` is keyed by `formatRef`. */
 export function listVanished(before: Inventory, present: Pick<ReadonlySet<string>, 'has'>): ObjectRef[] {
   const refs = new Map([...before.values()].flat().map((ref) => [formatRef(ref), ref]));
   return [...refs]

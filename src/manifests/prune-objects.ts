@@ -22,7 +22,7 @@ export interface Pruning {
   readonly problems: Remark[];
 }
 
-/** Deletes those of the objects that still say that they come from the source. */
+/** Deletes those of the objects whose annotation still names this source. */
 export async function pruneObjects(
   deps: PruneDeps,
   refs: readonly ObjectRef[],
@@ -45,7 +45,7 @@ export async function pruneObjects(
   return pruning;
 }
 
-/** The part of an object's annotation that says who keeps it applied. */
+/** Returns the source that manages the object, from its annotation. */
 export function sourceOf(object: KubernetesObject | undefined): string | undefined {
   return object?.metadata.annotations?.[manifestAnnotation]?.split('/', 1)[0];
 }

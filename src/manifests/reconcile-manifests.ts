@@ -24,7 +24,7 @@ export interface ManifestsDeps {
   readonly logger: Logger;
 }
 
-// An editor or a checkout writes many files; one look after it has come to rest is enough.
+// An editor or a checkout writes many files, so one pass after the writes have stopped is enough.
 const debounceMs = 300;
 // Catches what the watcher cannot see (a swapped symbolic link, a network file system) and reverts drift.
 const recheckMs = 60_000;
@@ -101,7 +101,7 @@ function watchDirectory(directory: string, { clock, logger }: ManifestsDeps): Di
   };
 }
 
-/** Logs each finding once, and records an Event for those who see only the API. */
+/** Logs each finding once, and records an Event for users who have only API access. */
 function createReporter(
   { events, logger }: Pick<ManifestsDeps, 'events' | 'logger'>,
   source: ManifestSource,

@@ -7,9 +7,9 @@ import type { Logger } from '../base/logger.ts';
 import { sha256Hex } from '../base/sha256-hex.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 
-/** Of the release whose definition it is: a leader of an older release leaves it alone. */
+/** The feature level of the release that applied the definition. A leader of an older release leaves it unchanged. */
 const levelAnnotation = 'muster.dev/feature-level';
-/** Of the definition as it was applied: what a later one leaves out shows nowhere else. */
+/** The hash of the applied definition. Without it, a field that a later definition removes would go unnoticed. */
 const hashAnnotation = 'muster.dev/definition-hash';
 
 export interface SyncCrdsDeps {
@@ -21,7 +21,7 @@ export interface SyncCrdsDeps {
 
 const fieldManager = 'muster-definitions';
 
-/** Reads the definitions that this release is made of. */
+/** Reads this release's CRDs. */
 export async function readCrds(directory: string): Promise<CustomResourceDefinition[]> {
   const names = (await readdir(directory)).filter((name) => name.endsWith('.yaml')).toSorted();
   return Promise.all(
@@ -38,11 +38,11 @@ export type CrdSync = (
 ) => Promise<void>;
 
 /**
- * Makes the cluster's definitions those of this release: what an older release or a person has changed is put back.
- * Those of a newer one stay: its members may have written what only they describe.
+ * Applies this release's CRDs, reverting changes by an older release or a user. CRDs of a newer release stay, because its
+ * members may have written fields that only those describe.
  */
 export function createCrdSync({ clusterApi, logger, featureLevel }: SyncCrdsDeps): CrdSync {
-  /** As our last apply left them: what nobody has touched since need not be applied again. */
+  /** The resourceVersions after our last apply. A CRD that is unchanged since need not be applied again. */
   const applied = new Map<string, string | undefined>();
   return async (definitions, signal) => {
     const { items } = await clusterApi.list(customResourceDefinitions, {}, signal);
@@ -54,7 +54,7 @@ export function createCrdSync({ clusterApi, logger, featureLevel }: SyncCrdsDeps
       if (before !== undefined && before === applied.get(name)) return;
       if (Number(annotations?.[levelAnnotation] ?? 0) > featureLevel) return;
       const desired = withAnnotations(definition, featureLevel);
-      // To apply all of them keeps a new leader busy just when everybody waits for it.
+      // Applying all of them would keep a new leader busy just when the cluster is waiting for it.
       if (containsAll(found, desired)) {
         applied.set(name, before);
         return;

@@ -37,13 +37,13 @@ export interface SyncResult extends Findings {
   readonly inventory: ConfigMap;
 }
 
-/** What one pass leaves for the next, so that its cost follows the change. */
+/** State that is kept between passes, so that the cost of a pass is proportional to the change. */
 export interface SyncMemory {
   readonly parsed: ParseCache;
   readonly applied: AppliedObjects;
 }
 
-/** Brings the cluster to what the files of the directory say. Throws only when it could not even begin. */
+/** Applies the directory's files to the cluster. Problems with single objects are returned, not thrown. */
 export async function syncDirectory(
   { clusterApi, logger }: SyncDeps,
   { files, ...source }: ManifestSource & { readonly files: DirectoryFiles },
@@ -58,8 +58,8 @@ export async function syncDirectory(
     kinds.complete(object),
   );
   for (const ref of plan.prune) applied.delete(formatRef(ref));
-  // Written before the first object: what is made must be known even if we end in between. A seed is listed only once
-  // it is made: one that is listed and missing counts as deleted by a person, and is never made again.
+  // The inventory is written before the first object, so that all created objects are known after a crash. A seed is listed
+  // only once it is created: one that is listed and missing counts as deleted by a user, and is never created again.
   const isSeed = source.policy === 'seed';
   const covering = isSeed
     ? stored

@@ -47,7 +47,7 @@ export async function applyPlanned(
   return { live, result: await accountApi.apply(resource, object, options, signal) };
 }
 
-/** The finding that still holds, if there is one. */
+/** Returns the cached finding if it is still valid. */
 export function recall({ findings, watches }: ApplyDeps, planned: PlannedObject): Finding | undefined {
   const finding = findings.get(planned.key);
   const holds =
@@ -60,11 +60,11 @@ export function recall({ findings, watches }: ApplyDeps, planned: PlannedObject)
 interface Manner {
   /** Only compares. */
   readonly isDryRun: boolean;
-  /** Hears of each object that differed, once. */
+  /** Called once for each object that differed. */
   readonly found: (drift: Drift, about: KubernetesObject) => void;
 }
 
-/** One that is refused holds up no other. */
+/** Returns the problems. An object that is refused does not block the others. */
 export async function applyObjects(
   deps: ApplyDeps,
   objects: readonly PlannedObject[],
@@ -105,7 +105,7 @@ async function applyAndNote(
   if (drift !== undefined && !isDeepStrictEqual(drift, told)) found(drift, live ?? sent);
 }
 
-/** Throws what is not about the object. */
+/** Converts the error into a problem of the object. Rethrows errors that are not about the object. */
 export function toProblem(
   { key: _key, resource: _resource, object, unknownKeys, ...place }: PlannedObject,
   error: unknown,

@@ -62,7 +62,7 @@ function describeReady(
 ): ConditionText | undefined {
   const commit = kept?.stored.content.commit;
   if (fetched === undefined) {
-    // A new leader has no news before it has asked.
+    // A new leader keeps the existing condition until its first fetch completes.
     const isSaid = repository.status?.observedGeneration === repository.metadata.generation;
     if (isSaid && findCondition(repository.status, 'Ready') !== undefined) return undefined;
     return { status: 'False', reason: 'Fetching', message: `asking ${repository.spec.url}` };

@@ -28,7 +28,7 @@ const mostNamed = 5;
 // Leaves the repository's Event budget room for the commit's own Event.
 const mostWarnings = 10;
 
-/** Applies the commit, or looks for drift from it; then prunes. Answers what stands in the way. */
+/** Applies the commit or checks for drift from it, and then prunes. Returns the problems. */
 export async function enforceCommit(
   deps: EnforceDeps,
   state: RepositoryState,
@@ -48,9 +48,9 @@ export async function enforceCommit(
     ...plan.problems,
     ...(await applyObjects(deps, plan.objects, { isDryRun, found }, signal)),
   ];
-  // What is going may be needed until all that takes its place is there.
+  // Do not prune yet: the old objects may be needed until all of their replacements exist.
   if (problems.length > 0 && !isApplied) return problems;
-  // A later release may not understand a stored file. Its objects have not vanished for that.
+  // A later release may be unable to parse a stored file. Its objects must not be pruned because of that.
   if (plan.problems.length > 0) return problems;
   if (kept.pruning !== undefined && kept.pruning.after === fetched && kept.pruning.problems.length === 0)
     return problems;
@@ -72,7 +72,7 @@ export function describeCommit({ id, author, subject }: GitCommit): string {
   return `${shortenCommit(id)} "${subject}" by ${author}`;
 }
 
-/** On the object, where whoever misses their change looks first. */
+/** Records the Event on the object itself, where a user whose change was reverted looks first. */
 function reportObject(
   { events }: EnforceDeps,
   { repository: { metadata, spec } }: RepositoryState,

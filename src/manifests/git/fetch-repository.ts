@@ -15,7 +15,7 @@ export interface FetchDeps {
   readonly git: GitFetcher;
 }
 
-/** Asks the server. A failure is an answer too. */
+/** Fetches from the Git server. A failure is returned in the result, not thrown. */
 export async function fetchRepository(
   { clusterApi, git }: FetchDeps,
   { repository, fetched, kept }: RepositoryState,

@@ -11,14 +11,17 @@ export type Drift = NonNullable<GitRepositoryStatus['drift']>[number];
 export const gitFieldManager = 'muster-git';
 const mostNamed = 10;
 
-/** How an object differs from what an apply makes of it; nothing where it does not. Names only: values may be secret. */
+/**
+ * Returns how the live object differs from the applied one, or undefined. Lists only field names, because values may be
+ * secret.
+ */
 export function findDrift(live: KubernetesObject | undefined, applied: KubernetesObject): Drift | undefined {
   const object = describeRef(refOf(applied));
   if (live === undefined) return { object };
   const fields = listDifferences(requestOf(live), requestOf(applied), '').take(mostNamed).toArray();
   if (fields.length === 0) return undefined;
   const after = new Map(listOwners(applied).map(({ key, owned }) => [key, owned]));
-  // An apply takes the fields that it sets back from those who have changed them.
+  // An apply takes ownership of the reverted fields from the managers that changed them, which identifies those.
   const losers = listOwners(live).filter(({ key, owned }) => !isDeepStrictEqual(owned, after.get(key)));
   const managers = [...new Set(losers.map(({ manager }) => manager))].slice(0, mostNamed);
   return {
@@ -28,7 +31,7 @@ export function findDrift(live: KubernetesObject | undefined, applied: Kubernete
   };
 }
 
-/** Follows the name of the object. */
+/** Returns a phrase that follows the object's name. */
 export function describeDrift({ fields, managers }: Drift): string {
   if (fields === undefined) return 'was deleted';
   return `had ${fields.join(', ')} changed${managers === undefined ? '' : ` by ${managers.join(', ')}`}`;

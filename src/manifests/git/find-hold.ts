@@ -83,7 +83,7 @@ async function requestPlan(
     serverSide: { fieldManager: gitFieldManager, force: true },
   };
   const request = { apiVersion: plans.apiVersion, kind: plans.kind, metadata: { name: 'commit' }, spec };
-  return (await accountApi.create(plans, request, signal)) as unknown as Plan; // the answer is not the object
+  return (await accountApi.create(plans, request, signal)) as unknown as Plan; // the response is a Plan
 }
 
 function listLines({ objects }: Plan): string[] {
@@ -98,7 +98,7 @@ function listLines({ objects }: Plan): string[] {
     .map((line) => briefLine(line, longestLine));
 }
 
-/** What the approval is about must not be cut off by objects that are blocked or do not fit. */
+/** Ranks erasures first, so that blocked or unplaceable objects cannot push them out of the truncated list. */
 function rankOf(type: EffectType): number {
   return type === 'Erase' ? effectTypes.length : effectTypes.indexOf(type);
 }

@@ -7,16 +7,19 @@ import { formatRef, refOf } from '../object-ref.ts';
 import { sourceOf } from '../prune-objects.ts';
 import { inventoryIdOf } from './stored-commit.ts';
 
-/** Who else keeps an object applied, for people; nothing where it is free to be taken. */
+/** Returns a display name of the other source that manages the object, or undefined if it may be taken over. */
 export type FindOwner = (
   live: KubernetesObject | undefined,
   signal: AbortSignal,
 ) => Promise<string | undefined>;
 
-/** The objects that a cluster starts with are there to be changed. */
+/** The source of a cluster's initial objects, which a repository may take over. */
 const seeds = 'default';
 
-/** Two that put the same object back would never end: whoever had it first keeps it. Remembers what it has read, so it is for one pass. */
+/**
+ * Two sources that revert one object would fight forever, so the first one keeps it. Caches its reads, so use it for one
+ * pass.
+ */
 export function createOwnerFinder(clusterApi: Pick<ClusterReader, 'get'>, own: string): FindOwner {
   const claims = new Map<string, ReadonlySet<string>>();
   return async (live, signal) => {
@@ -37,7 +40,7 @@ export function createOwnerFinder(clusterApi: Pick<ClusterReader, 'get'>, own: s
   };
 }
 
-/** The repository that `nameSource` has named; undefined for a directory. */
+/** The inverse of `nameSource`. Returns undefined for a directory. */
 function parseSource(source: string): { readonly namespace: string; readonly name: string } | undefined {
   const [, namespace, name] = /^git:([a-z0-9-]+):([a-z0-9][a-z0-9.-]*)$/.exec(source) ?? [];
   return namespace === undefined || name === undefined ? undefined : { namespace, name };
@@ -48,7 +51,7 @@ async function readClaims(
   id: string,
   signal: AbortSignal,
 ): Promise<ReadonlySet<string>> {
-  // An annotation is anybody's text.
+  // The ID comes from an annotation, which is untrusted.
   if (!/^[a-z0-9.-]{1,200}$/.test(id)) return new Set();
   const inventory = parseInventory(await clusterApi.get(configMaps, inventoryName(id), signal));
   return new Set(

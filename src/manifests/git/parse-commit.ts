@@ -18,13 +18,13 @@ export interface ParsedCommit extends Pick<GitContent, 'isBuilt'> {
   readonly files: readonly (ParsedFile | Remark)[];
 }
 
-// As much as the API takes of YAML: while it is read, this member serves nobody.
+// The API's own limit for YAML. Parsing blocks this member from serving requests.
 const mostChars = 1024 * 1024;
 const mostObjects = 2_000;
-// Git takes names of any length, and each object carries that of its file.
+// Git allows file names of any length, and each object is annotated with the name of its file.
 const longestPath = 4_096;
 
-/** `definitions` are the cluster's. Those in the commit take their place. */
+/** `definitions` are the cluster's CRDs. CRDs in the commit override them. */
 export async function parseCommit(
   { files, isBuilt }: Omit<GitContent, 'commit'>,
   definitions: readonly Definition[],

@@ -32,7 +32,7 @@ export interface CommitPlan {
 
 type Named = Pick<GitRepository, 'metadata'>;
 
-/** Stands in the annotation of its objects, before the file. It is the same for a repository that is recreated. */
+/** The source that precedes the file name in its objects' annotation. It stays the same if the repository is recreated. */
 export function nameSource({ metadata: { namespace = '', name } }: Named): string {
   return `git:${namespace}:${name}`;
 }
@@ -82,7 +82,10 @@ function stamp(repository: Named, { object, file }: DesiredObject): KubernetesOb
   return { ...rest, metadata: { ...metadata, labels } };
 }
 
-/** Nobody owns what the server makes of `stringData`: a key that leaves the file would stay in the Secret. */
+/**
+ * The `data` that the server derives from `stringData` has no field manager, so a key removed from the file would stay in the
+ * Secret.
+ */
 function withEncodedData(object: Secret): Secret {
   const { stringData, ...rest } = object;
   if (object.kind !== 'Secret' || object.apiVersion !== 'v1' || !isJsonObject(stringData)) return object;

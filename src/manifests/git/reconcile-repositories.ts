@@ -18,11 +18,11 @@ export interface RepositoriesDeps extends Omit<SyncRepositoryDeps, 'watches'> {
 }
 
 const defaultIntervalSeconds = 60;
-// Where another program keeps changing an object, the two take turns slowly.
+// After a revert, the next one is delayed, so that a fight with another program over an object stays slow.
 const driftDelay = { usualMs: 100, afterHealingMs: 3_000 };
 const sweepKey = '(records)';
 
-/** Keeps all GitRepositories applied until the signal aborts. For the member that leads. */
+/** Keeps all GitRepositories applied until the signal aborts. Runs on the leader. */
 export async function reconcileRepositories(
   parentDeps: RepositoriesDeps,
   signal: AbortSignal,
@@ -53,7 +53,7 @@ export async function reconcileRepositories(
     if (isGone) return undefined;
     const state = states.get(key) ?? (await restoreState(clusterApi, repository, until));
     states.set(key, Object.assign(state, { repository }));
-    // Another account has other rights.
+    // The new spec may name another ServiceAccount, with other permissions.
     if (before?.metadata.generation !== repository.metadata.generation) state.findings.clear();
     if (isNews(before, repository)) fetches.add(key);
     return syncRepository({ ...deps, watches }, state, until);

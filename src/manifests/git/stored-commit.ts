@@ -20,7 +20,7 @@ export interface StoredCommit {
 const commitKey = 'commit.json.gz';
 const namePrefix = inventoryName('git-').name;
 
-/** By the uid: whoever gets the name next inherits nothing. */
+/** Uses the UID, so that a later repository with the same name inherits nothing. */
 export function inventoryIdOf({ metadata: { uid = '' } }: Pick<GitRepository, 'metadata'>): string {
   return `git-${uid}`;
 }
@@ -33,9 +33,9 @@ export async function readStoredCommit(
   const secret = await clusterApi.get(secrets, inventoryName(inventoryIdOf(repository)), signal);
   try {
     const text = await promisify(gunzip)(Buffer.from(secret?.data?.[commitKey] ?? '', 'base64'));
-    return JSON.parse(text.toString()) as StoredCommit; // our own
+    return JSON.parse(text.toString()) as StoredCommit; // written by storeCommit
   } catch {
-    return undefined; // There is none, or somebody has edited it: it is fetched again.
+    return undefined; // It is missing or was edited, so it is fetched again.
   }
 }
 
@@ -59,7 +59,7 @@ export async function sweepRecords(
   clusterApi: Pick<ClusterApi, 'delete' | 'list'>,
   signal: AbortSignal,
 ): Promise<void> {
-  // In this order: what is made in between is not taken for an orphan.
+  // Inventories are listed first, so that a repository that is created in between is not taken for an orphan.
   const ours = { namespace: systemNamespace, labelSelector: `${managedByLabel}=${managedByMuster}` };
   const inventories = await clusterApi.list(configMaps, ours, signal);
   const { items } = await clusterApi.list(gitRepositories, {}, signal);

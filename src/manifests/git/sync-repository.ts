@@ -35,7 +35,7 @@ export interface SyncRepositoryDeps {
 
 const backoff = { initialMs: 1_000, maxMs: 60_000 };
 
-/** One pass. It never waits for a Git server: so drift is put back while one hangs. */
+/** Runs one pass. It never waits for a Git server, so drift is reverted even while one hangs. */
 export async function syncRepository(
   deps: SyncRepositoryDeps,
   state: RepositoryState,
@@ -64,7 +64,7 @@ async function work(
   const { namespace = '' } = metadata;
   const name = spec.serviceAccountName;
   const isSuspended = spec.suspend === true;
-  // Bindings outlive their account; its tokens do not, and neither does this.
+  // RoleBindings outlive their ServiceAccount, so its existence is checked: like its tokens, the sync ends with it.
   if (isSuspended || (await clusterApi.get(serviceAccounts, { namespace, name }, signal)) === undefined) {
     watches.follow(keyOf(repository), []);
     state.refusal = undefined;
@@ -102,7 +102,7 @@ function describeRest({ metadata, spec }: GitRepository): Report & { readonly is
   return { ready, fields, isTroubled: !isSuspended };
 }
 
-/** Answers after how long what is not called `Stalled` yet has to be looked at again. */
+/** Writes the status. Returns when to recheck a failure that is not yet reported as `Stalled`. */
 async function writeReport(
   { clusterApi, events, clock }: SyncRepositoryDeps,
   stored: GitRepository,

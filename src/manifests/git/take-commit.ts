@@ -20,10 +20,10 @@ interface TakeDeps extends ApplyDeps {
   readonly clock: Clock;
 }
 
-// A right or a kind that it lacks may come at any time, and nothing tells us.
+// A refused commit is retried, because a missing permission or kind may appear at any time without an event.
 const retry = { firstMs: 1_000, mostMs: 300_000 };
 
-/** Makes what was fetched the commit that is kept, or answers why not. A commit that is refused or held has changed nothing. */
+/** Makes the fetched commit the enforced one, or returns why not. A commit that is refused or held has changed nothing. */
 export async function takeCommit(
   deps: TakeDeps,
   state: RepositoryState,
@@ -43,7 +43,7 @@ export async function takeCommit(
     const waitMs = Math.min(retry.mostMs, retry.firstMs * 2 ** (tries - 1));
     return { about, ...obstacle, tries, retryAtMs: deps.clock.monotonicMs() + waitMs };
   }
-  // A commit to another directory is no reason to undo drift that is only to be reported.
+  // A commit that changes only other directories must not revert drift that is only to be reported.
   next.isApplied = kept?.isApplied === true && isDeepStrictEqual(kept.stored.content.files, content.files);
   state.kept = next;
   return undefined;
@@ -104,7 +104,7 @@ async function store(
   { stored, plan }: Kept,
   signal: AbortSignal,
 ): Promise<readonly Remark[]> {
-  // Both before the first object: a leader that takes over half-way goes on, and knows all that may have been made.
+  // Both are stored before any object is applied, so that a new leader can resume and knows all that may have been created.
   const source = { id: inventoryIdOf(repository), directory: nameSource(repository) };
   const inventory = await clusterApi.get(configMaps, inventoryName(source.id), signal);
   try {

@@ -8,7 +8,7 @@ import type { PlannedObject } from './plan-commit.ts';
 
 const mostProblems = 50;
 
-/** Has the API judge every object that would be sent, and write none. */
+/** Dry-runs every object that would be sent, and returns the problems. */
 export async function tryCommit(
   deps: ApplyDeps,
   objects: readonly PlannedObject[],
@@ -22,7 +22,7 @@ export async function tryCommit(
   for (const planned of objects) {
     const known = recall(deps, planned);
     if (known !== undefined && known.drift === undefined) continue;
-    // The schema that it has to fit is not there yet.
+    // Skipped, because the commit itself defines its kind, so its schema does not exist yet.
     if (coming.has(`kind ${formatKind(planned.resource)}`)) continue;
     try {
       const { live, result } = await applyPlanned(deps, planned, { isDryRun: true }, signal);
@@ -36,7 +36,7 @@ export async function tryCommit(
   return problems;
 }
 
-/** What later objects of the commit may need of this one. */
+/** Returns what this object provides that later objects of the commit may need. */
 function listBrought({ resource: { plural }, object }: PlannedObject): readonly string[] {
   const { namespace = '', name } = object.metadata;
   const kinds = listDefined(object).map((kind) => `kind ${formatKind(kind)}`);
@@ -44,7 +44,7 @@ function listBrought({ resource: { plural }, object }: PlannedObject): readonly 
   return [`${plural} ${namespace}/${name}`, ...kinds, ...limits];
 }
 
-/** What a refusal says is missing. The API looks for these after it has found the object itself in order. */
+/** Returns what a refusal reports as missing. The API checks for these after it has validated the object itself. */
 function listLacking({ metadata: { namespace = '' } }: KubernetesObject, error: unknown): readonly string[] {
   if (!isApiError(error)) return [];
   const { kind = '', name = '', causes = [] } = error.status.details ?? {};

@@ -36,7 +36,7 @@ export function watchObjects(
       if (before !== undefined && isAsBefore(before, after)) return;
       for (const [repository, keys] of watch.followers) if (keys.has(key)) wake(repository);
     });
-    // What was deleted before the first list is in no event.
+    // An object that was deleted before the first list causes no event.
     void informer.synced.then(() => {
       for (const repository of watch.followers.keys()) wake(repository);
     });
@@ -62,7 +62,7 @@ export function watchObjects(
   };
 }
 
-/** Whether nothing has happened but what hosts and controllers report. */
+/** Whether the object is unchanged, apart from what hosts and controllers report. */
 export function isAsBefore(
   before: KubernetesObject | undefined,
   after: KubernetesObject | undefined,
