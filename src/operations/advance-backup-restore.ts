@@ -6,7 +6,7 @@ import type { ClusterReader, ClusterWriter } from '../runtime/cluster-api.ts';
 import { nameRestoreFor, planBackupRestore } from './plan-backup-restore.ts';
 import { fail, type Step, type Write } from './step.ts';
 
-/** Takes the write that is due, with the controller's own rights: the requester may not use BackupRestores. Returns what to report. */
+/** Makes the write that is due as the controller, because the requester may not use BackupRestores. Returns what to report. */
 export async function advanceBackupRestore(
   api: ClusterReader & ClusterWriter,
   operation: Operation,
@@ -21,7 +21,7 @@ export async function advanceBackupRestore(
   const step = planBackupRestore({ operation, point, restore, nowMs });
   if (step === undefined || !('object' in step)) return step;
   if (step.kind === 'delete') {
-    // Not if it has finished meanwhile.
+    // Conditional, so that a restore that has finished meanwhile is not deleted.
     const { resourceVersion = '' } = step.object.metadata;
     await api.delete(backupRestores, step.object.metadata, { resourceVersion }, signal);
     return { kind: 'wait', message: 'undoing the restore' };

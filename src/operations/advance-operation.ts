@@ -28,7 +28,7 @@ const longestMessage = 2_000;
 const mostWrites = 20;
 
 /**
- * Takes the writes that are due, and returns the operation's next status. The caller stores that before it calls again. Each
+ * Makes the writes that are due, and returns the operation's next status. The caller stores that before it calls again. Each
  * write can be recognized afterwards, so a call may be repeated after a crash.
  */
 export async function advanceOperation(

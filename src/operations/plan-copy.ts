@@ -105,7 +105,7 @@ function isImage(object: KubernetesObject): object is Image {
 }
 
 function followCopy(nowMs: number, result: Target): Step {
-  // Somebody uses it already, so a failure, such as that of its start, must not delete it.
+  // A user has already changed the copy, so a failure, such as that of its start, must not delete it.
   if (hasDisk(result) && (result.metadata.generation ?? 1) > 1) return succeed();
   // A stopped copy does not wait for a member with free capacity.
   const isOld = nowMs - Date.parse(result.metadata.creationTimestamp ?? '') > patienceMs;

@@ -80,7 +80,7 @@ function planAction({ target, ...rest }: AnyFacts): Step {
   }
 }
 
-/** Whether the member is at a step that it cannot take back. One that keeps failing may be given up. */
+/** Whether the member has begun a step that it cannot undo. A step that keeps failing may be abandoned. */
 function hasBegun(facts: AnyFacts): boolean {
   const { action, phase } = findHandedOver(facts) ?? {};
   const reasonOf = (type: string): string | undefined => findCondition(facts.target?.status, type)?.reason;
@@ -103,7 +103,7 @@ function planCleanup(facts: AnyFacts): Step | undefined {
     if (status?.outcome?.phase === 'Cancelled' && hasBegun(facts)) return { kind: 'resume' };
     const image = readImage(target);
     const { formerImage = image, phase } = request;
-    // The image may also have been set for a rebuild in the spec, or by somebody else.
+    // The image may also have been set for a rebuild in the spec, or by another client.
     const isOwn = image === request.image && findDueRequests(target).rebuild === undefined;
     if (isOwn && formerImage !== image && phase !== 'Done' && !isLate)
       return { kind: 'patch', object: target, patch: { spec: { image: formerImage } } };

@@ -5,7 +5,7 @@ import { buildRunPatch } from '../api/instance/run-patch.ts';
 import { fail, findHandedOver, follow, handOver, waitForMember, type Facts, type Step } from './step.ts';
 import { hasExited, shouldRun } from '../api/instance/should-run.ts';
 
-/** The member ends the named run, and then starts the instance as usual: its spec says that it runs throughout. */
+/** The member ends the named run, and then starts the instance as usual. The spec stays `running` throughout. */
 export function planRestart(facts: Facts<Instance>): Step {
   const { operation, target } = facts;
   const { force = false } = operation.spec;

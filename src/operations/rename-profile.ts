@@ -13,7 +13,10 @@ interface Connection {
   readonly signal: AbortSignal;
 }
 
-/** A copy takes its place in one instance after the other. Cut off, it has changed nothing that runs, and can be run again. */
+/**
+ * Renames by copying the profile and switching each instance to the copy. An interrupted rename affects nothing that runs,
+ * and can be repeated.
+ */
 export async function renameProfile(
   connection: Connection,
   { apiVersion, kind, metadata, spec }: Profile,
@@ -21,7 +24,7 @@ export async function renameProfile(
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   const { name: former, labels = {}, annotations: all = {} } = metadata;
-  // The others say who manages the profile under its former name.
+  // The other annotations name the manager of the profile under its former name.
   const annotations = Object.fromEntries(Object.entries(all).filter(([key]) => key === spellingsAnnotation));
   await refuseFixedName(connection, former);
   const existing = await clusterApi.get(profiles, { namespace, name }, signal);
