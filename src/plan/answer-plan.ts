@@ -24,7 +24,7 @@ import { summarize } from './summarize.ts';
 
 const controller: User = { name: controllerComponent, groups: [controllersGroup] };
 
-/** Sends the caller's changes to a sandbox, and then follows their effects. */
+/** Sends the caller's changes to a sandbox, and then forecasts their effects. */
 export async function answerPlan(deps: DispatchDeps, exchange: Exchange, user: User): Promise<Plan> {
   const { signal } = exchange;
   const spec = readPlanSpec((await readObject(exchange, 'Plan')).value);

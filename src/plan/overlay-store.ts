@@ -58,7 +58,7 @@ export class OverlayStore extends Layer implements Store {
   /** The store without these writes, also where the real one has changed the same keys since. */
   readonly before: Layer;
   readonly leadership: LeadershipView;
-  // Far above real revisions, so that a precondition never mistakes one for the other.
+  // Far above real revisions, so that a precondition never confuses the two.
   #lastRevision = 2 ** 52;
 
   constructor(base: Store) {

@@ -8,7 +8,7 @@ import type { OpenApiSchema } from '../apiserver/schema/open-api-schema.ts';
 import type { JsonObject } from '../base/json-object.ts';
 import { musterGroup } from '../api/meta.ts';
 
-// As many as a GitRepository takes.
+// The same limit as for a GitRepository.
 const mostChanges = 2_000;
 
 const name: OpenApiSchema = { type: 'string', minLength: 1, maxLength: 253 };

@@ -14,7 +14,7 @@ import { OverlayStore } from './overlay-store.ts';
 import { Scenario, type Affected } from './scenario.ts';
 import { isVisible } from './summarize.ts';
 
-/** The most severe first: a client shows only so many. */
+/** The most severe first, because a client shows only a limited number. */
 const warnedTypes: readonly EffectType[] = ['Erase', 'Restart', 'Stop'];
 const mostWarnings = 10;
 
@@ -33,7 +33,7 @@ export async function listWarnings(
   const lines = warnedTypes.flatMap((type) =>
     scenario.listAffected().flatMap((affected) => {
       const effect = affected.effects.find((one) => one.type === type);
-      // A stop that the write itself asks for is no news.
+      // A stop that the write itself requests needs no warning.
       if (effect === undefined || (type === 'Stop' && effect.cause === undefined)) return [];
       return [{ affected, message: effect.message }];
     }),

@@ -64,7 +64,7 @@ export class ControllerForecast implements Disposable {
     this.#world.close();
   }
 
-  /** Notes the placed instances among these that name something missing or unfit. */
+  /** Notes the placed instances among these that refer to something missing or unsuitable. */
   checkReferences(changed: readonly Instance[]): void {
     for (const instance of changed) {
       const problem = instance.status?.member && findProblem(instance, this.#depsFor(instance));
@@ -114,7 +114,7 @@ export class ControllerForecast implements Disposable {
       if (isWritten) scenario.note(instance, { type: 'Blocked', message: problem.message });
       return;
     }
-    // It stays where the disk is that it takes over.
+    // A renamed instance stays on the member of the disk that it takes over.
     if (instance.spec.renamedFrom !== undefined) return;
     const draft = toDraft(instance);
     const outcome = await placement.run(draft, { ...deps, findUnfinished: () => undefined }, neverAborted);
@@ -168,7 +168,7 @@ export class ControllerForecast implements Disposable {
         this.#scenario.note(instance, { type: 'Stop', message: `stopped: ${message}` }, cause);
     } else if (to !== undefined && stage !== 'underWay') {
       const draft = toDraft(instance);
-      // Of a move that waits for its turn it is not known yet whether it is live.
+      // For a move that waits for its turn, it is not known yet whether it will be live.
       begin(draft, change?.move ?? { to, reason: 'Evacuation', cold: true }, this.#depsFor(instance));
       this.#noteMove(draft, draft.status.move ?? { to, reason: 'Evacuation' }, cause);
     }

@@ -27,7 +27,7 @@ function findDiskRequest(view: HostView): DiskRequest | undefined {
   const { imageDigest } = instance.status ?? {};
   if (imageDigest === undefined || parts === undefined || findHostProblem(view) !== undefined)
     return undefined;
-  // The host's own record is not known here. The status repeats what it says.
+  // The host's own record is not available here, but the status mirrors it.
   const disk = { isMade: true, imageDigest };
   if (isRebuildDue(instance, disk)) {
     const obstacle = findRebuildObstacle(instance, parts);

@@ -55,7 +55,7 @@ function viewOnHost(instance: Instance, world: InstanceWorld): HostView {
   };
 }
 
-/** What is not ready yet is no problem: the controllers are at work on it. */
+/** Ignores objects that are merely not ready yet, because the controllers are working on them. */
 export function findHostProblem({ resolution }: HostView): Effect | undefined {
   if (resolution.kind === 'resolved' || resolution.reason.endsWith('NotReady')) return undefined;
   return { type: 'Blocked', message: resolution.message };

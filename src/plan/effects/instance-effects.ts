@@ -14,7 +14,7 @@ import { describeChange } from '../describe-change.ts';
 import { compareDiskRequests } from './disk-effects.ts';
 import { findHostProblem, type HostView } from './host-view.ts';
 
-/** Also true while it is about to start: by the time of the apply it runs. */
+/** Also true for an instance that is about to start, because it will run by the time of the apply. */
 export function isRunning(instance: Instance): boolean {
   return instance.status?.member !== undefined && isWantedUp({ stored: instance });
 }
@@ -23,7 +23,7 @@ export function restartFor(reason: string): Effect {
   return { type: 'Restart', message: `restarted for ${reason}` };
 }
 
-/** What the host agent does when its view changes from one to the other. */
+/** Returns what the host agent would do when its view changes from `before` to `after`. */
 export function compareOnHost(before: HostView, after: HostView): readonly Effect[] {
   const staysUp = before.isWantedUp && after.isWantedUp;
   const [erasure, poolMove] = [compareDiskRequests(before, after), findPoolMove(before, after)];
@@ -79,7 +79,7 @@ function listRunChanges(before: HostView, after: HostView): readonly Effect[] {
   return [isFrozen ? { type: 'Stop', message: 'frozen' } : { type: 'Start', message: 'resumed' }];
 }
 
-/** The agent sees it run once more with the new spec, and then stopped. */
+/** Whether a stop ends an ephemeral instance. Simulates the agent seeing it run with the new spec, and then stopped. */
 function endsAtStop({ instance, expanded: settings }: HostView): boolean {
   const facts = {
     settings,
@@ -97,7 +97,7 @@ function findPoolMove(before: HostView, after: HostView): Effect | undefined {
   if (pool === undefined || spec.moveToPool !== pool.metadata.name) return undefined;
   if (status?.sharedPool !== undefined || isSharedDriver(pool.spec.driver)) return undefined;
   const to = spec.moveToPool;
-  // The status does not name the disk's pool. It only says whether that is the one in the spec.
+  // The status does not name the disk's pool. It only reports whether that is the one in the spec.
   const isElsewhere = findCondition(status, 'Prepared')?.reason === 'MoveNeeded';
   if (!isElsewhere && named === to) return undefined;
   const from = isElsewhere ? undefined : named;

@@ -53,7 +53,10 @@ export async function followSets(
   return inPlace;
 }
 
-/** The change of a paused set's template is all that a review sees: the resume is often no part of a manifest. */
+/**
+ * Plans a template change of a paused set as if it were resumed: the resume is often in no manifest, so no review would see
+ * it.
+ */
 function asResumed({ before }: Scenario, set: InstanceSet): InstanceSet {
   const isKept = isDeepStrictEqual(before.get(instanceSets, set.metadata)?.spec.template, set.spec.template);
   return isKept ? set : { ...set, spec: { ...set.spec, paused: false } };
@@ -119,7 +122,7 @@ class ReplicaWriter {
       this.#scenario.note(object, { type: 'Create', message: 'created' }, this.#set);
   }
 
-  /** It counts against quotas and capacity beside the others. */
+  /** A surge replica counts against quotas and capacity in addition to the others. */
   async surge(instance: Instance): Promise<void> {
     if (
       this.#send === undefined ||

@@ -52,7 +52,7 @@ function followOperation(scenario: Scenario, operation: Operation, before: Opera
     if (action === 'Restore') scenario.note(target, describeRestore(snapshot), operation);
     return;
   }
-  // What the controller hands to the member; `followHosts` finds the effects of that.
+  // Simulates the request that the controller hands to the member. `followHosts` finds its effects.
   const { name, uid = '' } = operation.metadata;
   if (action === 'Rebuild' || action === 'Restore')
     scenario.put(instances, {
