@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline/promises';
 import { UsageError } from './usage-error.ts';
 
-/** Asks on the terminal; only "yes" is one. Where nobody can answer, the caller has to be told beforehand. */
+/** Asks on the terminal, and returns true only for "yes". Without a terminal, throws an error that names the flag to pass. */
 export async function confirm(question: string, insteadOfAnswer: string): Promise<boolean> {
   if (!process.stdin.isTTY)
     throw new UsageError(`stdin is not a terminal; to confirm, pass ${insteadOfAnswer}`);

@@ -2,13 +2,13 @@ import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import { openApiConnection, type ApiEndpoint } from '../runtime/api-connection.ts';
 
-// Each next one is asked without waiting longer for those before it: a member that is off does not answer at all.
+// The delay before the next endpoint is tried in parallel, because a powered-off member never answers.
 const headStartMs = 300;
 const patienceMs = 4_000;
 
 /**
- * The first of the ways into a cluster that leads to a member that is ready. Where none is, the first that answers
- * anything, which will say what is wrong; else the first, whose error is as good as any.
+ * Returns the first endpoint whose member is ready. Failing that, the first that answers at all, which can report the
+ * problem. Failing that, the first one, whose error is as useful as any.
  */
 export async function chooseEndpoint(
   endpoints: readonly [ApiEndpoint, ...ApiEndpoint[]],

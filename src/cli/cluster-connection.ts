@@ -17,16 +17,16 @@ export interface ClusterConnection {
   readonly signal: AbortSignal;
 }
 
-/** Another than the current one. */
+/** Selects a context other than the current one. */
 interface NamedContext {
   readonly file: string | undefined;
   readonly context?: string | undefined;
 }
 
-// Nothing that a person waits for at a prompt should take longer.
+// The default time limit of an interactive command.
 const commandMs = 60_000;
 
-/** Runs one command against the cluster of the kubeconfig, else of those that kubectl would take, and lets go of the connections. */
+/** Runs one command against a cluster, and closes the connections. Without a kubeconfig, uses the files that kubectl would. */
 export async function withCluster<T>(
   kubeconfig: NamedContext | string | undefined,
   run: (connection: ClusterConnection) => Promise<T>,
@@ -34,7 +34,7 @@ export async function withCluster<T>(
 ): Promise<T> {
   const { file, context } = typeof kubeconfig === 'object' ? kubeconfig : { file: kubeconfig };
   const { endpoints, namespace } = await signIn(findKubeconfigFiles(file, process.env), context);
-  // After the plugin, which has a deadline of its own.
+  // Started after the credential plugin, which has its own deadline.
   const signal = AbortSignal.timeout(limitMs);
   const own = await chooseEndpoint(endpoints, systemClock, signal);
   const link = process.env[linkVariable] ?? '';

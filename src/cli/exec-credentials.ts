@@ -1,4 +1,4 @@
-// Only the command line runs a kubeconfig's exec plugin. musterd may not import this directory, so it cannot.
+// Only the CLI runs a kubeconfig's exec plugin. musterd cannot, because it may not import this directory.
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { RequestOptions } from 'node:https';
 import { isatty } from 'node:tty';
@@ -57,7 +57,7 @@ export function createExecCredentials(plugin: KubeconfigPlugin, clock: Clock): C
   };
 }
 
-/** Returns a function that has client-node run the program, unless the credentials from its last run are still valid. */
+/** Returns a function that makes client-node run the program, unless the credentials from its last run are still valid. */
 function createExecAuthenticator(
   exec: Pick<ExecPlugin, 'args' | 'command' | 'env'>,
 ): () => Promise<Credentials> {

@@ -28,7 +28,7 @@ export async function findSubresource(
   return isServed ? `${resourcePath(resource, { namespace, name })}/${subresource}` : undefined;
 }
 
-/** For running the member's code in this process. */
+/** Adapts the connection, so that the member's export and import code can run in this process. */
 export function asClient(connection: ClusterConnection): Client {
   return { ...connection, lasting: connection.signal };
 }

@@ -1,6 +1,6 @@
 import { plainLine } from '../base/plain-line.ts';
 
-// What a terminal would obey, or what reverses the text after it. Tabs, line ends and joiners are part of the text.
+// Terminal control characters and bidirectional overrides. Tabs, line ends and joiners are kept as text.
 const unsafe = /\r(?!\n)|[^\P{Cc}\t\n\r]|[\p{Cs}\u202a-\u202e\u2066-\u2069]/gu;
 // Spreadsheets skip leading blanks, and some take the full-width signs too.
 const formulaStart = /^[\s\p{Cf}]*[=+\-@\uff1d\uff0b\uff0d\uff20]|^[\t\r]/u;

@@ -4,14 +4,14 @@ import { describeError } from '../base/describe-error.ts';
 import { plainLines } from '../base/plain-line.ts';
 
 const addressRule = 'write tcp:ADDRESS:PORT, udp:ADDRESS:PORT or unix:PATH, as in tcp:0.0.0.0:80';
-/** How the API words a wrong name, and what would be right. The strictest first: a name that fits it fits the others. */
+/** The API's messages for an invalid name, each with a plain rule. Strictest first: a name that fits it fits the others. */
 const nameRules = [
   ["should match '^[a-z]([a-z0-9-]*[a-z0-9])?$'", 'digits and dashes, with a letter first and no dash last'],
   ['a lowercase RFC 1123 label', 'digits and dashes, with no dash first or last'],
   ['a lowercase RFC 1123 subdomain', 'digits, dashes and dots, with a letter or digit first and last'],
 ] as const;
 
-/** For a person at a prompt. The API has to word its refusals as Kubernetes does, and Node has its own ways. */
+/** Formats an error for a terminal user. It rewords the API's Kubernetes-style refusals and Node's system errors. */
 export function formatError(error: unknown): string {
   const text = describeError(error).replace(/\bE[A-Z]+: ([a-z /-]+), [a-z]+ '([^']*)'$/, '$2: $1');
   const status = findStatus(error);
@@ -51,7 +51,7 @@ function describeRefusal({
 export function describeCause({ field = '', message }: StatusCause): string {
   if (/\.proxy\.(?:listen|connect)$/.test(field) && message.includes('should match'))
     return `${field}: ${addressRule}`;
-  // Of a rule that fails, Kubernetes gives the type as the value.
+  // For a failed validation rule, Kubernetes prints the type in place of the value.
   const said = message
     .replace(/^Invalid value: "(?:array|boolean|integer|number|object|string)": /, '')
     .replace(`${field} in body `, '');

@@ -3,14 +3,14 @@ import { accessSync, constants } from 'node:fs';
 import { homedir } from 'node:os';
 import { UsageError } from './usage-error.ts';
 
-/** Nobody has said which cluster, in any of the ways. */
+/** No flag, variable or default file names a cluster. */
 export class NoClusterNamed extends UsageError {}
 
 const ownOfMember = '/var/lib/muster/admin.kubeconfig';
 
 /**
- * Which files say where the cluster is: the one that was named; else those that kubectl takes; else, for who may read
- * it, that of the member on this host.
+ * Returns the kubeconfig files: the one that was named; else those that kubectl uses; else that of this host's member, if it
+ * is readable.
  */
 export function findKubeconfigFiles(
   named: string | undefined,
@@ -36,6 +36,6 @@ function canRead(file: string): boolean {
     accessSync(file, constants.R_OK);
     return true;
   } catch {
-    return false; // As kubectl does with what is not there.
+    return false; // kubectl skips missing files too.
   }
 }

@@ -1,2 +1,2 @@
-/** Names the link whose other cluster is meant; `--cluster` sets it. Like KUBECONFIG, it is read where a connection is made. */
+/** Names the link to the target cluster; `--cluster` sets it. Like KUBECONFIG, it is read when a connection is opened. */
 export const linkVariable = 'MUSTER_CLUSTER';

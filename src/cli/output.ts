@@ -14,7 +14,7 @@ export interface Column<T> {
   readonly isWide?: boolean;
 }
 
-/** One object; as a table, a list of one. */
+/** Formats one object. As a table, it is a list with one row. */
 export function formatObject<T extends KubernetesObject>(
   object: T,
   columns: readonly Column<T>[],
@@ -24,7 +24,7 @@ export function formatObject<T extends KubernetesObject>(
   return formatWhole(withoutOwners(object), form);
 }
 
-/** A list in the form that was asked for; tables leave out nothing but what has no column. */
+/** Formats a list in the requested output format. */
 export function formatObjects<T extends KubernetesObject>(
   objects: readonly T[],
   columns: readonly Column<T>[],
@@ -53,7 +53,7 @@ export function formatWhole(content: object, form: 'json' | 'yaml'): string {
   return form === 'json' ? plainLines(`${JSON.stringify(content, undefined, 2)}\n`) : formatYaml(content);
 }
 
-/** As kubectl writes it and takes it again: `instance.muster.dev/web`. */
+/** The form that kubectl prints and accepts: `instance.muster.dev/web`. */
 function nameOf({ apiVersion, kind, metadata }: KubernetesObject): string {
   const [group, version] = apiVersion.split('/');
   const suffix = version === undefined ? '' : `.${group}`;

@@ -14,7 +14,7 @@ interface Output {
   write(text: string): unknown;
 }
 
-/** What usually takes no longer needs no words. */
+/** Work that finishes within this time prints no progress. */
 const quietMs = 3_000;
 const quietLogMs = 10_000;
 const barWidth = 20;
@@ -41,7 +41,7 @@ export function openProgressLine(output: Output = process.stderr): ProgressLine 
   };
 }
 
-/** For frequent progress: a log gets a line now and then, and not one for each percent. */
+/** For frequent progress updates: a log gets an occasional line, not one for each percent. */
 export function openQuietProgress(): Omit<ProgressLine, 'clear'> {
   const line = openProgressLine();
   const startMs = performance.now();
@@ -57,7 +57,7 @@ export function openQuietProgress(): Omit<ProgressLine, 'clear'> {
   };
 }
 
-/** A terminal forgets the line again; a log gets only what has stood for a while. */
+/** A terminal shows every message, because the line is erased again. A log gets only those that have lasted a while. */
 export function isWorthShowing(stoodMs: number): boolean {
   return process.stderr.isTTY || stoodMs >= quietMs;
 }

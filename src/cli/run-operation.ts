@@ -47,7 +47,7 @@ export async function runOperation(
   await followOperation(connection, created ?? (await beginLocally(connection, target, request)), flags);
 }
 
-/** Returns the message of its success. Ctrl-C cancels a copy; any other operation continues. */
+/** Returns the Operation's success message. Ctrl-C cancels a copy; any other operation continues. */
 export async function followOperation(
   connection: Connection,
   created: Operation,
@@ -55,7 +55,7 @@ export async function followOperation(
 ): Promise<string> {
   const { of } = created.spec;
   const isCopy = createsResult(created);
-  // The commands after "copy --no-wait" may use the copy.
+  // A copy is followed even with --no-wait, because the next commands may use it.
   if (wait === false && !isCopy) return '';
   // A copy that runs in this process cannot outlive it, so every signal cancels that.
   const isLocal = created.metadata.resourceVersion === undefined;
@@ -89,7 +89,7 @@ function isStuck(operation: Operation, stoodMs: number): boolean {
   const { spec, status } = operation;
   const isSilent = createsResult(operation) || spec.action === 'RestoreBackup';
   const { reason = 'Running' } = findCondition(status, 'Ready') ?? {};
-  // It is `Changed` from a cancellation until the controller has seen that.
+  // The reason is `Changed` from a cancellation until the controller has processed it.
   const isBlocked = reason !== 'Running' && reason !== 'Changed';
   return status?.outcome === undefined && (isBlocked || (!isSilent && stoodMs > patienceMs));
 }

@@ -21,8 +21,9 @@ export interface ChildOutcome {
 const closeAfterExitMs = 1_000;
 
 /**
- * Runs a library call that may spawn one process before it first waits, and does not hand that process out. Node announces it on a
- * diagnostics channel, so it can be given a deadline and this process's stderr. `outcome` is undefined if nothing was spawned.
+ * Runs a library call that may spawn one process synchronously, without exposing it. Node announces the process on a
+ * diagnostics channel, so it can be given a deadline and this process's stderr. `outcome` is undefined if nothing was
+ * spawned.
  */
 export async function superviseChild<T>(
   call: () => Promise<T>,

@@ -26,7 +26,7 @@ export async function makeVolume(
   return connection.clusterApi.create(storageVolumes, patchSpec(volume, { metadata }), connection.signal);
 }
 
-/** Where another member or pool has a volume of the name, the object gets a name of its own. */
+/** Builds a new volume. If another member or pool already has a volume of this name, the object gets a different name. */
 export async function nameVolume(
   { clusterApi, namespace, signal }: ClusterConnection,
   name: string,
@@ -45,7 +45,7 @@ export async function nameVolume(
   return wanted;
 }
 
-/** In LXD's words: by its pool, its name there, and its member where several have one of that name. */
+/** Finds a volume as LXD does: by its pool, its name in that pool, and its member if several have that name. */
 export async function getVolume(
   { clusterApi, namespace, signal }: ClusterConnection,
   pool: string,
@@ -71,7 +71,7 @@ export async function getVolume(
   );
 }
 
-/** The one that an instance of that member means. In a shared pool it may belong to any member. */
+/** Returns the volume that an instance on `member` would use. In a shared pool it may belong to any member. */
 export async function getVolumeFor(
   connection: ClusterConnection,
   pool: string,
@@ -88,7 +88,7 @@ export async function getVolumeFor(
   }
 }
 
-/** A snapshot of a volume without a disk would stay, and keep some later moment. One that is being made is waited for. */
+/** Throws for a volume without a disk, whose snapshot would stay pending and be taken later. One being created is waited for. */
 export function requireMade(volume: StorageVolume): void {
   const problem = explainNotCreated(volume);
   if (problem !== undefined) throw new UsageError(problem);
@@ -105,7 +105,7 @@ export function requirePlace(
   ]);
 }
 
-/** Until a new one is ready. */
+/** Waits until a new volume is ready. */
 export function waitForVolume(connection: ClusterConnection, created: StorageVolume): Promise<StorageVolume> {
   const wayOut = `muster volume delete ${created.spec.pool} ${created.metadata.name}`;
   return waitUntilMade(connection, storageVolumes, created, wayOut);

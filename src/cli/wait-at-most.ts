@@ -1,7 +1,7 @@
 import { systemClock, type Clock } from '../base/clock.ts';
 import { createDeadline, DeadlineError } from '../base/deadline.ts';
 
-/** What is copied on a member says nothing of its progress, so it gets the time of a large disk. */
+/** A copy on a member reports no progress, so its limit allows for a large disk. */
 const limitMinutes = { copy: 180, making: 10 } as const;
 
 /** An adoption or an import may take days and has no deadline as a whole, so each wait for the cluster needs its own. */

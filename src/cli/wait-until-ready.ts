@@ -6,7 +6,7 @@ import { isWorthShowing, openProgressLine } from './progress-line.ts';
 
 const lookEveryMs = 300;
 
-/** Looks until the object is ready and `isDone`; throws why not, where nothing but a person can help. */
+/** Polls until the object is ready and `isDone`. Throws the cause if it stalls and needs user action. */
 export function waitUntilReady<T extends Conditioned>(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
@@ -16,7 +16,7 @@ export function waitUntilReady<T extends Conditioned>(
   return waitUntil(connection, resource, object, (seen) => isTrue(seen.status, 'Ready') && isDone(seen));
 }
 
-/** The same for what was just created, and stays also where it fails. `wayOut` is the command that deletes it. */
+/** Like `waitUntilReady`, for a new object, which is kept on failure. `wayOut` is the command that deletes it. */
 export async function waitUntilMade<T extends Conditioned>(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
@@ -35,7 +35,7 @@ export async function waitUntilMade<T extends Conditioned>(
   );
 }
 
-/** The same for what need not be ready. */
+/** Polls until `isDone`, whether or not the object is ready. */
 export async function waitUntil<T extends Conditioned>(
   { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
@@ -54,7 +54,7 @@ export async function waitUntil<T extends Conditioned>(
     if (isDone(seen)) return seen;
     if (isHopeless(seen)) throw new Error(`${what}: ${explainUnready(seen)}`);
     const { status, message = '' } = findCondition(seen.status, 'Ready') ?? {};
-    // What was said before the request would be taken for its answer.
+    // A message from before the request would be mistaken for its result.
     const isNews = message !== findCondition(before, 'Ready')?.message;
     if (status === 'False' && message !== '' && (isNews || isWorthShowing(performance.now() - startMs)))
       line.show(`${what}: ${message}`);
@@ -62,7 +62,7 @@ export async function waitUntil<T extends Conditioned>(
   }
 }
 
-/** What is said of an earlier spec does not count: the change may be what fixes it. */
+/** Ignores a condition from an earlier generation, because the change may be what fixes it. */
 function isStalled({ metadata: { generation }, status }: Conditioned): boolean {
   const said = findCondition(status, 'Stalled');
   return said?.status === 'True' && (said.observedGeneration ?? generation) === generation;

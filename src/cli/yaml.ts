@@ -1,11 +1,11 @@
 import { dump, load } from 'js-yaml';
 
-/** One YAML document that a person wrote. Throws with line and column where it is none. */
+/** Parses one user-written YAML document. Throws with the line and column if it is invalid. */
 export function parseYaml(text: string, limits?: { readonly maxAliases: number }): unknown {
   return load(text, limits);
 }
 
-/** An object as YAML for people, in the way of `kubectl get -o yaml`. */
+/** Formats an object as readable YAML, like `kubectl get -o yaml`. */
 export function formatYaml(value: object): string {
   return dump(value, { noRefs: true, lineWidth: -1 });
 }

@@ -20,12 +20,12 @@ import { isInstance, type Disk } from './plan.ts';
 import { nameSnapshotOf, snapshotOf } from './snapshots.ts';
 import { waitAtMost } from '../wait-at-most.ts';
 
-// The daemon deletes what a killed run has left by then.
+// The expiry, after which the daemon deletes the leftovers of a killed run.
 const keptMs = 24 * 3_600_000;
-/** The present disk of an export. */
+/** Stands for the current disk in an export, in place of a snapshot's name. */
 const present = '';
 
-/** From one export of the original. */
+/** Imports the missing snapshots from a single export of the original. */
 export function bringSnapshotsByExport(
   adoption: Adoption,
   disk: Disk,
@@ -34,7 +34,7 @@ export function bringSnapshotsByExport(
   return missing.length === 0 ? Promise.resolve() : bring(adoption, disk, missing);
 }
 
-/** It arrives as a snapshot, to which the disk goes back: so the disk is as it was until all has arrived. */
+/** Imports the disk as a snapshot and then restores it, so that the disk is unchanged until all data has arrived. */
 export async function bringDiskByExport(adoption: Adoption, disk: Disk): Promise<void> {
   const { clusterApi, signal } = adoption;
   const name = `adoption-${randomBytes(3).toString('hex')}`;

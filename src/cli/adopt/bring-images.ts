@@ -8,7 +8,7 @@ import type { Adoption } from './open-adoption.ts';
 import type { Plan } from './plan.ts';
 import { nameTaken } from './put-shared.ts';
 
-// The metadata of an image: a description and a few templates.
+// The size limit for an image's metadata, which is a description and a few templates.
 const mostHeadBytes = 16 * 1024 * 1024;
 
 export async function bringImage(adoption: Adoption, planned: Plan['images'][number]): Promise<void> {
@@ -19,7 +19,7 @@ export async function bringImage(adoption: Adoption, planned: Plan['images'][num
   const stored = await clusterApi.get(images, object.metadata, signal);
   if (stored !== undefined && stored.spec.digest !== digest) throw nameTaken(planned);
   if (stored?.status?.digest !== undefined) return;
-  // A run that was killed has left it waiting for its content.
+  // A killed run left this Image waiting for its content.
   if (stored !== undefined) await clusterApi.delete(images, object.metadata, {}, signal);
   const response = await api.open(
     `/images/${original.fingerprint}/export?project=${encodeURIComponent(old.project ?? '')}`,
@@ -42,7 +42,7 @@ export async function bringImage(adoption: Adoption, planned: Plan['images'][num
   console.error(`created Image ${name}`);
 }
 
-/** Of an image that is two files. The member checks them by their digest. */
+/** Returns the byte ranges of a split image's two files. The member verifies them by their digest. */
 async function findParts(file: FileHandle, boundary: string): Promise<readonly Range[]> {
   const { size } = await file.stat();
   const { buffer } = await file.read(Buffer.alloc(Math.min(size, mostHeadBytes)), { position: 0 });

@@ -8,7 +8,7 @@ export interface Group {
   readonly volumes: readonly PlannedVolume[];
 }
 
-/** As the old side calls it: `web`, or `shop/web` in a project. */
+/** Returns the name in the source: `web`, or `shop/web` in a project. */
 export function describeDisk({ project, original }: Disk): string {
   return project === defaultProject ? original.name : `${project}/${original.name}`;
 }
@@ -23,7 +23,7 @@ export function listDisks({ instances, volumes }: Group): readonly Disk[] {
   return [...volumes, ...instances];
 }
 
-/** `host`: only what is on this member of the old side can be chosen. Without names, all of that. */
+/** With `host`, only objects on that member of the source can be chosen. Without names, all of them are. */
 export function chooseGroups(
   plan: Plan,
   names: readonly string[],

@@ -3,7 +3,7 @@ import { openScratchFile, requireSpace } from '../import/scratch-file.ts';
 
 const checkEveryBytes = 64 * 1024 ** 2;
 
-/** Into a file without a name, which goes when it is closed. */
+/** Downloads into an unnamed file, which is deleted when it is closed. */
 export async function download(chunks: AsyncIterable<Buffer>): Promise<FileHandle> {
   const file = await openScratchFile();
   try {

@@ -12,7 +12,7 @@ import type { Adoption } from './open-adoption.ts';
 import type { Disk } from './plan.ts';
 import { keepSnapshot, type MissingSnapshot } from './snapshots.ts';
 
-/** One pass over the original as it is now. Answers whether no data had to be copied. */
+/** Runs one copy pass over the original's current state. Returns true if no data had to be copied. */
 export async function fillDisk(adoption: Adoption, disk: Disk, pass: 'changing' | 'last'): Promise<boolean> {
   const { api, signal } = adoption;
   using _mounted =
@@ -22,7 +22,7 @@ export async function fillDisk(adoption: Adoption, disk: Disk, pass: 'changing' 
   return await fill(adoption, disk, { pass, of: await readOriginal(adoption, disk) });
 }
 
-/** Each into the disk, and kept from there: so they share what the pool lets them. */
+/** Copies each snapshot into the disk and snapshots that, so that they share data where the pool supports it. */
 export async function fillSnapshots(
   adoption: Adoption,
   disk: Disk,
@@ -35,7 +35,7 @@ export async function fillSnapshots(
 }
 
 interface Pass extends Pick<FillOrder, 'pass'> {
-  /** Says how its files are stored. */
+  /** The object whose config describes how its files are stored. */
   readonly of: Described;
   readonly snapshot?: string;
 }

@@ -46,7 +46,7 @@ export async function findAddress({ from, cert, key, serverCert }: SourceFlags):
 }
 
 function findSocket(): string {
-  // As their own clients take it.
+  // The same variables that their own clients honor.
   const named = [process.env['LXD_DIR'], process.env['INCUS_DIR']].filter((one): one is string =>
     Boolean(one),
   );
@@ -66,13 +66,16 @@ function findSocket(): string {
   );
 }
 
-/** `ownPid` is what it calls itself. The socket does not tell who serves it: systemd may have made it. */
+/**
+ * Finds the daemon's process. `ownPid` is the PID that it reports. The socket cannot identify it: systemd may have created
+ * it.
+ */
 export async function findLocalDaemon(socket: string, ownPid: number): Promise<LocalDaemon> {
   const { dev, ino } = await stat(socket);
   for (const pid of [`${ownPid}`, ...(await readdir('/proc')).filter((name) => /^\d+$/.test(name))]) {
     const read = (file: string): Promise<string> => readFile(`/proc/${pid}/${file}`, 'utf8').catch(() => '');
     const status = await read('status');
-    // Whoever can make a process can give it any name, but not the user root.
+    // Any user can give a process any name, but cannot run it as root.
     if (!/^Uid:\t0\t/m.test(status) || !new RegExp(`^NSpid:.*\\t${ownPid}$`, 'm').test(status)) continue;
     const [, named] = /(?:^|\0)(?:LXD|INCUS)_DIR=([^\0]+)/.exec(await read('environ')) ?? [];
     for (const directory of [...(named === undefined ? usualDirectories : [named]), incusRunDirectory]) {

@@ -8,7 +8,7 @@ import { defaultProject } from './read-inventory.ts';
 
 type Sides = Pick<Adoption, 'here' | 'inventory'>;
 
-/** Why a group cannot be taken, whatever losses are accepted. */
+/** Returns why a group cannot be adopted, even if losses are accepted. */
 export function findObstacle(sides: Sides, group: Group): string | undefined {
   const found = [
     ...group.instances.map(evaluateInstance),
@@ -29,7 +29,7 @@ function evaluateInstance(instance: PlannedInstance): string | undefined {
 }
 
 function evaluateVolume(sides: Sides, volume: PlannedVolume, { instances }: Group): string | undefined {
-  // From another project, or by a directory within it: that one would go on writing to the original.
+  // A user from another project, or of a directory within the volume, would keep writing to the original.
   const known = instances.map(({ project, original }) => `${project}/${original.name}`);
   const stranger = listUsers(volume).find((user) => !known.includes(user));
   if (stranger !== undefined)

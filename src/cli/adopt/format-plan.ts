@@ -5,7 +5,7 @@ import { withNeeds } from './plan-adoption.ts';
 import { planHostAccess, planNetworkAccess } from './plan-host-access.ts';
 import type { Plan, Planned } from './plan.ts';
 
-/** What needs a decision comes first, as comments. */
+/** Formats the plan. Items that need a decision come first, as comments. */
 export function formatPlan(plan: Plan): string {
   const all = [...plan.shared, ...plan.images, ...plan.volumes, ...plan.instances];
   const later = [...withNeeds(plan.bridges.map(({ own }) => own))].filter((one) => !all.includes(one));

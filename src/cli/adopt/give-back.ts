@@ -6,7 +6,10 @@ import { unpark } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance } from './plan.ts';
 
-/** Ours stay, held, with all that they have written. No original starts before each of them is seen to have stopped. */
+/**
+ * Undoes an adoption. The adopted objects are kept and held, with their data. The originals start only after all have
+ * stopped.
+ */
 export async function giveBack(adoption: Adoption, group: Group): Promise<void> {
   for (const disk of listDisks(group).toReversed()) {
     const found = await findAdopted(adoption, disk);

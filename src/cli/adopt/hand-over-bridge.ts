@@ -20,7 +20,7 @@ import { pausedAnnotation } from '../../api/instance/adoption.ts';
 
 type Devices = Readonly<Record<string, InstanceDevice>>;
 
-/** Gives the subnet of an old bridge to a Network of ours, with the NICs on it. They keep their addresses, and restart. */
+/** Moves an old bridge's subnet to a Muster Network, with its NICs. The instances keep their addresses, and restart. */
 export async function handOverBridge(adoption: Adoption, bridge: PlannedBridge): Promise<void> {
   requireDeserted(adoption, bridge);
   const old = await readBridge(adoption, bridge);
@@ -118,7 +118,7 @@ function writeBridge(
   return api.change('PUT', `/networks/${encodeURIComponent(name)}`, { description, config }, signal);
 }
 
-/** Each adopted instance has its NICs in its own spec, for their MAC addresses. */
+/** Reads only the instances' own specs, where each adopted instance has its NICs in order to keep their MAC addresses. */
 async function listUsers(
   { clusterApi, inventory, signal }: Adoption,
   network: string,
@@ -133,7 +133,7 @@ function listNics(devices: Devices | undefined, network: string) {
   return Object.entries(devices ?? {}).filter(([, { nic }]) => nic?.network === network);
 }
 
-/** With `reserves`, each keeps the IPv4 address that DHCP has lent it, unless another has the same on another member. */
+/** Stops the instances. With `reserves`, each keeps its DHCP lease's IPv4 address, unless one on another member has the same. */
 async function pauseUsers(adoption: Adoption, network: string, reserves: boolean): Promise<void> {
   const { clusterApi, signal } = adoption;
   const users = await listUsers(adoption, network);
@@ -158,7 +158,7 @@ async function pauseUsers(adoption: Adoption, network: string, reserves: boolean
   for (const one of paused) await waitUntilRunning(adoption, one, false);
 }
 
-/** A patch of its devices. It adds to `reserved`. */
+/** Returns a patch of the instance's devices, and adds the addresses to `reserved`. */
 function reserveAddresses(
   { metadata, spec, status }: Instance,
   network: string,
@@ -168,7 +168,7 @@ function reserveAddresses(
   const devices: Record<string, object> = {};
   for (const [device, { nic }] of listNics(spec.devices, network)) {
     const { name = device, ipv4Address } = nic ?? {};
-    // A machine names its interfaces as it likes.
+    // A VM chooses its own interface names.
     const address = own.find((one) => one.interface === name || own.length === 1)?.address;
     if (address === undefined || ipv4Address !== undefined) continue;
     if (reserved.has(address))

@@ -9,7 +9,7 @@ export interface Kept {
   readonly wasRunning?: boolean;
 }
 
-// Whoever may change an instance can write this key, also in a project that allows them little else.
+// Only these keys are restored: any user who may edit an instance can write the saved config, even in a restricted project.
 const changedKeys = /^(boot\.autostart|linux\.kernel_modules|raw\.qemu|ipv[46]\.[\w.]+)$/;
 
 const modulesKey = 'linux.kernel_modules';
@@ -29,7 +29,7 @@ export function readKept({ config }: Pick<Described, 'config'>): Kept | undefine
   }
 }
 
-/** The keys to write for a change that can be taken back, also after earlier ones. */
+/** Returns the keys to write for a reversible change. The values saved by earlier changes are kept. */
 export function keepAndChange(
   object: Pick<Described, 'config'>,
   changes: Values,

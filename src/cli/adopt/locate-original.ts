@@ -5,8 +5,8 @@ import { isInstance, type Disk } from './plan.ts';
 import { defaultProject } from './read-inventory.ts';
 
 /**
- * How a disk comes over. `folders`: all of it is read where it lies. `mounted`: its snapshots are not mounted, so they come
- * by an export, while it runs. `export`: it is exported after it has stopped.
+ * How a disk is copied. `folders`: everything is read in place. `mounted`: the snapshots are not mounted, so they are
+ * exported while the original runs. `export`: the disk is exported after the original has stopped.
  */
 export type Way = 'export' | 'folders' | 'mounted';
 
@@ -19,7 +19,7 @@ export function chooseWay({ here, inventory }: Pick<Adoption, 'here' | 'inventor
   return isInstance(disk) && !isMachine(disk) ? 'mounted' : 'export';
 }
 
-/** Within the daemon's directory. */
+/** Returns the disk's path, relative to the daemon's directory. */
 export function locateOriginal(disk: Disk, snapshot?: string): string {
   const { project, pool, original } = disk;
   const kind = isInstance(disk) ? (isMachine(disk) ? 'virtual-machines' : 'containers') : 'custom';
@@ -31,7 +31,7 @@ export function locateOriginal(disk: Disk, snapshot?: string): string {
   return `storage-pools/${pool}/${directory}${kind === 'containers' ? '/rootfs' : ''}`;
 }
 
-/** The id that files of root are stored with; undefined where `raw.idmap` has given some users ids out of line. */
+/** Returns the host ID that owns root's files, or undefined if `raw.idmap` maps some users with another offset. */
 export function readIdBase({ config }: Pick<Described, 'config'>): number | undefined {
   const offsets = new Set(readIdRanges(config).map(({ hostId, insideId }) => hostId - insideId));
   const [offset = 0] = offsets;

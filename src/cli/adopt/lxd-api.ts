@@ -38,7 +38,7 @@ const silenceMs = 120_000;
 const operationWaitSeconds = 30;
 const [succeeded, firstFailure] = [200, 400];
 
-/** The API that LXD and Incus have in common. Paths begin behind `/1.0`. */
+/** The API that LXD and Incus have in common. Paths are relative to `/1.0`. */
 export class LxdApi {
   readonly #address: LxdAddress;
 
@@ -50,7 +50,7 @@ export class LxdApi {
     return (await this.#ask('GET', `/1.0${path}`, undefined, signal)).metadata as T; // as its API is documented
   }
 
-  /** Resolves when the change is made, however long the operation for it takes. */
+  /** Resolves when the change is complete, however long its operation takes. */
   async change(
     method: 'DELETE' | 'PATCH' | 'POST' | 'PUT',
     path: string,
@@ -65,7 +65,7 @@ export class LxdApi {
     }
   }
 
-  /** For an answer of any size. */
+  /** Returns the response as a stream, for bodies of any size. */
   async open(path: string, signal: AbortSignal): Promise<IncomingMessage> {
     const response = await this.#send('GET', `/1.0${path}`, undefined, signal);
     if (response.statusCode !== 200) await readAnswer(response, `GET ${path}`);
@@ -85,7 +85,7 @@ export class LxdApi {
     return { [Symbol.dispose]: () => socket.destroy() };
   }
 
-  /** Most releases answer a wait with an error both when the operation fails and when it takes longer. Then it is asked itself. */
+  /** Most releases fail a wait both when the operation fails and when it times out. On an error, read the operation itself. */
   async #await(operation: string, signal: AbortSignal): Promise<Operation> {
     const waiting = `${operation}/wait?timeout=${operationWaitSeconds}`;
     const answer = await this.#ask('GET', waiting, undefined, signal).catch((error: unknown) => {
@@ -109,7 +109,7 @@ export class LxdApi {
     const asked = request({ method, path, signal, createConnection: () => socket });
     asked.end(body && JSON.stringify(body));
     const [response] = (await once(asked, 'response')) as [IncomingMessage]; // what the event carries
-    asked.on('error', () => undefined); // whoever reads the answer hears of it there
+    asked.on('error', () => undefined); // the reader of the response gets the error
     return response;
   }
 
@@ -122,7 +122,7 @@ export class LxdApi {
     );
     try {
       await once(socket, 'socket' in address ? 'connect' : 'secureConnect', { signal });
-      if ('url' in address) requireServer(socket as ReturnType<typeof beginTls>, address.serverCert); // made so above
+      if ('url' in address) requireServer(socket as ReturnType<typeof beginTls>, address.serverCert); // a URL gets a TLS socket above
       return socket;
     } catch (cause) {
       socket.destroy();
@@ -132,7 +132,7 @@ export class LxdApi {
   }
 }
 
-/** Its certificate is signed by nobody, so it is compared instead, before anything is sent. */
+/** No CA signs the server's certificate, so it is compared with the pinned one before anything is sent. */
 function beginTls({ url, cert, key }: Extract<LxdAddress, { url: URL }>) {
   const host = url.hostname.replace(/^\[|\]$/g, '');
   return connectTls({ host, port: Number(url.port || 443), cert, key, rejectUnauthorized: false });
@@ -148,7 +148,7 @@ async function readAnswer(response: IncomingMessage, doing: string): Promise<Ans
   const answer = (await json(response).catch((cause: unknown) => {
     throw new Error(`${doing}: the response is not from an LXD or Incus server`, { cause });
   })) as Answer; // as its API is documented
-  // An answer that takes long begins with 200, whatever comes of it.
+  // A slow response has status 200 even if it ends in an error.
   if (statusCode >= firstFailure || answer.type === 'error')
     throw new LxdError(answer.error_code ?? statusCode, `${doing}: ${briefLine(answer.error ?? '', 500)}`);
   return answer;

@@ -1,14 +1,14 @@
 import type { KubernetesObject } from '../../api/meta.ts';
 
-/** On all that `muster adopt` makes: the server or cluster that it came from. */
+/** Set on every object that `muster adopt` creates: the ID of the source server or cluster. */
 export const sourceLabel = 'muster.dev/adopted-from';
-/** What it is called there, as `formatOldName` has it. */
+/** The name in the source, as `formatOldName` formats it. */
 export const oldNameAnnotation = 'muster.dev/old-name';
-/** Of an instance: another one may get its name there. */
+/** An instance's ID in the source, where another instance may later get its name. */
 export const oldIdAnnotation = 'muster.dev/old-id';
 export const stageAnnotation = 'muster.dev/adoption';
 
-/** Of an instance or a volume. While it is `copying` or `undone` it is held, and the original counts. */
+/** The stage of an instance or volume. In `copying` and `undone` it is held, and the original is authoritative. */
 export type Stage = 'confirmed' | 'copying' | 'taken' | 'undone';
 
 export function stageOf(object: KubernetesObject | undefined): Stage | undefined {

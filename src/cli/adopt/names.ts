@@ -13,7 +13,7 @@ export interface OldName {
 
 export type NameOf = (old: OldName) => string;
 
-/** As `--map` has it, and as what was adopted remembers it: `instance/web`, `instance/shop/web`. */
+/** The form used by `--map` and by the annotation of adopted objects: `instance/web`, `instance/shop/web`. */
 export function formatOldName({ kind, name, project = defaultProject }: OldName): string {
   // The alias of an image may have slashes.
   return [kind, ...(project === defaultProject && !name.includes('/') ? [] : [project]), name].join('/');
@@ -48,7 +48,7 @@ export function nameOldVolume(
   return [name, ...(isInOnePool ? [] : [pool]), ...(isOnOneMember ? [] : [location ?? ''])].join('-');
 }
 
-/** `chosen` has the names that were asked for, and those of earlier runs. */
+/** `chosen` holds the requested names, and those of earlier runs. */
 export function createNames(
   inventory: Inventory,
   chosen: ReadonlyMap<string, string>,
@@ -78,7 +78,7 @@ export function createNames(
   addAll('project', namesOf(projects));
   for (const one of projects) {
     addAll('instance', namesOf(one.instances), one.name);
-    // Every namespace has one of that name, for its own pool and network.
+    // Every namespace already has a "default" profile, for its own pool and network.
     addAll('profile', namesOf(one.profiles), one.name, (name) =>
       name === 'default' ? `${server.product}-default` : name,
     );
@@ -94,7 +94,7 @@ export function createNames(
       one.name,
     );
   }
-  // A bridge is an interface of that name, and the old one keeps its own.
+  // A bridge's name is also its interface's name, and the old bridge keeps its interface.
   add(
     'network',
     projects.flatMap(({ name: project, networks }) =>

@@ -28,7 +28,7 @@ export function resourceOf(disk: Disk): Resource<Adopted> {
   return disk.resource;
 }
 
-/** Undefined also where something else has its name. */
+/** Returns the adopted object. Undefined if there is none, or if an unrelated object has its name. */
 export async function findAdopted(
   { clusterApi, signal }: Adoption,
   disk: Disk,
@@ -48,7 +48,7 @@ export async function requireNameFree(adoption: Adoption, disk: Disk): Promise<v
   if (stored !== undefined && (await findAdopted(adoption, disk)) === undefined) throw nameTaken(disk);
 }
 
-/** The object as it is made: held, on the member that is to have it. */
+/** Builds the object to create: held, and placed on its target member. */
 export async function buildHeld(
   adoption: Adoption,
   disk: Disk,
@@ -79,7 +79,7 @@ export async function buildHeld(
   };
 }
 
-/** For what an earlier run has made with a size that its pool cannot keep. */
+/** Removes the size from an object that an earlier run created with a limit that its pool cannot enforce. */
 export async function dropLimit(adoption: Adoption, disk: Disk, flags: PlaceFlags): Promise<Adopted> {
   const { spec } = await buildHeld(adoption, disk, flags);
   const sizes = 'pool' in spec ? { size: spec.size ?? null } : { devices: dropRootSize(spec.devices) };
@@ -99,7 +99,7 @@ function dropRootSize(devices: Instance['spec']['devices'] = {}): object {
   );
 }
 
-/** Undefined: as planned. The disk of a machine has the size that it has, whatever its settings say. */
+/** Returns undefined to keep the planned size. A VM's disk gets its actual size, regardless of its settings. */
 async function findSize(
   adoption: Adoption,
   disk: Disk,
@@ -122,7 +122,7 @@ async function findSize(
   return size === undefined ? undefined : { size };
 }
 
-/** An original that was renamed after it was taken is not found by its name, and must not run beside what it has become. */
+/** An original that was renamed after its adoption is not found by name, and must not run beside its adopted instance. */
 export async function requireNoTwin(adoption: Adoption, instance: PlannedInstance): Promise<void> {
   if (readKept(instance.original) === undefined || (await findAdopted(adoption, instance)) !== undefined)
     return;
@@ -139,7 +139,7 @@ function idOf(disk: Disk): string {
   return (isInstance(disk) ? disk.original.config?.['volatile.uuid'] : undefined) ?? '';
 }
 
-/** Until its disk is made and nothing stands in the way of a start. */
+/** Waits until the disk is created and nothing blocks a start. */
 export async function waitUntilPrepared(adoption: Adoption, disk: Disk, object: Adopted): Promise<void> {
   if (isInstance(disk))
     await waitForInstance(adoption, object as Instance, { evaluate: classifyProgress, done: 'is created' }); // as planned

@@ -38,25 +38,25 @@ export function isStopped({ status }: LxdInstance): boolean {
   return status === 'Stopped';
 }
 
-/** Stops the original, and sees to it that neither a reboot nor a person starts it. Answers whether it ran. */
+/** Stops the original, and prevents both autostart and a manual start. Returns whether it was running. */
 export async function park(side: OldSide, instance: PlannedInstance, isForced: boolean): Promise<boolean> {
   const { api, lasting } = side;
   const found = await readOriginal(side, instance);
   await setConfig(side, instance, keepAndChange(found, { 'boot.autostart': 'false' }, !isStopped(found)));
-  // That write has waited for a stop that was under way.
+  // That write has waited for any stop that was in progress.
   if (!isStopped(await readOriginal(side, instance))) {
-    // Frozen, it would not hear that it is to shut down.
+    // A frozen instance would not react to the shutdown request.
     if (found.status === 'Frozen')
       await api.change('PUT', pathOf(instance, '/state'), { action: 'unfreeze' }, lasting);
     console.error(`${found.name}: stopping the original`);
     const stop = { action: 'stop', timeout: shutdownSeconds, force: isForced };
-    // Also after Ctrl-C: it would go on shutting down, and stay down.
+    // Wait even after Ctrl-C: the instance would continue to shut down, and stay stopped.
     await api.change('PUT', pathOf(instance, '/state'), stop, lasting).catch((cause: unknown) => {
       throw new Error(`${found.name} did not shut down; --force kills it`, { cause });
     });
   }
   const stopped = await readOriginal(side, instance);
-  // Most releases have no key for this. These make a start fail before anything runs, with words that say why.
+  // Most releases have no key that forbids a start. These values make it fail early, with an error that names the cause.
   const bolt =
     found.type === 'virtual-machine'
       ? { 'raw.qemu': '-adopted-by-muster' }
@@ -68,7 +68,7 @@ export async function park(side: OldSide, instance: PlannedInstance, isForced: b
   return readKept(stopped)?.wasRunning === true;
 }
 
-/** Makes the original what it was before `park`. */
+/** Reverts `park`. */
 export async function unpark(side: OldSide, instance: PlannedInstance): Promise<void> {
   const found = await readOriginal(side, instance);
   const kept = readKept(found);
@@ -76,11 +76,11 @@ export async function unpark(side: OldSide, instance: PlannedInstance): Promise<
   await setConfig(side, instance, kept.config);
   if (kept.wasRunning === true && isStopped(await readOriginal(side, instance)))
     await side.api.change('PUT', pathOf(instance, '/state'), { action: 'start' }, side.signal);
-  // Last, so that a run that is cut off before this can be repeated.
+  // Last, so that a run that is interrupted before this can be repeated.
   await setConfig(side, instance, { [keptKey]: '' });
 }
 
-/** All that is made here is found again by this id. */
+/** Stores the server's ID in the source. Later runs find the adopted objects by this ID. */
 export async function keepServerId({ api, inventory, signal }: Adoption): Promise<void> {
   const path = `/projects/${defaultProject}`;
   const { description, config } = await api.get<Described>(path, signal);
@@ -93,7 +93,7 @@ export async function keepServerId({ api, inventory, signal }: Adoption): Promis
     );
 }
 
-/** A shutdown goes on when its run is killed, and for a while after it has failed. */
+/** Retries while the instance is busy: a shutdown continues after its run is killed, and for a while after it has failed. */
 async function setConfig({ api, signal }: OldSide, instance: PlannedInstance, config: Values): Promise<void> {
   for (let seconds = 0; ; seconds += 1) {
     try {
@@ -106,7 +106,10 @@ async function setConfig({ api, signal }: OldSide, instance: PlannedInstance, co
   }
 }
 
-/** As an annotation; none where cloud-init has never run. It may know the id from a seed on the disk, or from the daemon. */
+/**
+ * Returns cloud-init's instance ID as an annotation, or none if it never ran. The ID may be from a seed on the disk, or the
+ * daemon.
+ */
 export async function readCloudInitId({ api, signal }: OldSide, instance: PlannedInstance): Promise<Values> {
   const { type, config } = instance.original;
   const file = await api
@@ -118,7 +121,7 @@ export async function readCloudInitId({ api, signal }: OldSide, instance: Planne
   const isSmall = Number(file?.headers['content-length']) <= mostIdBytes;
   const told = file !== undefined && isSmall ? (await file.toArray()).join('').trim() : undefined;
   file?.destroy();
-  // The files of a machine are read by its agent, which may not run.
+  // A VM's files are read by its agent, which may not be running.
   const id = told ?? (type === 'virtual-machine' ? config?.['volatile.cloud-init.instance-id'] : undefined);
   return id !== undefined && /^[\w.:-]+$/.test(id) ? { [cloudInitIdAnnotation]: id } : {};
 }

@@ -70,7 +70,7 @@ export async function withAdoption(
   });
 }
 
-/** One run could start an original again while another starts what it has become. The kernel frees the name when this process ends. */
+/** Allows one run per host: one could restart an original while another starts its copy. The kernel frees the name on exit. */
 async function requireAlone(): Promise<AsyncDisposable> {
   const server = createServer((socket) => socket.destroy()).listen('\0muster-adopt');
   await once(server, 'listening').catch(() => {

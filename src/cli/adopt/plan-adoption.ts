@@ -34,7 +34,7 @@ interface Ground extends Planning {
   readonly networks: NetworkPlan;
 }
 
-/** What a project has, as far as instances and profiles refer to it. */
+/** The objects of a project that instances and profiles refer to. */
 interface Home extends Ground {
   readonly project: OldProject;
   readonly namespace: Planned;
@@ -42,7 +42,7 @@ interface Home extends Ground {
   readonly acls: ReadonlyMap<string, Planned>;
 }
 
-/** What the old side would become. It decides nothing by what the cluster has. */
+/** Plans the objects that the source would become. The plan does not depend on the cluster's contents. */
 export function planAdoption(planning: Planning): Plan {
   const { inventory, nameOf } = planning;
   const pools = new Map<string, Planned>();
@@ -84,7 +84,7 @@ export function planAdoption(planning: Planning): Plan {
   };
 }
 
-/** Each once, and after what it needs. */
+/** Returns the objects and their dependencies, each once and in dependency order. */
 export function withNeeds(planned: readonly Planned[], seen = new Set<Planned>()): ReadonlySet<Planned> {
   for (const one of planned) {
     if (seen.has(one)) continue;
@@ -119,7 +119,7 @@ function planProject(ground: Ground, project: OldProject) {
       ];
     }),
   );
-  // A launch has fetched the others, and would do so again.
+  // The other images were cached by a launch, and would be downloaded again.
   const kept = project.images.filter(({ cached, aliases }) => cached !== true || (aliases ?? []).length > 0);
   return {
     shared: [
@@ -192,7 +192,7 @@ function planInstance(
   };
 }
 
-/** Notes what is asked for by name. */
+/** Returns a `Naming` that records the objects that are looked up through it. */
 function refer(home: Home, location?: string) {
   const { project, nameOf, networks } = home;
   const needs = [home.namespace];

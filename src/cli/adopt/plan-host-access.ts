@@ -12,7 +12,7 @@ import {
   type HostGrant,
 } from '../../api/instance/host-access.ts';
 
-/** What the Cluster has to allow this one instance, so that it has of its host what it had. Undefined: nothing. */
+/** Returns the grant that the Cluster needs for this instance to keep its host access, or undefined if it needs none. */
 export function planHostAccess(instance: PlannedInstance): HostGrant | undefined {
   const { object, allowedPaths } = instance;
   const { devices, isMachine, linux = {}, raw = {}, resources, security } = expandPlanned(instance);
@@ -62,7 +62,7 @@ export function planHostAccess(instance: PlannedInstance): HostGrant | undefined
     : { instances: [`${namespace}/${name}`], ...Object.fromEntries<unknown>(granted) };
 }
 
-/** LXD lets any tenant name these sysctls, and the kernel then refuses them. Here the host's root would set them. */
+/** LXD lets any tenant set these sysctls, and the kernel then refuses them. In Muster the host's root would set them. */
 export function listUnearnedSysctls(instance: PlannedInstance): readonly string[] {
   const { linux, security } = expandPlanned(instance);
   return security.privileged === true ? [] : listHostSysctls(linux);
@@ -82,7 +82,10 @@ export function planNetworkAccess(planned: Iterable<Planned>): readonly HostGran
     .flatMap(({ object }) => listNetworkGrants(object as Network)); // by its kind
 }
 
-/** A granted path is trusted, links and all. One that a tenant has chosen is not, so the directory is granted that it had to be in. */
+/**
+ * A granted path is trusted, including its symlinks. A tenant's path is not, so grant the directory that it was restricted
+ * to.
+ */
 function findBase(source: string, allowedPaths: readonly string[]): string {
   const [path = '', ...allowed] = [source, ...allowedPaths].map((one) => one.replace(/(?<=.)\/+$/, ''));
   return (

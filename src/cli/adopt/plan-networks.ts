@@ -80,7 +80,7 @@ function planManaged(
   const { inventory, nameOf } = planning;
   const config = configAsItWas(network);
   const old = { kind: 'network', name: network.name, project: project.name } as const;
-  // Each network says for itself what becomes of what no rule matches, so each gets its own.
+  // Each network has its own default action for unmatched traffic, so each gets its own copy of the ACL.
   const nameAcl = (name: string): string =>
     `${nameOf(old)}.${nameOf({ kind: 'acl', name, project: project.name })}`;
   const translated = translateNetwork(
@@ -126,7 +126,7 @@ function planParent(planning: Planning, project: OldProject, nic: Values): Plann
   const { nictype, parent, vlan } = nic;
   try {
     const spec = describeParentNetwork(nic, planning.nameOf({ kind: 'project', name: project.name }), '');
-    // What is granted differs from NIC to NIC.
+    // Grants differ between NICs, so they are part of the name.
     const hasGrants = spec.grants !== undefined || spec.unfilteredInstances !== undefined;
     const words = [nictype, parent, vlan, hasGrants && JSON.stringify(spec)].filter(Boolean).join('-');
     const old = { kind: 'network', name: mapName('network', words) } as const;

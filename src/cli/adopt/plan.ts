@@ -21,14 +21,14 @@ export interface Planned<T extends KubernetesObject = KubernetesObject> {
 interface PlannedDisk<T extends KubernetesObject, Original> extends Planned<T> {
   readonly original: Original;
   readonly project: string;
-  /** Of the old side. */
+  /** The pool's name in the source. */
   readonly pool: string;
 }
 
 export type PlannedVolume = PlannedDisk<StorageVolume, LxdVolume>;
 export type PlannedInstance = PlannedDisk<Instance, LxdInstance> & {
   readonly volumes: readonly PlannedVolume[];
-  /** The directories of the host that its project is held to. */
+  /** The host directories that its project is restricted to. */
   readonly allowedPaths: readonly string[];
 };
 export type Disk = PlannedInstance | PlannedVolume;
@@ -83,7 +83,7 @@ export function planObject<T extends KubernetesObject>(
   const metadata = {
     ...{ name: nameOf(old), ...place },
     labels: { [sourceLabel]: inventory.server.id },
-    // What has a name of its own is not what the old thing is called here.
+    // An object with an explicit name is not the counterpart of the old object, so it does not record the old name.
     ...(place.name === undefined && { annotations: { [oldNameAnnotation]: formatOldName(old) } }),
   };
   const object: KubernetesObject = { apiVersion, kind, metadata, ...(spec && { spec }) };

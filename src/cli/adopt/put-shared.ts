@@ -10,10 +10,10 @@ import { formatOldName } from './names.ts';
 import type { Adoption } from './open-adoption.ts';
 import type { Planned, PlannedInstance } from './plan.ts';
 
-/** Nothing that an instance has depends on what these say. */
+/** An existing object of these kinds is used as it is: no instance's configuration depends on its settings. */
 const usedAsFound = [namespaces.kind, storagePools.kind, clusterGroups.kind];
 
-/** Makes what is missing, and changes nothing that is there: a person may have fixed it since. */
+/** Creates the missing objects. Existing ones are not changed, because a user may have fixed them since. */
 export async function putShared(adoption: Adoption, planned: Iterable<Planned>): Promise<void> {
   const { asked, clusterApi, inventory, signal } = adoption;
   for (const one of planned) {
@@ -57,7 +57,10 @@ export async function adoptProxy(adoption: Adoption): Promise<void> {
   console.error(`set spec.proxy of the Cluster: ${JSON.stringify(inventory.proxy.proxy)}`);
 }
 
-/** An old bridge is open only to what came from there, and a project may be newer than its Network. */
+/**
+ * Admits the instance's namespace: an old bridge is open only to adopted namespaces, and a project may be newer than its
+ * Network.
+ */
 export async function admitToBridges(
   { clusterApi, plan, signal }: Adoption,
   { needs, object }: PlannedInstance,
@@ -77,7 +80,7 @@ export async function admitToBridges(
   }
 }
 
-/** This host's member joins the groups that the old one is in. */
+/** Adds this host's member to the groups of the source's member. */
 export async function joinGroups({ clusterApi, here, inventory, plan, signal }: Adoption): Promise<void> {
   const own = inventory.groups.filter((group) => group.members?.includes(inventory.server.name) === true);
   const names = plan.shared

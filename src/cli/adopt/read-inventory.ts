@@ -59,10 +59,10 @@ interface ServerAnswer {
 }
 
 export const defaultProject = 'default';
-/** Of the default project, from the first `take` on. */
+/** A key of the default project that holds the source's ID, from the first `take` on. */
 export const idKey = 'user.muster.id';
 
-/** Only reads. A member that is offline is not asked. */
+/** Reads the source without changing it. Offline members are skipped. */
 export async function readInventory(api: LxdApi, signal: AbortSignal): Promise<Inventory> {
   const { auth, config, environment } = await api.get<ServerAnswer>('', signal);
   if (auth !== 'trusted' || environment === undefined)
@@ -112,7 +112,7 @@ async function createReader(api: LxdApi, server: OldServer, signal: AbortSignal)
   const reachable = members.filter(({ status }) => status !== 'Offline').map((member) => member.server_name);
   return {
     list,
-    /** Of what not every release or driver has. */
+    /** For collections that some releases or drivers lack: returns an empty list on an error from the server. */
     listIfServed: <T>(path: string, project?: string): Promise<readonly T[]> =>
       list<T>(path, project).catch((error: unknown) => {
         if (error instanceof LxdError) return [];
@@ -142,7 +142,7 @@ async function readProject(
   pools: readonly LxdPool[],
 ): Promise<OldProject> {
   const { name, config } = project;
-  // Without the feature it is shown those of the default project.
+  // A project without the feature would list the default project's objects.
   const listOwn = async <T>(feature: string, path: string): Promise<readonly T[]> =>
     name === defaultProject || config?.[`features.${feature}`] === 'true' ? reader.list<T>(path, name) : [];
   const volumes = await Promise.all(

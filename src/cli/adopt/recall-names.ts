@@ -18,7 +18,7 @@ import { oldNameAnnotation, sourceLabel } from './marks.ts';
 import { createNames } from './names.ts';
 import { defaultProject, type Inventory } from './read-inventory.ts';
 
-/** Projects first: the others are believed only in the namespace of theirs. */
+/** Projects come first, because other objects are trusted only in their project's namespace. */
 const madeKinds = [
   ['project', namespaces],
   ['group', clusterGroups],
@@ -31,7 +31,10 @@ const madeKinds = [
   ['volume', storageVolumes],
 ] as readonly (readonly [NamedKind, Resource<KubernetesObject>])[]; // only their metadata is read
 
-/** What was adopted keeps the name that it got, so `--map` is said once. Any tenant can put our marks on objects of its own. */
+/**
+ * Recovers the names of adopted objects, so that `--map` is needed only once. Any tenant can forge the marks on its own
+ * objects.
+ */
 export async function recallNames(
   { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   inventory: Inventory,

@@ -14,7 +14,7 @@ import { waitAtMost } from '../wait-at-most.ts';
 
 export type MissingSnapshot = FittedSnapshot & { readonly original: LxdSnapshot };
 
-/** Those of the original that are not here yet, oldest first. */
+/** Returns the original's snapshots that have not been copied yet, oldest first. */
 export async function listMissingSnapshots(
   adoption: Adoption,
   disk: Disk,
@@ -30,7 +30,7 @@ export async function listMissingSnapshots(
       await clusterApi.get(snapshots, named, signal),
       originals[index],
     ];
-    // The disk must not change under one that a killed run has asked for, and one that waits for an export would wait for ever.
+    // Handle a killed run's Snapshots: the disk must not change under a pending one, and one that awaits an export never ends.
     if (known?.spec.image !== undefined && known.status?.takenAt === undefined)
       await clusterApi.delete(snapshots, named, {}, signal);
     else if (known !== undefined) {
@@ -57,7 +57,7 @@ export function nameSnapshotOf(disk: Disk, snapshot: string): { name: string; na
   };
 }
 
-/** Of the disk here, as it is now. */
+/** Takes a snapshot of the adopted disk in its current state. */
 export async function keepSnapshot(
   adoption: Adoption,
   disk: Disk,

@@ -30,7 +30,7 @@ export interface TakeFlags extends PlaceFlags {
   readonly prepare?: boolean;
 }
 
-/** Each step finds out from the two sides whether it is done, so a run that was killed is finished by the next. */
+/** Each step checks both sides to see whether it is already done, so the next run finishes a killed one. */
 export async function takeGroup(adoption: Adoption, group: Group, flags: TakeFlags): Promise<void> {
   const rest = await findUntaken(adoption, group);
   const late = rest.instances.find(
@@ -59,14 +59,17 @@ export async function takeGroup(adoption: Adoption, group: Group, flags: TakeFla
   } catch (error) {
     console.error(`${describeGroup(group)}: ${describeError(error)}; rolling back`);
     const lasting = { ...adoption, signal: adoption.lasting };
-    // The cluster may be what has failed, and is not needed while all of ours is held.
+    // The cluster may be the cause of the failure, and the rollback does not need it while all adopted objects are held.
     if (isReleased) await giveBack(lasting, group);
     else for (const instance of group.instances) await unpark(lasting, instance);
     throw new Error(`${describeGroup(group)}: not adopted; the source is unchanged`);
   }
 }
 
-/** What has changed sides is never filled again. A run that was killed leaves a part of a group so. */
+/**
+ * Returns the disks that are not adopted yet; adopted ones are never filled again. A killed run can leave a group partly
+ * adopted.
+ */
 export async function findUntaken(adoption: Adoption, group: Group): Promise<Group> {
   const keep = async <T extends Disk>(disks: readonly T[]): Promise<readonly T[]> => {
     const found = await Promise.all(disks.map((disk) => findAdopted(adoption, disk)));
@@ -75,7 +78,7 @@ export async function findUntaken(adoption: Adoption, group: Group): Promise<Gro
   return { instances: await keep(group.instances), volumes: await keep(group.volumes) };
 }
 
-/** All that can be done while the original runs. */
+/** Does all the work that is possible while the original runs. */
 async function copyAhead(adoption: Adoption, disk: Disk, flags: TakeFlags): Promise<void> {
   const found = await findAdopted(adoption, disk);
   const made =
@@ -135,7 +138,7 @@ async function release(adoption: Adoption, group: Group, ran: ReadonlySet<Planne
   for (const object of started) await waitUntilRunning(adoption, object, true);
 }
 
-/** Stays the same for as long as no original is started. */
+/** Returns a fingerprint that stays the same as long as no original is started. */
 async function describeRest(adoption: Adoption, { instances }: Group): Promise<string> {
   const originals = await Promise.all(instances.map((instance) => readOriginal(adoption, instance)));
   const awake = originals.find((original) => !isStopped(original) || readKept(original) === undefined);

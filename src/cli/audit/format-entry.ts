@@ -1,7 +1,7 @@
 import type { AuditEntry } from '../../api/access/audit.ts';
 import { plainLine } from '../../base/plain-line.ts';
 
-// Rows are printed as they come, so nobody knows the widest. A longer cell pushes the rest of its row on.
+// Widths are fixed, because rows are printed as they arrive. A longer cell shifts the rest of its row.
 const columns: readonly (readonly [
   title: string,
   width: number,
@@ -20,7 +20,7 @@ const resultWidth = 13;
 
 export const tableHead = `${columns.map(([title, width]) => title.padEnd(width)).join('  ')}  ${'RESULT'.padEnd(resultWidth)}  CHANGED`;
 
-/** Strangers chose much of this. With blanks in a name they could forge the cells after it. */
+/** Escapes whitespace: unauthenticated clients choose much of this text, and could otherwise forge the following cells. */
 function formatRow(entry: AuditEntry): string {
   const cells = columns.map(([, width, cell]) =>
     plainLine(cell(entry) ?? '-')

@@ -8,7 +8,7 @@ export interface LogDeps {
   readonly warn: (message: string) => void;
 }
 
-/** The log of one member, of which one page is held. */
+/** One member's log, buffered one page at a time. */
 export class MemberLog {
   readonly member: string;
   /** Newest first, so that the next one is taken from the end. */
@@ -23,7 +23,7 @@ export class MemberLog {
     this.#deps = deps;
   }
 
-  /** Until it holds something, or the log is at its end. A member that fails is told of once, and keeps its place. */
+  /** Reads pages until there are entries or the log ends. A failing member is reported once, and keeps its cursor. */
   async fill(): Promise<void> {
     const { readPage, warn } = this.#deps;
     try {
@@ -43,7 +43,7 @@ export class MemberLog {
   }
 }
 
-/** What the logs have by now, oldest first. Each page is asked for once, when the one before it is used up. */
+/** Yields the existing entries of all logs, oldest first. Each page is fetched once, when the previous one is used up. */
 export async function* mergeLogs(logs: readonly MemberLog[]): AsyncGenerator<AuditEntry> {
   await Promise.all(logs.map((log) => log.fill()));
   const nextAt = ({ held }: MemberLog): string => held.at(-1)?.at ?? '~';
@@ -64,7 +64,7 @@ export interface FollowDeps extends LogDeps {
   readonly pause: () => Promise<void>;
 }
 
-/** What comes after that, without end, in order within each round. No round waits longer than a pause for any member. */
+/** Yields new entries forever, ordered within each round. A round waits at most one pause for any member. */
 export async function* followLogs(known: readonly MemberLog[], deps: FollowDeps): AsyncGenerator<AuditEntry> {
   let logs = new Map(known.map((log) => [log.member, log]));
   const asked = new Map<MemberLog, Promise<unknown>>();

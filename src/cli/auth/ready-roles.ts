@@ -26,7 +26,7 @@ const using: Rights = [
   ['instances/log', 'get'],
 ];
 const operating: Rights = [...using, ['instances/state', 'patch'], ['operations', 'create', 'get']];
-/** A rule can name an instance, and a binding cannot: each of these becomes a Role of its own. */
+/** Roles for one instance. An RBAC rule can name an instance but a binding cannot, so each needs its own Role. */
 const ofInstance = new Map<string, Rights>([
   ['viewer', viewing],
   ['user', using],
@@ -49,12 +49,12 @@ export function findRole(word: string, { namespace, instance }: Scope): RoleBind
 export function buildInstanceRules(word: string, instance: string): (PolicyRule & Rule)[] {
   return (ofInstance.get(word) ?? []).map(([resource, ...verbs]) => ({
     ...{ apiGroups: [musterGroup], resources: [resource], verbs },
-    // Operations have generated names. Admission checks the right to the instance that one names.
+    // Operations have generated names. Admission checks the permission for the instance that an Operation targets.
     ...(resource === 'operations' ? {} : { resourceNames: [instance] }),
   }));
 }
 
-/** What `findRole` has made of a word, and any other role by its own name. */
+/** The reverse of `findRole`: returns the word for a built-in role, or the kind and name of any other. */
 export function nameRole(
   { kind, name }: Permission['role'],
   namespace: string | undefined,

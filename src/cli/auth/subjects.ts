@@ -14,7 +14,7 @@ export function parseSubject(word: string): RbacSubject {
   );
 }
 
-/** The same text for the same subject, which `parseSubject` takes again. */
+/** Returns the canonical text of a subject, which `parseSubject` accepts. */
 export function formatSubject({ kind, name, namespace = '' }: Subject): string {
   if (kind === 'ServiceAccount') return `serviceaccount:${namespace}/${name}`;
   return kind === 'User' && !/^(user|group|serviceaccount):/.test(name)

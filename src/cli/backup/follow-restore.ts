@@ -27,7 +27,7 @@ const results: Readonly<Record<string, string>> = {
   Failed: 'was not restored',
 };
 
-/** Continues the restore of an interrupted command, if it is still running. */
+/** Creates a BackupRestore, or returns that of an interrupted command if it is still running. */
 export async function requestRestore(
   { clusterApi, signal }: ClusterConnection,
   spec: BackupRestoreSpec,
@@ -77,7 +77,7 @@ export async function followRestore(
   }
 }
 
-/** After a failure, deleting the Image reports that to the restore. */
+/** If the upload fails, deletes the Image, which is how the restore learns of the failure. */
 export async function uploadItem(
   { clusterApi, endpoint, signal }: ClusterConnection,
   name: ObjectName,

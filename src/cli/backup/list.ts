@@ -12,7 +12,7 @@ import { listPoints } from './restore-points.ts';
 
 const listingMs = 10 * 60_000;
 
-/** A place is read from here, so that also works when the cluster is gone. */
+/** A destination is read directly by this client, so listing works even when the cluster is gone. */
 export async function listSchedulesOrBackups(
   place: string | undefined,
   { kubeconfig, output }: OutputFlags,

@@ -45,7 +45,7 @@ export interface RestoreIntoFlags extends BackupChoice {
 
 const lookEveryMs = 300;
 
-/** Returns what the flags select, or undefined for the restore of whatever has lost its data. */
+/** Returns the object that the flags select, or undefined to restore everything that has lost its data. */
 export function selectSubject(flags: RestoreIntoFlags, namespace: string): BackupRestoreOf | undefined {
   const { instance, volume, wholeNamespace } = flags;
   const selected: readonly BackupRestoreOf[] = [

@@ -12,7 +12,7 @@ interface RestoreFlags extends RestoreIntoFlags {
   readonly newPool: readonly string[];
 }
 
-/** The limit of a BackupRestore. A larger backup takes several, one after the other. */
+/** The item limit of a BackupRestore. A larger backup takes several, one after the other. */
 const mostItems = 1_000;
 
 export async function restoreBackup(

@@ -58,7 +58,7 @@ export async function createSchedule(
     spec,
   };
   const options = { fieldManager: 'muster', isForced: false };
-  // Whatever is refused is so before a key is made.
+  // A dry run first, so that a rejected schedule does not leave a new key behind.
   await clusterApi.apply(backupSchedules, wanted, { ...options, isDryRun: true }, signal);
   const stringData = { ...access, ...(keyFile === undefined ? {} : { key: await provideKey(keyFile) }) };
   const {
@@ -140,7 +140,7 @@ async function provideKey(file: string): Promise<string> {
   return text;
 }
 
-/** Only watches: the cluster goes on when this program ends. */
+/** Requests a run and watches it. The cluster continues if this program exits. */
 export async function runSchedule(
   connection: ClusterConnection,
   name: string,
@@ -153,7 +153,7 @@ export async function runSchedule(
   for (;;) {
     await sleep(lookEveryMs);
     const { spec, status: { request, running, lastRun } = {} } = await getSchedule(connection, name);
-    // One that somebody else has asked for since is as good.
+    // A run that another user has requested since counts too.
     if (request === spec.run && running === undefined && lastRun !== undefined) {
       line.clear();
       reportRun(lastRun);
@@ -190,7 +190,7 @@ export function resumeSchedule(connection: ClusterConnection, name: string): Pro
 export async function deleteSchedule(connection: ClusterConnection, name: string): Promise<void> {
   const { spec } = await getSchedule(connection, name);
   const { clusterApi, signal } = connection;
-  // The Secret that `create` has made would be deleted with its owner.
+  // The Secret that `create` generated would be garbage-collected with its owner.
   const secret = { namespace: systemNamespace, name: `backup-${name}` };
   const isShared = (await clusterApi.list(backupSchedules, {}, signal)).items.some(
     (other) =>

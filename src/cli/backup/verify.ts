@@ -7,7 +7,7 @@ import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { openQuietProgress } from '../progress-line.ts';
 
-/** Whether a backup is still what it was when the cluster checked it. Goes on behind what is damaged. */
+/** Verifies that a backup is unchanged since the cluster checked it. Continues after a damaged file. */
 export async function verifyBackup(place: string, choice: BackupChoice): Promise<void> {
   const { signal } = new AbortController();
   const { label, index, directory } = await openBackup(
@@ -28,7 +28,7 @@ export async function verifyBackup(place: string, choice: BackupChoice): Promise
     (await findDamage(directory.openRepository(label.repository), files, (count) =>
       line.show(`reading the repository: ${count} files`),
     ));
-  // restic's check reads each byte once. Only after damage must the files be read one by one, to name those that it affects.
+  // restic's check reads each byte once. Files are read one by one only after damage, to name the affected ones.
   for (const [at, file] of label.repository !== undefined && damage === undefined ? [] : files.entries()) {
     line.show(`${Math.floor((100 * at) / files.length)} %, ${file.what}`);
     await whileMoving(systemClock, (moved, until) => directory.check(file, until, moved), signal).catch(

@@ -74,7 +74,7 @@ export async function withDisk<T>(
   try {
     return await whileMoving(systemClock, run, signal);
   } catch (cause) {
-    // It removes what it has written.
+    // Wait for the work to remove its partial output.
     await running?.catch(() => undefined);
     if (cause instanceof UsageError) throw cause;
     throw new Error(subject, { cause });

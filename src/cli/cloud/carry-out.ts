@@ -16,7 +16,7 @@ export interface PlanFlags extends GlobalFlags {
 
 const limitMs = 10 * 60_000;
 
-/** Shows the plan and asks before anything is touched. False after a dry run. */
+/** Shows the plan, asks for confirmation, and applies it. Returns false after a dry run. */
 export async function applySetup(desired: CloudSetup, survey: Survey, flags: PlanFlags): Promise<boolean> {
   const problems = validateSetup(desired, survey);
   if (problems.length > 0)
@@ -39,7 +39,7 @@ export async function applySetup(desired: CloudSetup, survey: Survey, flags: Pla
   return true;
 }
 
-/** What the API would refuse is better heard before a disk is wiped. */
+/** Dry-runs the changes, so that the API rejects them before any disk is wiped. */
 async function tryChanges(connection: ClusterConnection, changes: readonly Change[]): Promise<void> {
   for (const change of changes) await write(connection, change, true);
 }
@@ -60,7 +60,7 @@ async function write(
     ); // spec is of that kind
     return;
   }
-  // A list is written whole, and what somebody has added to it meanwhile would be lost.
+  // A merge patch replaces whole lists, so a concurrent addition would be lost.
   const now = await clusterApi.get(resource, stored.metadata, signal);
   if (now?.metadata.generation !== stored.metadata.generation)
     throw new Error(`${kind} ${name} was changed concurrently; run this command again to continue`);

@@ -18,7 +18,7 @@ const lookEveryMs = 1_000;
 const stalledMs = 90_000;
 const silentMs = 10 * 60_000;
 
-/** Shows what is waited for until nothing is. It gives up when that has not changed for long; the cluster does not. */
+/** Shows the pending objects until there are none. Gives up after a long time without change, but the cluster continues. */
 export async function follow(
   kubeconfig: string | undefined,
   list: (
@@ -47,7 +47,7 @@ export async function follow(
   }
 }
 
-/** The objects that `muster cloud` makes, in the order in which they wait for each other. */
+/** Returns the objects that `muster cloud` creates, in dependency order. */
 export function listParts({ ceph, cephDisks, pools, networks }: CloudObjects): readonly Conditioned[] {
   const { localPool, remotePool, filePool, uplink, network } = cloudNames;
   return [

@@ -32,7 +32,7 @@ const report = (line: string): void => {
   console.error(line);
 };
 
-/** Makes this host a member unless it is one, and lets the others in. Answers its kubeconfig. */
+/** Makes this host a member unless it is one, and admits the other hosts. Returns the path of its kubeconfig. */
 export async function gatherMembers(
   flags: HostFlags & { readonly expect?: number },
   preseed: CloudPreseed | undefined,
@@ -74,7 +74,7 @@ export async function gatherMembers(
   return kubeconfig;
 }
 
-/** Name and address of this host, by the flags, the preseed, or what it finds. */
+/** Returns this host's name and address, from the flags, the preseed or detection. */
 export function findSelf(flags: HostFlags, preseed: CloudPreseed | undefined): Self {
   const detected = detectHost();
   const own = Object.values(networkInterfaces()).flatMap((found = []) => found.map(({ address }) => address));
@@ -92,7 +92,7 @@ export function findSelf(flags: HostFlags, preseed: CloudPreseed | undefined): S
   return { name, address: withPort(address, 'the address') };
 }
 
-/** Otherwise each host would found a cluster of its own. */
+/** Only the initiator may continue, or each host would bootstrap its own cluster. */
 function requireInitiator(
   { name, address }: Self,
   { initiator, initiatorAddress, systems }: CloudPreseed,

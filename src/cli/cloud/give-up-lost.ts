@@ -11,7 +11,7 @@ import { findNamed, readObjects, takeSurvey, type Survey } from './survey.ts';
 
 const forced = { metadata: { annotations: { [forceRemovalAnnotation]: 'true' } } };
 
-/** After a restore on new hosts: forgets the Ceph and the local disks of the former ones, so that they are asked for again. */
+/** After a restore on new hosts: abandons the former hosts' Ceph cluster and local disks, so that setup asks for new ones. */
 export async function giveUpLost({ kubeconfig, dryRun, yes }: PlanFlags): Promise<void> {
   if (dryRun === true) throw new UsageError('--anew has no dry run; it asks before it discards anything');
   const survey = await withCluster(kubeconfig, takeSurvey, 120_000);
@@ -31,7 +31,7 @@ export async function giveUpLost({ kubeconfig, dryRun, yes }: PlanFlags): Promis
   );
 }
 
-/** Whatever is left of it may be the only way to data that no backup has. */
+/** Describes any surviving part of the Ceph cluster, which may be the only way to data that no backup has. */
 function findSurvivor({ members, hosts, cephDisks: osds, ceph }: Survey): string | undefined {
   if (isTrue(ceph?.status, 'Ready')) return 'it is running';
   const monitor = members.find(({ status }) => status?.ceph?.monitor !== undefined);

@@ -28,7 +28,7 @@ import { cloudNames } from '../../api/names.ts';
 interface Talk {
   readonly asker: Asker;
   readonly survey: Survey;
-  /** Chosen so far, for whatever. */
+  /** The disks chosen so far, for any purpose. */
   readonly taken: DiskSetup[];
   /** Whether parts that the cloud does not have are offered. */
   readonly offersParts: boolean;
@@ -36,7 +36,7 @@ interface Talk {
 
 const none = 'none';
 
-/** Asks only for what is missing: a part of the cloud, or a member's share in one. */
+/** Asks only about what is missing: a part of the cloud, or a member's share of one. */
 export async function interview(asker: Asker, survey: Survey, offersParts: boolean): Promise<CloudSetup> {
   const talk: Talk = { asker, survey, taken: [], offersParts };
   const { hosts } = survey;
@@ -72,7 +72,7 @@ async function askLocal(talk: Talk): Promise<LocalSetup | undefined> {
   const driver = localDrivers.find((one) => one === stored?.spec.driver) ?? (await askDriver(talk));
   const disks: DiskSetup[] = [];
   for (const host of lacking) {
-    // Its only disk is of more use to Ceph.
+    // If the host has only one disk, that is more useful for Ceph.
     const suggested = hasTwo(host) ? listSuggested(host, talk).slice(0, 1) : [];
     disks.push(
       ...(await askDisks(talk, host, `Local disk of ${host.name} ("${none}" uses a loop file)`, {
@@ -123,7 +123,7 @@ async function askCeph(talk: Talk): Promise<CephSetup | undefined> {
   return { disks, fileSystem, ...(await askCephNetworks(talk)) };
 }
 
-/** Only where there is a choice. */
+/** Asks only if there is more than one subnet to choose from. */
 async function askCephNetworks({ asker, survey: { hosts } }: Talk): Promise<Partial<CephSetup>> {
   const all = hosts.flatMap(({ interfaces }) =>
     interfaces.flatMap(({ addresses }) => addresses.map(canonicalSubnet)),
@@ -190,7 +190,7 @@ function listAvailable(host: CloudHost, { survey, taken }: Talk): readonly HostD
   );
 }
 
-/** Whole disks that are empty and built in, the smallest first. All others have to be named. */
+/** Returns whole, empty, non-removable disks, smallest first. The user has to name any other disk explicitly. */
 function listSuggested(host: CloudHost, talk: Talk): readonly HostDisk[] {
   return listAvailable(host, talk)
     .filter(

@@ -41,7 +41,7 @@ export interface CloudPlan {
   readonly changes: readonly Change[];
 }
 
-/** Of a request in which `validateSetup` has found nothing. */
+/** `desired` must have passed `validateSetup`. */
 export function planCloud(desired: CloudSetup, survey: Survey): CloudPlan {
   const { local, ceph, ovn } = desired;
   const ofLocal = take(local?.disks, `pool ${cloudNames.localPool} (${local?.driver ?? ''})`, survey);
@@ -205,7 +205,7 @@ function planUplink(desired: OvnSetup, survey: Survey): readonly Change[] {
   return [{ resource: networks, name, spec, what }];
 }
 
-/** The first three bytes of one that no member and no network has. */
+/** Returns the first three bytes of a /24 subnet that no member and no network uses. */
 function chooseSubnet({ hosts, networks: all }: Survey): string {
   const taken = [
     ...hosts.flatMap(({ interfaces }) => interfaces.flatMap(({ addresses }) => addresses)),
@@ -217,7 +217,7 @@ function chooseSubnet({ hosts, networks: all }: Survey): string {
   return candidates.find((net) => !taken.some((one) => overlaps(one, `${net}.0/24`))) ?? '198.18.0';
 }
 
-/** Only what still says what a new cluster says. */
+/** Changes only those devices of the default profile that still have a new cluster's values. */
 function planProfile({ local, ceph, ovn }: CloudSetup, { freeProfile: stored }: Survey): readonly Change[] {
   const { root, eth0 } = stored?.spec.devices ?? {};
   const best = ceph === undefined ? local && cloudNames.localPool : cloudNames.remotePool;

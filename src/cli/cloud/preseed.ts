@@ -38,7 +38,7 @@ export interface PreseedFilter {
   readonly wipe: boolean;
 }
 
-/** Who has recorded a session can try passphrases at leisure. */
+/** An attacker who has recorded a session can guess passphrases offline. */
 const shortestPassphrase = 16;
 
 export function parseCloudPreseed(text: string, name = 'preseed'): CloudPreseed {

@@ -6,7 +6,7 @@ import { localDrivers, type CloudSetup, type DiskSetup, type OvnSetup } from './
 import type { HostDisk } from '../../api/cluster/host-resources.ts';
 import { cloudNames } from '../../api/names.ts';
 
-/** What of the preseed is not there yet: run again, it asks for nothing twice and wipes nothing again. */
+/** Returns only the missing parts of the preseed, so that a second run neither repeats a request nor wipes a disk again. */
 export function setupFromPreseed(preseed: CloudPreseed, survey: Survey): CloudSetup {
   const pool = findNamed(survey.pools, cloudNames.localPool);
   const local: DiskSetup[] = [];
@@ -43,7 +43,7 @@ export function setupFromPreseed(preseed: CloudPreseed, survey: Survey): CloudSe
   };
 }
 
-/** Disks that it has already count as found. A filter finds only whole ones, and without `wipe` only empty ones. */
+/** Disks that the member already uses count as matches. A filter matches only whole disks, and without `wipe` only empty ones. */
 function applyFilters(
   filters: readonly PreseedFilter[],
   { name: member, disks }: CloudHost,

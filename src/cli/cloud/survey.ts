@@ -57,7 +57,7 @@ export async function readObjects({ clusterApi, signal }: ClusterConnection): Pr
   return { members: joined, ceph, cephDisks: disks.items, pools: pools.items, networks: nets.items };
 }
 
-/** Of one member alone, if that is named. */
+/** With `only`, surveys only that member's host. */
 export async function takeSurvey(connection: ClusterConnection, only?: string): Promise<Survey> {
   const { clusterApi, signal } = connection;
   const objects = await readObjects(connection);
@@ -79,7 +79,7 @@ export async function takeSurvey(connection: ClusterConnection, only?: string): 
   return { ...objects, hosts, freeProfile };
 }
 
-/** With a query it wipes the disk that this describes. */
+/** Reads a member's resources. With `query`, wipes the disk that it describes instead. */
 export async function askMember<Answer>(
   { endpoint, signal }: ClusterConnection,
   name: string,
@@ -88,7 +88,7 @@ export async function askMember<Answer>(
   const path = `/apis/${members.apiVersion}/members/${name}/resources`;
   const request =
     query === undefined ? ({ method: 'GET', path } as const) : ({ method: 'DELETE', path, query } as const);
-  // One that has just joined is online a moment before it looks at its host.
+  // A member that has just joined is online shortly before it can inspect its host.
   for (let tries = 1; ; tries += 1) {
     try {
       return await requestOnce<Answer>(endpoint, request, answerMs, signal);
@@ -99,7 +99,7 @@ export async function askMember<Answer>(
   }
 }
 
-/** A disk that an object names is taken, also while it is still blank. */
+/** Marks a disk that an object names as in use, even while it is still blank. */
 export function withClaims(host: CloudHost, { cephDisks: osds, pools }: CloudObjects): CloudHost {
   const claims = new Map([
     ...pools.flatMap(({ metadata, spec }) =>
@@ -108,7 +108,7 @@ export function withClaims(host: CloudHost, { cephDisks: osds, pools }: CloudObj
       ),
     ),
     ...osds.flatMap(({ metadata, spec, status }) =>
-      // Once it is formatted, its label tells; its name may be another disk's by now.
+      // A formatted disk is identified by its label, because its path may now belong to another disk.
       spec.member === host.name && status?.osd === undefined
         ? [[spec.path, `CephDisk ${metadata.name}`] as const]
         : [],

@@ -8,7 +8,7 @@ import type { CephSetup, CloudSetup, DiskSetup, OvnSetup } from './setup.ts';
 import { usesManagedCeph } from '../../api/storage/ceph.ts';
 import { cloudNames } from '../../api/names.ts';
 
-/** The oldest that Muster is tested with, and the package that has it. */
+/** For each program: the oldest version that Muster is tested with, and the packages that provide it. */
 const needs: Readonly<Record<HostProgram, readonly [oldest: string, packages: string]>> = {
   btrfs: ['5.16', 'btrfs-progs'],
   ceph: ['16.2', 'muster-cloud'],
@@ -21,7 +21,7 @@ const needs: Readonly<Record<HostProgram, readonly [oldest: string, packages: st
 };
 const smallestBytes = 2 * 1024 ** 3;
 
-/** All that is wrong with it, each in a sentence. Nothing is touched unless this is empty. */
+/** Returns one sentence for each problem. The setup is applied only if there are none. */
 export function validateSetup({ local, ceph, ovn }: CloudSetup, survey: Survey): readonly string[] {
   const disks = [...(local?.disks ?? []), ...(ceph?.disks ?? [])];
   const ofAll = (program: HostProgram): readonly string[] =>
@@ -64,7 +64,7 @@ export function findDiskProblem(
     );
   };
   if (earlier.some(isSameGround)) return `${what} is listed twice, or together with one of its partitions`;
-  // Only these names are the same on two hosts for no other reason.
+  // Only these globally unique names prove that two hosts see the same disk.
   const worldwide = disk.names.find((name) => /\/(wwn-|nvme-eui\.|dm-uuid-mpath-)/.test(name)) ?? '';
   const isShared = (other: DiskSetup): boolean =>
     hosts.some(
@@ -183,7 +183,7 @@ export function findRangeProblem(
   return taken === undefined ? undefined : `${range} includes ${taken}, which the gateway or a member uses`;
 }
 
-/** An object of another kind may have the name that the cloud's would get. */
+/** Reports existing pools and networks of another type that have the names which the cloud needs. */
 function checkNames({ local, ceph, ovn }: CloudSetup, { pools, networks }: Survey): readonly string[] {
   const { localPool, remotePool, filePool, network } = cloudNames;
   const isForeign = (name: string): boolean =>

@@ -21,7 +21,7 @@ interface OldCertificate {
   readonly projects?: readonly string[] | null;
 }
 
-/** Can be run again: a certificate that is already trusted keeps the rights that it has here. */
+/** Idempotent: a certificate that is already trusted keeps its permissions in Muster. */
 export function takeClients(connection: ClusterConnection, flags: AdoptFlags): Promise<void> {
   return withAdoption(connection, flags, async (adoption) => {
     const { api, clusterApi, signal } = adoption;

@@ -37,7 +37,7 @@ interface LossFlags {
 
 const readMs = 600_000;
 
-/** It needs no cluster: people look at it before they make one. */
+/** Needs no cluster, because users review the plan before they create one. */
 export async function showPlan(flags: AdoptFlags): Promise<void> {
   const address = await findAddress(flags);
   const inventory = await readInventory(new LxdApi(address), AbortSignal.timeout(readMs));
@@ -62,7 +62,7 @@ export function take(
     ]);
     requireAccepted([...needed, ...disks], flags);
     requireGranted([...groups.flatMap(planGrants), ...planNetworkAccess(needed)], flags);
-    // Of all, one that cannot be taken keeps no other from it.
+    // With --all, a group that cannot be adopted does not block the others.
     if (flags.all !== true) for (const group of groups) await requireTakeable(adoption, group);
     await keepServerId(adoption);
     await addHostGrants(adoption, planNetworkAccess(needed));
@@ -212,7 +212,7 @@ async function keepUntaken(adoption: Adoption, groups: readonly Group[]): Promis
   return untaken;
 }
 
-/** Ours is made before the original is stopped. */
+/** A parked original without an adopted object means that it was deleted: the object is created before the original stops. */
 async function wasDeleted(adoption: Adoption, { instances }: Group): Promise<boolean> {
   const parked = instances.filter(({ original }) => readKept(original) !== undefined);
   for (const instance of parked) await requireNoTwin(adoption, instance);
@@ -261,7 +261,7 @@ function requireOldBridges({ inventory }: Adoption, { instances }: Group): void 
     throw new UsageError(`it would have no network; run "muster adopt network ${taken.name} --undo" first`);
 }
 
-/** One that fails keeps none of the others from it. */
+/** Runs the jobs in turn. A failure does not prevent the remaining ones. */
 async function doEach({ signal }: Adoption, jobs: readonly (() => Promise<void>)[]): Promise<void> {
   const failures = [];
   for (const job of jobs) {

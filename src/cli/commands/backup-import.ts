@@ -40,7 +40,7 @@ interface DryRunFlags {
   readonly dryRun?: boolean;
 }
 
-/** `muster import`, of whatever the file is. */
+/** `muster import`, for any supported file format. */
 export async function importAnyInstance(
   connection: ClusterConnection,
   file: string,
@@ -107,7 +107,7 @@ async function place(
   return { ...head, spec: placed };
 }
 
-/** Whatever the cluster would refuse, it refuses before the file is read. */
+/** Runs the cluster's validation first, so that a rejection comes before the disks are read. */
 async function planInstance(
   connection: ClusterConnection,
   backup: Backup,
@@ -144,7 +144,7 @@ async function lookAround(connection: ClusterConnection): Promise<Here> {
   };
 }
 
-/** `muster volume import`, of whatever the file is. */
+/** `muster volume import`, for any supported file format. */
 export async function importAnyVolume(
   connection: ClusterConnection,
   pool: string,
@@ -195,7 +195,7 @@ async function importVolume(
   await upload(connection, { volume: { name: given ?? volume.name, spec } }, archive, { target });
 }
 
-/** Sent as an export, which a member of an earlier release can take too. */
+/** Wraps the ISO image as an export, which a member of an earlier release accepts too. */
 async function importIso(
   connection: ClusterConnection,
   { pool, file, given }: VolumeWords,

@@ -25,7 +25,7 @@ export async function takeImpliedBackup(file: string, flags: GlobalFlags): Promi
   await takeBackup(file, flags);
 }
 
-/** Writes a backup of the cluster into a file, which is there whole or not at all. */
+/** Writes a backup of the cluster to a file, atomically. */
 export async function takeBackup(target: string, { kubeconfig }: GlobalFlags): Promise<void> {
   const file = await resolveOutputFile(target);
   await withCluster(

@@ -18,10 +18,10 @@ import { withCluster } from '../cluster-connection.ts';
 import { findCandidates } from '../completion/candidates.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 
-// The shell waits for this with every press of the tab key.
+// The shell waits for this command on every press of the tab key.
 const patienceMs = 2_000;
 
-/** One candidate a line, then a tab and what it is; nothing at all when the cluster cannot be asked. */
+/** Prints one candidate per line, with a tab and its description. Prints no object names if the cluster is unreachable. */
 export async function printCandidates(
   program: Command,
   words: readonly string[],
@@ -48,7 +48,7 @@ async function findNames(argument: string | undefined, flags: GlobalFlags): Prom
   );
 }
 
-/** What arguments and values of flags are called that name an object. */
+/** The names of arguments and flag values that refer to an object, and their kinds. */
 const named: ReadonlyMap<string, Resource<KubernetesObject>> = new Map<string, Resource<KubernetesObject>>([
   ['group', clusterGroups],
   ['image', images],

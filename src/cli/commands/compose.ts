@@ -22,7 +22,7 @@ interface ComposeFlags {
   readonly target?: string;
 }
 
-/** Asks no cluster, and changes nothing. */
+/** Contacts no cluster, and changes nothing. */
 export async function printCompose(
   file: string,
   { storage, namespace, target }: ComposeFlags,
@@ -34,7 +34,7 @@ export async function printCompose(
   };
   const readSecretFile = async (path: string): Promise<Buffer | undefined> => {
     const absolute = resolvePath(path, place);
-    // One that only root or the member can read is mounted there.
+    // A file that only root or the member can read is mounted from the member instead.
     return existsSync(absolute) && statSync(absolute).isFile()
       ? readBytes(createReadStream(absolute), absolute).catch(() => undefined)
       : undefined;

@@ -23,7 +23,7 @@ interface DoctorFlags extends GlobalFlags {
   readonly output: 'json' | 'table' | 'yaml';
 }
 
-/** Says what is wrong with this host and the cluster, and what to do; the exit code says how bad it is. */
+/** Reports the problems of this host and the cluster, with fixes. The exit code gives the worst severity. */
 export async function examine(flags: DoctorFlags): Promise<void> {
   const findings = await listFindings(flags);
   const { output } = flags;

@@ -44,7 +44,7 @@ export async function addRepository(
   const keys = await Promise.all(flags.signedBy.map((file) => readTextFile(file)));
   const path = flags.path?.replaceAll(/^\.?\/|^\.$|\/$/g, '');
   const spec = {
-    // As forges show it: git@host:team/name.git.
+    // Converts the scp-like form that forges show, git@host:team/name.git.
     ...{ url: url.replace(/^([\w.-]+@[\w.-]+):\/?/, 'ssh://$1/'), branch, tag, commit, prune, drift, hold },
     ...{
       serviceAccountName: flags.serviceAccount,
@@ -105,7 +105,7 @@ export async function syncRepository(
   if (flags.wait !== false) await waitForSync(connection, asked);
 }
 
-/** The commit is named, so that one which was pushed since the plan was read is not approved by accident. */
+/** Requires the commit's ID, so that a commit pushed after the plan was reviewed is not approved by accident. */
 export async function approveCommit(
   connection: ClusterConnection,
   name: string,
@@ -128,7 +128,7 @@ function describeApproval(name: string, commit: string): string {
   return `to apply it, run: muster git approve ${name} ${shortenCommit(commit)}`;
 }
 
-/** Returns when nothing is being applied any more. */
+/** Returns once the controller has stopped applying. */
 export async function suspendRepository(connection: ClusterConnection, name: string): Promise<void> {
   const suspended = await change(connection, name, { spec: { suspend: true } });
   await waitUntil(connection, gitRepositories, suspended, isLookedAt);
@@ -165,7 +165,7 @@ function isLookedAt({ metadata, status }: GitRepository): boolean {
   return status?.observedGeneration === metadata.generation;
 }
 
-/** Not until it is stalled: what was said before the request may be what the new commit fixes. */
+/** Does not stop at `Stalled`: the status from before the request may describe the problem that the new commit fixes. */
 async function waitForSync(
   { clusterApi, signal }: ClusterConnection,
   repository: GitRepository,

@@ -38,7 +38,7 @@ export interface InitFlags {
   readonly sessionTimeout: number;
 }
 
-/** Makes this host a member: of a new cluster, or of one that exists. */
+/** Makes this host a member of a new or an existing cluster. */
 export async function initHost(flags: InitFlags): Promise<void> {
   const userProblem = findUserProblem('muster init');
   if (userProblem !== undefined) throw new UsageError(userProblem);
@@ -69,7 +69,7 @@ export async function initHost(flags: InitFlags): Promise<void> {
   });
 }
 
-/** A host that is a member already has nothing to answer: whatever it said would be passed over. */
+/** A host that is already a member is asked no questions, because its answers would be ignored. */
 export function planHeldMember({
   dataDir,
   preseed,
@@ -102,7 +102,7 @@ async function readPreseed({ dataDir, preseed }: InitFlags): Promise<Preseed> {
   return answers;
 }
 
-/** Undefined where nobody has tried to join yet. */
+/** Returns undefined if this host has not tried to join yet. */
 function readMemberKey(dataDir: string): string | undefined {
   const file = path.join(dataDir, 'member.key');
   return existsSync(file) ? readFileSync(file, 'utf8') : undefined;

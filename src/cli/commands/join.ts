@@ -19,7 +19,7 @@ export interface JoinFlags {
   readonly sessionTimeout: number;
 }
 
-/** Makes this host a member of the cluster whose "muster init --discover" shows the passphrase, or that of a token. */
+/** Joins this host to a cluster, with a token or with the passphrase that "muster init --discover" shows. */
 export async function joinHost(flags: JoinFlags): Promise<void> {
   const userProblem = findUserProblem('muster join');
   if (userProblem !== undefined) throw new UsageError(userProblem);

@@ -18,14 +18,14 @@ import { findKubeconfigFiles } from '../kubeconfig-files.ts';
 import { replaceKubeconfig } from '../replace-kubeconfig.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 
-/** Writes into the kubeconfig how every member is reached now, so that one that is off costs nobody anything. */
+/** Writes every member's current address into the kubeconfig, so that clients can fail over when one is down. */
 export async function refreshKubeconfig(flags: GlobalFlags): Promise<void> {
   const file = findOwnFile(findKubeconfigFiles(flags.kubeconfig, process.env));
   await withCluster(file, async (connection) => {
     const { clusterApi, signal } = connection;
     const { items } = await clusterApi.list(members, {}, signal);
     const virtualAddress = virtualAddressOf(await clusterApi.get(clusters, { name: clusterName }, signal));
-    const before = readKubeconfigDocument(file) as KubeconfigFile & TrustingKubeconfig; // what was connected with
+    const before = readKubeconfigDocument(file) as KubeconfigFile & TrustingKubeconfig; // the connection was opened with this file
     const own = connection.endpoint;
     const authorities = await fetchAuthorities(connection.endpoint, systemClock, signal);
     const trusting =
@@ -51,7 +51,7 @@ export async function refreshKubeconfig(flags: GlobalFlags): Promise<void> {
   });
 }
 
-/** Of several files, the one that says which context is the current one; the rest of it has to be there too. */
+/** Returns the file that sets `current-context`. The context's cluster and user must be in that file too. */
 export function findOwnFile(files: readonly string[]): string {
   const [first = '', ...others] = files;
   if (others.length === 0) return first;
@@ -62,8 +62,8 @@ export function findOwnFile(files: readonly string[]): string {
 }
 
 /**
- * A login is not exchanged for another one: whoever has the key that has leaked could have made it. Somebody who knows
- * the person has to give it.
+ * Warns of a login from the old CA. It is not renewed automatically, because an attacker with the leaked key could have
+ * issued it. An administrator who knows the user has to issue the new one.
  */
 function warnOfLogin(certPem: string | undefined, { certificates, endsAt }: AuthorityAnswer): void {
   const [signing] = certificates;
@@ -77,7 +77,7 @@ function warnOfLogin(certPem: string | undefined, { certificates, endsAt }: Auth
   );
 }
 
-/** From members of earlier releases: in the last year of the cluster's CA there is a later certificate of it, for who may read it. */
+/** For members of earlier releases: in the CA's last year, a ConfigMap holds its renewed certificate, if the user may read it. */
 async function trustRenewed<T extends TrustingKubeconfig>(
   { clusterApi, signal }: ClusterConnection,
   file: T,

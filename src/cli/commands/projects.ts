@@ -60,7 +60,7 @@ export async function deleteProject(
   const { uid } = (await clusterApi.get(namespaces, { name }, signal))?.metadata ?? {};
   if (uid === undefined)
     throw new UsageError(`namespace "${name}" does not exist; "muster project list" lists them`);
-  // The API would accept the deletion, which cannot be taken back. Whoever comes from LXD counts on a refusal.
+  // The API would accept the deletion, which cannot be undone. LXD users expect a refusal.
   if (force !== true) await requireNoData(connection, name);
   await clusterApi.delete(namespaces, { name }, { uid }, signal);
   if (wait === false) return;

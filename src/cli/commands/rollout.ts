@@ -33,7 +33,7 @@ export async function showStatus(
     if (output === 'table' && summary.message !== shown) console.log(plainLines((shown = summary.message)));
     if (summary.state !== 'Progressing' || !wait || performance.now() >= endMs) break;
     await sleep(pollMs, undefined, { signal: connection.signal });
-    // A rollout outlasts the election of a leader.
+    // Keep waiting through a leader election.
     summary = await readSet(connection, word).then(summarizeRollout, (error: unknown) => {
       if (!isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
       return { ...summary, message: error.message };
@@ -140,7 +140,7 @@ async function readSet(
   return set;
 }
 
-/** The patch is conditional on the version that it was decided for. Its Warnings name the disks that it erases. */
+/** The patch is conditional on the version that `decide` saw. The API's warnings name the disks that it erases. */
 async function change(
   connection: ClusterConnection,
   word: string,

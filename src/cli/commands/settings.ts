@@ -20,12 +20,12 @@ type Values = ReadonlyMap<string, string | undefined>;
 const trustPasswordKey = 'core.trust_password';
 const failureDomainKey = 'failure_domain';
 
-/** Whether a word in place of a member, or of an instance, is a setting of the cluster. */
+/** Whether an argument in the position of a member or an instance is a cluster setting instead. */
 export function isNoMember(word: string): boolean {
   return word === trustPasswordKey || isClusterSetting(word);
 }
 
-/** One setting of a member, or all of them; in place of the member there may be a setting of the cluster. */
+/** Prints one or all settings of a member. `target` may be a cluster setting instead. */
 export async function printSetting(
   { clusterApi, signal }: ClusterConnection,
   target: string,
@@ -36,7 +36,7 @@ export async function printSetting(
     if (key === undefined) process.stdout.write(formatYaml(readSettings(member)));
     else console.log(readSetting(member, key));
   } else if (target === trustPasswordKey) {
-    // Like LXD, says only whether there is one.
+    // Like LXD, prints only whether a password is set.
     console.log(String((await clusterApi.get(secrets, trustPasswordPlace, signal)) !== undefined));
   } else {
     console.log(readClusterSetting(await clusterApi.get(clusters, { name: clusterName }, signal), target));
@@ -49,7 +49,7 @@ export async function changeSettings(
   flags: GlobalFlags,
 ): Promise<void> {
   if (target.split('=')[0] === trustPasswordKey) {
-    // An argument can be read by everybody on the host.
+    // Every user on the host can read a command's arguments.
     if (target !== trustPasswordKey || settings.length > 0)
       throw new UsageError(`give ${trustPasswordKey} on standard input`);
     await setTrustPassword(flags);
@@ -61,7 +61,7 @@ export async function changeSettings(
   }
 }
 
-/** The setting gets its default again. */
+/** Resets the setting to its default. */
 export async function unsetSetting(
   target: string,
   key: string | undefined,
@@ -85,7 +85,7 @@ export async function unsetFailureDomain(member: string, flags: GlobalFlags): Pr
   await unsetSetting(member, failureDomainKey, flags);
 }
 
-/** All or none of them. */
+/** Applies all values in one atomic write. */
 async function changeMemberSettings(name: string, values: Values, flags: GlobalFlags): Promise<void> {
   const change = changeForAll(values);
   await withCluster(flags.kubeconfig, ({ clusterApi, signal }) =>

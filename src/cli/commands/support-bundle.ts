@@ -15,7 +15,7 @@ import { listFindings } from './doctor.ts';
 
 const patienceMs = 120_000;
 
-/** Writes what can be had, also of a cluster that does not answer: that is when it is wanted. */
+/** Collects whatever is available, even if the cluster does not answer, which is when a bundle is most needed. */
 export async function writeSupportBundle(
   given: string | undefined,
   flags: GlobalFlags & { readonly dataDir: string },
@@ -41,7 +41,7 @@ export async function writeSupportBundle(
     problems,
   });
   if (findings !== undefined) files.set('doctor.txt', formatFindings(findings));
-  // The names of series are Muster's words, too.
+  // Metric names are Muster's own, so they are not scrubbed.
   gathered.kept.push(...(String(files.get('metrics.txt')).match(/^\w+/gm) ?? []));
   const scrub = createScrub(gathered);
   const texts = [...files].map(

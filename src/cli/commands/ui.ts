@@ -33,7 +33,7 @@ export async function openUi(flags: UiFlags): Promise<void> {
   await (flags.link === true ? withCluster(flags.kubeconfig, printLink) : forward(flags));
 }
 
-/** Until the command is interrupted. */
+/** Runs until the command is interrupted. */
 async function forward({ kubeconfig, open, ip = false, port = '0' }: UiFlags): Promise<void> {
   if (!/^\d{1,5}$/.test(port) || Number(port) > 65_535)
     throw new UsageError(`--port takes a number up to 65535, not "${port}"`);
@@ -58,12 +58,12 @@ async function forward({ kubeconfig, open, ip = false, port = '0' }: UiFlags): P
   await ways.pollMembers();
 }
 
-/** The API cannot tell tenants which namespace is theirs, and their kubeconfig can. */
+/** Adds the kubeconfig's namespace to the link, because the API cannot list a tenant's namespaces. */
 function withNamespace(link: string, namespace: string): string {
   return namespace === defaultNamespace ? link : `${link}&namespace=${encodeURIComponent(namespace)}`;
 }
 
-/** Every user of a host sees the link among the arguments of the browser. Only Linux says who has connected. */
+/** Every local user can see the link in the browser's arguments, so check the peer's user. Only Linux reports it. */
 async function isOwnUser(socket: Socket): Promise<boolean> {
   if (process.platform !== 'linux') return true;
   const user = await findPeerUser(socket);
@@ -90,7 +90,7 @@ async function printLink({ endpoint, namespace, signal }: ClusterConnection): Pr
   const { fingerprint256 } = socket.getPeerCertificate();
   const text = await readText(answer, 65_536);
   if (answer.statusCode !== 200) throw refusalFrom(answer.statusCode ?? 0, text, doing);
-  const { code } = JSON.parse(text) as SignInCode; // a member has said it
+  const { code } = JSON.parse(text) as SignInCode; // the response of a member
   console.error('This link signs a browser in as you. It works once, within five minutes.');
   console.error(
     `If the browser warns, compare the SHA-256 fingerprint that it shows with\n${fingerprint256}`,

@@ -8,7 +8,7 @@ export function listHostPaths(instances: readonly Instance[]): readonly string[]
   return [...new Set(sources.filter((source) => source.startsWith('/')))];
 }
 
-/** Returns the lines that say what the instances need of a member, with the commands that provide it. */
+/** Returns lines that describe what the instances need from a member, with the commands that provide it. */
 export function describeHostNeeds(
   instances: readonly Instance[],
   missingPaths: readonly string[],

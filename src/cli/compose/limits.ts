@@ -2,22 +2,25 @@ import { mebibyte } from '../../base/sizes.ts';
 import { DocumentError, type Place } from '../../documents/document-error.ts';
 
 export const maxServices = 1_000;
-/** Of a service, a volume and the like. */
+/** The longest name of a service, a volume and the like. */
 export const maxNameChars = 253;
-/** Of `${A:-${B:-…}}`. */
+/** The deepest nesting of `${A:-${B:-…}}`. */
 export const maxDefaultDepth = 32;
 const maxProjectChars = 8 * mebibyte;
-// By memory rather than by text: an empty variable is not small there.
+// The cost of one variable. It approximates memory use, not text length: an empty variable still takes memory.
 export const variableChars = 64;
-/** Of a port, a mount or another item of a service's key. */
+/** The cost of a port, a mount or another item of a service's key. */
 export const itemChars = 128;
-/** Of a command line or a quoted value. Linux passes a program no string of more than half of this. */
+/** The longest command line or quoted value. Linux limits one argument of a program to half of this. */
 const maxValueChars = mebibyte / 4;
 
 /** Counts text towards the limit of one project, and throws beyond it. */
 export type Charge = (chars: number, place: Place) => void;
 
-/** A few lines in which each variable repeats the previous one describe gigabytes, and so does a file that many services read. */
+/**
+ * Bounds expansion: a few variables that each repeat the previous one, or a file that many services read, can reach
+ * gigabytes.
+ */
 export function createCharge(): Charge {
   let left = maxProjectChars;
   return (chars, place) => {

@@ -16,14 +16,14 @@ interface Cursor {
   line: number;
 }
 
-/** Adds the variables of a `.env` or an `env_file` to `variables`, by Compose's rules. A reference prefers those of `outer`. */
+/** Adds the variables of a `.env` or an `env_file` to `variables`, by Compose's rules. References look in `outer` first. */
 export function parseEnvFile(
   { file, text, isRaw = false }: EnvFile,
   outer: Scope,
   variables: Map<string, string>,
 ): void {
   outer.charge(text.length, { file });
-  // Compose would take a file with the line ends of the classic Mac OS for one long value.
+  // Accept CR line endings too. Compose would read such a file as one long value.
   const cursor = {
     file,
     text: text.replaceAll(text.includes('\n') ? '\r\n' : '\r', '\n'),
@@ -68,7 +68,7 @@ function readName(cursor: Cursor): string {
   const name = take(cursor, /[^=:\n]*/y).trimEnd();
   const [wrong] = /[^\p{L}\p{N}_.[\]-]/u.exec(name) ?? [];
   if (wrong === undefined) return name;
-  // The line is not quoted: it may be the rest of a password.
+  // The message omits the line, which may be the rest of a password.
   const problem = `a variable name cannot contain ${wrong === ' ' ? 'a space' : JSON.stringify(wrong)}`;
   throw new DocumentError(placeOf(cursor), `${problem}; write NAME=VALUE, or begin a comment with #`);
 }

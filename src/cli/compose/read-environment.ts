@@ -66,7 +66,7 @@ function isMultiline(name: string, value: string): boolean {
 }
 
 function toConfig(name: string, value: string, note: (text: string) => void): Record<string, string> {
-  // A folded block of YAML ends with one.
+  // A folded YAML block ends with a newline.
   const line = value.endsWith('\n') ? value.slice(0, -1) : value;
   const key = `environment.${name}`;
   const problem = explainConfig([key, line], instanceConfigPrefixes);
@@ -78,7 +78,7 @@ function toConfig(name: string, value: string, note: (text: string) => void): Re
   return { [key]: line };
 }
 
-/** A name without a value takes that of the shell or of `.env`. If it has none there either, it is unset. */
+/** A name without a value takes the value from the shell or `.env`. If it has none there either, it is unset. */
 function readOwnVariables(service: Fields, scope: Scope): ReadonlyMap<string, string | undefined> {
   const [node, path] = [service.node('environment'), service.pathOf('environment')];
   const pairs = node === undefined ? [] : listPairs({ node, path });

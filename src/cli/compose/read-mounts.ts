@@ -24,7 +24,7 @@ interface Mount {
   readonly options: readonly string[];
 }
 
-/** Docker's is half of the host's memory, which is not known here. */
+/** Docker's default is half of the host's memory, which is not known here. */
 const defaultTmpfsSize = '1GiB';
 /** Muster relabels nothing and copies nothing into a volume, and the caching options are for Docker Desktop. */
 const satisfiedOptions = /^(|r[ow]|[zZ]|cached|consistent|delegated|default|nocopy|r?private)$/;
@@ -157,7 +157,7 @@ function addBind(
   if (source.length > 4_096)
     throw new DocumentError(setting.node, `${setting.path} has a path of more than 4096 characters`);
   const isReadOnly = readsOnly(options);
-  // Unshifted, every file belongs to nobody: the application could neither write nor read a private one.
+  // Without shifting, every file belongs to the user `nobody`: the application could neither write, nor read a private file.
   const isShifted =
     [isPrivate, !isReadOnly, !given.startsWith('/')].includes(true) && !systemPaths.test(source);
   const disk: InstanceDeviceDisk = {
@@ -174,7 +174,7 @@ function addBind(
     setting.note(`${source} is mounted, but Muster does not have Docker's API`);
 }
 
-/** A mount that arrives later would be neither read-only nor shifted, so such a disk cannot follow the member. */
+/** A mount that arrives later would be neither read-only nor shifted, so such a disk cannot propagate the member's mounts. */
 function readPropagation(
   { readOnly, shifted }: InstanceDeviceDisk,
   { options, target }: Pick<Mount, 'options' | 'target'>,

@@ -26,7 +26,10 @@ function listHosts(setting: Setting): readonly (readonly [name: string, address:
   });
 }
 
-/** Docker answers for the services itself, and forwards the other queries to these servers. Here they replace the network's. */
+/**
+ * Docker resolves the services itself, and forwards other queries to these servers. In Muster they replace the network's
+ * server.
+ */
 export function readNameServers(setting: Setting): void {
   const servers = listValid(setting, isAddress);
   if (servers.length > 0 && setting.project.fields.map('services').names().length > 1)

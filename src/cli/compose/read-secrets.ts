@@ -26,7 +26,7 @@ export function buildSecret(name: string, values: readonly (readonly [string, Bu
 
 /**
  * Sets `spec.files` for a service's `secrets`, and returns the Secrets to create. Nothing can be mounted in that read-only
- * directory, so if one of them has to be a mount of the member's file, all are.
+ * directory, so if one secret has to be a mount of the member's file, all of them are mounts.
  */
 export async function readSecrets(
   setting: Setting,

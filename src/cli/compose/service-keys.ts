@@ -75,7 +75,7 @@ const probeTiming = differs(
   'is not supported; the check runs each second until it succeeds, and then twice a minute',
 );
 
-/** By their paths below a service, in the order in which they are applied. */
+/** The rules by key path below a service, in the order in which they are applied. */
 const rules: ReadonlyMap<string, Rule> = new Map([
   ...[
     'image',
@@ -156,7 +156,7 @@ export function translateService(
   return spec;
 }
 
-/** As deep as there are rules. */
+/** Flattens nested keys only as deep as there are rules for them. */
 function flatten(
   fields: Fields,
   prefix: string,

@@ -76,7 +76,7 @@ export function listOtherKeys(fields: Fields, handled: readonly string[]): reado
     .filter((name) => !handled.includes(name) && !name.startsWith('x-') && fields.has(name));
 }
 
-/** For a value of the user in a note. */
+/** Quotes a user's value for a note. */
 export function quote(text: string): string {
   return JSON.stringify(briefLine(text, 200));
 }

@@ -36,7 +36,7 @@ export function substitute(text: string, scope: Scope, site: Site, depth = 0): s
 }
 
 const costOfReference = 8;
-// The value is not quoted: it may be a password.
+// The message omits the value, which may be a password.
 const invalidReference =
   'invalid variable reference; write ${NAME} or ${NAME:-default} on one line, or $$ for a dollar sign';
 

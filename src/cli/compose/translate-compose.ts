@@ -35,7 +35,7 @@ import { listOtherKeys, quote, type Project } from './setting.ts';
 import { substitute, type Scope } from './substitute.ts';
 
 export interface ComposeOptions extends Pick<Project, 'directory' | 'home'> {
-  /** Those of the shell, which take precedence over `.env`. */
+  /** The shell's variables, which take precedence over `.env`. */
   readonly variables: Readonly<Record<string, string | undefined>>;
   readonly readEnvFile: ReadEnvFile;
   readonly readSecretFile: ReadSecretFile;
@@ -145,7 +145,7 @@ function putInNamespace(object: ComposedObject, { namespace }: ComposeOptions): 
   return { ...object, metadata: { ...object.metadata, namespace } };
 }
 
-/** Services may share an image, a remote, an ACL or a Secret, but no two names may become one. */
+/** Services may share an image, a remote, an ACL or a Secret, but two different names must not map to the same object. */
 function addObjects(
   objects: Map<string, ComposedObject>,
   added: readonly ComposedObject[],
@@ -153,7 +153,7 @@ function addObjects(
   name: string,
 ): void {
   for (const object of added) {
-    // The replicas of a set answer to its name, as an instance does.
+    // The replicas of a set resolve under its name, so it can conflict with an instance.
     const key = `${object.kind === instanceSets.kind ? instances.kind : object.kind} ${object.metadata.name}`;
     const other = objects.get(key);
     const isShared = [images, imageRemotes, networkACLs, secrets].some(({ kind }) => kind === object.kind);
@@ -306,7 +306,7 @@ async function addSecrets(
   return [...created, buildSecret(secretRef.name, ofFiles)];
 }
 
-/** By Docker's rule: a first part that looks like a host is one. Without one it is Docker Hub. */
+/** Docker's rule: a first component that looks like a host name is the registry. The default is Docker Hub. */
 function splitImage(image: string): { readonly host?: string; readonly alias: string } {
   const [, host, alias = image] = /^(localhost|[^/]*[.:][^/]*)\/(.*)$/.exec(image) ?? [];
   return host === undefined || host === 'docker.io' ? { alias } : { host, alias };

@@ -21,7 +21,7 @@ export interface DiscoverTokenOptions {
   readonly report: (line: string) => void;
 }
 
-/** Finds the host that "muster init --discover" runs on, and has it let this one in; answers its token. */
+/** Finds the host that runs "muster init --discover", asks it to admit this host, and returns the join token. */
 export async function discoverToken(options: DiscoverTokenOptions): Promise<string> {
   const { name, address, initiatorAddress, lookupTimeout, sessionTimeout, askPassphrase, report } = options;
   const problem = findNameProblem(name);

@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net';
 
-/** IPv4 multicast group and UDP port of the question, and TCP port of the session: those of MicroCloud. */
+/** The IPv4 multicast group and UDP port of the query, and the TCP port of the session. The same as MicroCloud's. */
 export const discoveryGroup = '239.100.100.100';
 export const discoveryPort = 9_444;
-/** Longer ones are not looked at. */
+/** Longer datagrams are ignored. */
 export const longestDatagram = 500;
 /** One line of JSON. */
 export const longestMessage = 8_192;
@@ -58,20 +58,20 @@ export function parseAnnouncement(datagram: Buffer): Announcement | undefined {
   return isGood ? { sessionId, name, port } : undefined;
 }
 
-/** Undefined for what is not of this protocol, whatever else uses the port. */
+/** Returns undefined for a datagram of another protocol on the same port. */
 function parse(datagram: Buffer): Readonly<Record<string, unknown>> | undefined {
   if (datagram.length > longestDatagram) return undefined;
   try {
     const fields: unknown = JSON.parse(datagram.toString());
     if (typeof fields !== 'object' || fields === null) return undefined;
-    const record = fields as Readonly<Record<string, unknown>>; // looked at field by field
+    const record = fields as Readonly<Record<string, unknown>>; // each field is checked before use
     return record['protocol'] === protocol ? record : undefined;
   } catch {
-    return undefined; // Anybody can send anything here.
+    return undefined; // Any host can send arbitrary data here.
   }
 }
 
-/** The first line that the other side sends. Rejects when it is too long, or does not come. */
+/** Returns the first line that the peer sends. Rejects if it is too long or never arrives. */
 export async function readLine(socket: Socket, signal: AbortSignal): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   let received = '';

@@ -32,7 +32,7 @@ export interface LookUp {
 const askEveryMs = 1_000;
 const connectMs = 10_000;
 
-/** Asks the local network until somebody answers; the first one counts. Nothing that is answered is believed yet. */
+/** Queries the local network until an initiator answers, and returns the first. The answer is not yet authenticated. */
 export async function findInitiator({ host, initiatorAddress, timeoutMs }: LookUp): Promise<FoundInitiator> {
   const target = initiatorAddress ?? discoveryGroup;
   const socket = createSocket({ type: isIPv4(target) ? 'udp4' : 'udp6', reuseAddr: true });
@@ -41,7 +41,7 @@ export async function findInitiator({ host, initiatorAddress, timeoutMs }: LookU
     const announcement = parseAnnouncement(datagram);
     if (announcement !== undefined) resolve({ ...announcement, address });
   });
-  // A network that is not there yet may come.
+  // Keep trying: the network may not be up yet.
   socket.on('error', () => undefined);
   socket.bind(0);
   await once(socket, 'listening');
@@ -56,7 +56,7 @@ export async function findInitiator({ host, initiatorAddress, timeoutMs }: LookU
       });
     }
   }
-  // Switches drop multicast, and a host that has its address on two interfaces may listen for it on the wrong one.
+  // Also broadcast: switches drop multicast, and a host with its address on two interfaces may listen on the wrong one.
   const targets = initiatorAddress === undefined ? [target, ...findBroadcast(host)] : [target];
   const state = { cancelNext: (): void => undefined };
   const ask = (): void => {
@@ -86,7 +86,7 @@ export interface AskForToken extends Pick<JoinIntent, 'address' | 'name'> {
   readonly timeoutMs: number;
 }
 
-/** A join token from the initiator, which is sure then to know the passphrase too. */
+/** Returns a join token from the initiator. A valid response proves that the initiator knows the passphrase too. */
 export async function askForToken(
   initiator: FoundInitiator,
   { passphrase, name, address, timeoutMs }: AskForToken,

@@ -32,7 +32,7 @@ export interface OpenSessionOptions {
 const onlineMs = 120_000;
 const lookEveryMs = 500;
 
-/** Lets hosts of the local network join that know the passphrase which it shows. */
+/** Shows a passphrase, and admits the hosts on the local network that know it. */
 export async function openSession(options: OpenSessionOptions): Promise<void> {
   const { name, host, timeoutSeconds, expected, report } = options;
   const { passphrase = createPassphrase(), joinCommand = 'muster join --discover' } = options;
@@ -58,7 +58,7 @@ export async function openSession(options: OpenSessionOptions): Promise<void> {
   };
   try {
     const admit = async ({ name: member, address }: { readonly name: string; readonly address: string }) => {
-      // One question after the other.
+      // Ask one confirmation at a time.
       const before = asking.last;
       const answered = Promise.withResolvers<undefined>();
       asking.last = answered.promise.then(() => undefined);

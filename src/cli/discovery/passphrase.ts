@@ -6,8 +6,8 @@ const wordCount = 4;
 const wordBits = 16;
 
 /**
- * Four words that can be read out over a telephone, of 16 bits each (proquints: consonants and vowels in turn). With
- * 64 random bits, behind scrypt, who has recorded a session cannot find the passphrase by trying.
+ * Returns four pronounceable words of 16 bits each (proquints: alternating consonants and vowels). With 64 random bits and
+ * scrypt, an attacker who has recorded a session cannot brute-force the passphrase.
  */
 export function createPassphrase(): string {
   const bytes = randomBytes((wordCount * wordBits) / 8);
@@ -20,7 +20,7 @@ function spell(value: number): string {
   return consonant(12) + vowel(10) + consonant(6) + vowel(4) + consonant(0);
 }
 
-/** As it was meant: in lower case, one space or dash or none more between the words; undefined when it is none. */
+/** Normalizes typed input to lower-case words with single spaces. Dashes separate words too. Undefined if it is invalid. */
 export function readPassphrase(text: string): string | undefined {
   const words = text
     .toLowerCase()

@@ -14,10 +14,10 @@ const cipher = 'aes-256-gcm';
 const keyBytes = 32;
 const nonceBytes = 12;
 const tagBytes = 16;
-// 32 MiB and a twentieth of a second for each guess.
+// scrypt parameters: each guess costs 32 MiB and about 50 ms.
 const cost = { N: 32_768, r: 8, p: 1, maxmem: 64 * 1024 * 1024 };
 
-/** The session's id is the salt, so that work on one session is of no use for another. */
+/** The session's id is the salt, so that work on cracking one session does not help with another. */
 export async function createSeal(passphrase: string, sessionId: string): Promise<Seal> {
   const secret = await derive(passphrase, `muster discovery 1 ${sessionId}`);
   const keyFor = (direction: Direction): Buffer =>
@@ -36,9 +36,9 @@ export async function createSeal(passphrase: string, sessionId: string): Promise
       opening.setAuthTag(bytes.subarray(nonceBytes, nonceBytes + tagBytes));
       try {
         const text = Buffer.concat([opening.update(bytes.subarray(nonceBytes + tagBytes)), opening.final()]);
-        return JSON.parse(text.toString()) as Readonly<Record<string, unknown>>; // closed by us
+        return JSON.parse(text.toString()) as Readonly<Record<string, unknown>>; // authenticated, so written by `close`
       } catch {
-        return undefined; // Another passphrase, or somebody has changed it on its way.
+        return undefined; // Wrong passphrase, or the message was modified in transit.
       }
     },
   };

@@ -33,8 +33,8 @@ const requestMs = 10_000;
 const mostConnections = 16;
 
 /**
- * Lets hosts in that know the passphrase, until the signal aborts or too many have guessed. Rejects when the ports
- * are taken, or with what ended the session.
+ * Admits hosts that know the passphrase, until the signal aborts or there are too many wrong guesses. Rejects if the ports
+ * are in use, or with the reason that ended the session.
  */
 export async function runTrustSession(options: TrustSessionOptions, signal: AbortSignal): Promise<void> {
   const sessionId = randomBytes(16).toString('hex');
@@ -91,14 +91,14 @@ async function listen(serveSocket: (socket: Socket) => void): Promise<Server> {
 async function announce({ name, host }: TrustSessionOptions, sessionId: string): Promise<UdpSocket> {
   const socket = createSocket({ type: isIPv4(host) ? 'udp4' : 'udp6', reuseAddr: true });
   const announcement = encodeAnnouncement({ sessionId, name, port: discoveryPort });
-  // An answer that is lost is asked for again.
+  // The joining host repeats its query if an answer is lost.
   socket.on('error', () => undefined);
   socket.on('message', (datagram, from) => {
     if (isQuestion(datagram)) socket.send(announcement, from.port, from.address);
   });
   socket.bind(discoveryPort);
   await once(socket, 'listening');
-  // Over IPv6, hosts name the initiator themselves.
+  // Over IPv6 there is no multicast: hosts must specify the initiator's address.
   if (isIPv4(host)) socket.addMembership(discoveryGroup, host);
   return socket;
 }
@@ -112,7 +112,7 @@ async function serve(socket: Socket, { seal, admit, onWrong, report }: Serving):
   const from = (socket.remoteAddress ?? 'an unknown address').replace(/^::ffff:/, '');
   socket.on('error', () => socket.destroy());
   const sealed = await readLine(socket, AbortSignal.timeout(requestMs));
-  // Takes the worth out of trying many.
+  // The delay slows down guessing.
   await sleep(attemptDelayMs);
   const intent = parseIntent(seal.open('to-initiator', sealed));
   if (intent === undefined) {

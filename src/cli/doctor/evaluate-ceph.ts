@@ -3,7 +3,10 @@ import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 
-/** Of the Ceph that the members run. With fewer than three it cannot be redundant, and a warning that stays would hide others. */
+/**
+ * Checks the members' own Ceph cluster. Redundancy is not checked with fewer than three members, which cannot have it:
+ * a permanent warning would hide others.
+ */
 export function evaluateCeph(
   ceph: CephCluster | undefined,
   disks: readonly CephDisk[],

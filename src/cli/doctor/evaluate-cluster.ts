@@ -68,7 +68,7 @@ export function evaluateCluster(reading: ClusterReading): readonly Finding[] {
   ];
 }
 
-/** What the objects say is of the time before, when all may have been well. */
+/** Ignores the objects' status, which predates the loss of quorum and may look healthy. */
 function evaluateWithoutQuorum({ members, unreachable }: ClusterReading): readonly Finding[] {
   const voters = members.filter(({ status }) => status?.databaseRole === 'voter');
   const names = voters.map(({ metadata }) => metadata.name).join(', ');
@@ -100,7 +100,7 @@ function evaluateQuorum({ cluster, members }: ClusterReading): Finding {
   return warning('database', message, help);
 }
 
-/** An exchange of the CA that goes on: who is missing, and what is left to people. */
+/** Reports a CA rotation in progress: the members that missed it, and the steps that need an administrator. */
 function evaluateAuthority({ cluster, members }: ClusterReading): readonly Finding[] {
   const missed = members.flatMap(({ metadata: { name }, status }) => {
     const said = findCondition(status, memberRotationCondition);
@@ -170,7 +170,7 @@ function evaluateDisk({ metadata: { name }, status }: Member): readonly Finding[
   return [say(`member ${name}`, condition.message, `run "muster doctor" on ${name} to see the free space`)];
 }
 
-/** Addresses that the member was told to serve at, and cannot; each says in its message what would help. */
+/** Reports addresses that the member should serve but cannot. Each condition's message contains the fix. */
 function evaluateAddresses({ metadata: { name }, status }: Member): readonly Finding[] {
   return ['Listening', 'VirtualAddress'].flatMap((type) => {
     const condition = findCondition(status, type);
@@ -190,7 +190,7 @@ function evaluateStrays(member: Member): readonly Finding[] {
   return [warning(`member ${name}`, condition.message, 'muster stray adopt, or muster stray discard')];
 }
 
-/** Not by Ready, which is false during every run. */
+/** Uses Ready only after a failed run, because Ready is false during every run. */
 function evaluateReplicator(replicator: Replicator): readonly Finding[] {
   const { status } = replicator;
   const said = findCondition(status, status?.lastRunStatus === 'Failed' ? 'Ready' : 'Fresh');
@@ -204,16 +204,16 @@ function warnOf(object: KubernetesObject, message: string): Finding {
   return warning(`${object.kind} ${keyOf(object)}`, message, help);
 }
 
-/** A pool that is read-only, or nearly full, is Ready all the same. */
+/** Checks Healthy, because a pool that is read-only or nearly full is still Ready. */
 function evaluateHealth(object: Conditioned): readonly Finding[] {
   const condition = findCondition(object.status, 'Healthy');
   return condition?.status === 'False' ? [warnOf(object, condition.message)] : [];
 }
 
-/** What is not as it is wanted, said by the objects themselves. */
+/** Reports the objects that are not in their desired state, according to their own Ready condition. */
 function evaluateDrift({ instances, members, others }: ClusterReading): readonly Finding[] {
   const objects: readonly Conditioned[] = [...instances, ...others];
-  // A cluster that works has at least one Member, so an empty answer is from before its objects were written or loaded.
+  // A working cluster has at least one Member, so an empty list means that its objects are not written or loaded yet.
   if (members.length === 0 && objects.length === 0)
     return [
       { subject: 'objects', state: 'unknown', message: 'not checked: the member has no certificate yet' },

@@ -61,7 +61,7 @@ export function evaluateHostChecks(reading: HostCheckReading): readonly Finding[
 }
 
 /**
- * A musterd may have been given another lxcfs than this command would look at, so the members' reports count instead. The
+ * musterd may be configured with another lxcfs than this command would check, so the members' reports are used instead. The
  * exception is a member that the package's unit runs, for which a probe now is fresher than its report.
  */
 function selectLocal({ local, ownName, members }: HostCheckReading): readonly HostCheck[] {

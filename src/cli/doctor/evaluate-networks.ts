@@ -1,7 +1,7 @@
 import type { Network } from '../../api/generated/network.ts';
 import { warning, type Finding } from './finding.ts';
 
-/** What members have found in the way of networks that are ready nevertheless. Members that say the same are named together. */
+/** Reports problems that members found on networks that are still Ready. Members with the same problem share a finding. */
 export function evaluateNetworks(networks: readonly Network[]): readonly Finding[] {
   return networks.flatMap(({ metadata: { name }, status: { members = [] } = {} }) => {
     const troubles = members.flatMap(({ name: member, firewall, bgpPeers = [] }) => [

@@ -18,7 +18,7 @@ export function evaluateSecureBoot(
 ): readonly Finding[] {
   if (template === undefined) return [];
   const subject = 'secure boot';
-  // A certificate has its name as plain text.
+  // A certificate contains its subject name as plain text.
   if (currentAuthorities.every((name) => template.includes(name)))
     return [good(subject, "new VMs get Microsoft's certificates of 2023")];
   const message =

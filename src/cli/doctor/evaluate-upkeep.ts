@@ -6,7 +6,7 @@ import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 
-/** To have no schedule is a choice, and is only said. */
+/** Having no schedule is a valid choice, so it is reported without a warning. */
 export function evaluateBackups(schedules: readonly BackupSchedule[], nowMs: number): readonly Finding[] {
   if (schedules.length > 0)
     return schedules.flatMap((one) => [evaluateSchedule(one, nowMs), ...evaluateDrill(one)]);

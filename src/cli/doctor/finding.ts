@@ -31,7 +31,7 @@ const marks: Readonly<Record<Finding['state'], string>> = {
   warning: 'WARN',
 };
 
-/** One line a finding, and what to do below it. */
+/** Formats one line per finding, with its fix on the next line. */
 export function formatFindings(findings: readonly Finding[]): string {
   const width = Math.max(0, ...findings.map(({ subject }) => subject.length));
   return findings
@@ -42,7 +42,7 @@ export function formatFindings(findings: readonly Finding[]): string {
     .join('');
 }
 
-/** For scripts: 1 when something is bad, 3 when there are only warnings; 2 is that of wrong arguments everywhere. */
+/** Returns 1 if a finding is bad, and 3 if there are only warnings. 2 means a usage error in every command. */
 export function exitCodeOf(findings: readonly Finding[]): number {
   const states = new Set(findings.map(({ state }) => state));
   if (states.has('bad')) return 1;

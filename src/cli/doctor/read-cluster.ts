@@ -23,7 +23,7 @@ import type { ClusterReading } from './evaluate-cluster.ts';
 
 const askMs = 3_000;
 
-/** Reads what one member says of all, and asks each of them for the time. Works without quorum too. */
+/** Reads the cluster's objects from one member, and asks each member for its time. Works without a quorum too. */
 export async function readCluster(connection: ClusterConnection): Promise<ClusterReading> {
   const { clusterApi, signal } = connection;
   const anyState = { resourceVersion: '0' };
@@ -40,9 +40,9 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     clusterApi.list(gitRepositories, anyState, signal),
     clusterApi.list(replicators, anyState, signal),
   ]);
-  // A cluster of an earlier release has no such kind, and not all who may see the rest may see it.
+  // An earlier release has no such kind, and some users who may read the other kinds may not read this one.
   const schedules = await clusterApi.list(backupSchedules, anyState, signal).catch(() => undefined);
-  // A cluster of an earlier release does not know them.
+  // An earlier release does not have these kinds.
   const [cephs, disks] = await Promise.all([
     clusterApi.list(cephClusters, anyState, signal).catch(() => undefined),
     clusterApi.list(cephDisks, anyState, signal).catch(() => undefined),
@@ -73,7 +73,7 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
   };
 }
 
-/** No object says so, since none can be written then. But a read that has to be fresh is refused. */
+/** No object can report a lost quorum, because writes fail then. A consistent read fails too, so this tries one. */
 async function isWithoutQuorum({ clusterApi, signal }: ClusterConnection): Promise<boolean> {
   try {
     await clusterApi.list(clusters, {}, signal);
@@ -103,7 +103,7 @@ function askForTime({ metadata: { name }, spec }: Member, { endpoint }: ClusterC
     port: port || 443,
     path: '/livez',
     ca: endpoint.caPem,
-    // The certificate carries the member's name whatever the address is.
+    // The certificate has the member's name, regardless of its address.
     servername: name,
     timeout: askMs,
   });
@@ -111,7 +111,7 @@ function askForTime({ metadata: { name }, spec }: Member, { endpoint }: ClusterC
     response.resume();
     const there = Date.parse(response.headers.date ?? '');
     const here = (started + systemClock.now()) / 2;
-    // The header counts whole seconds, so that half a second of it is no skew.
+    // The Date header is truncated to whole seconds, so add half a second.
     resolve(Number.isNaN(there) ? { name } : { name, skewMs: there + 500 - here });
   });
   asked.on('timeout', () => asked.destroy(new Error(`no answer within ${askMs / 1_000} s`)));

@@ -32,7 +32,7 @@ const forApplications: typeof programs = [
 const syncRounds = 15;
 const connectMs = 2_000;
 
-/** Looks at this host; changes nothing but a file that it removes again. */
+/** Inspects this host. Changes nothing, except for a temporary file. */
 export async function readHost(dataDir: string): Promise<HostReading> {
   const member = await readMember(dataDir);
   const exists = await isThere(dataDir, constants.R_OK);
@@ -83,7 +83,7 @@ async function readFreeBytes(directory: string): Promise<number> {
   return bavail * bsize;
 }
 
-/** What the database waits for with every change: a few kilobytes and fdatasync. */
+/** Measures what the database waits for on every write: a few kilobytes and fdatasync. */
 async function measureSync(dataDir: string): Promise<number> {
   const directory = path.join(dataDir, 'doctor');
   await makeDirectory(directory, 0o700);
@@ -109,7 +109,7 @@ async function readMember(dataDir: string): Promise<HostReading['member']> {
     const { name, address } = JSON.parse(text) as { name: string; address: string }; // musterd's own file
     return { name, address };
   } catch {
-    return undefined; // No member here, or nothing that this user may see.
+    return undefined; // No member here, or this user may not read its configuration.
   }
 }
 

@@ -1,9 +1,9 @@
-/** What the guest prints on its serial line: after each write that it has read back, and when that has failed. */
+/** The characters that the guest prints on its serial line: after each write that it has read back, and after a failure. */
 export const marks = { good: '~', bad: '^' } as const;
 
 const sectorBytes = 512;
 const partition = { start: 2048, sectors: 2048 };
-// The last sector of the partition is outside the file system. The guest counts in it.
+// The last sector of the partition is outside the file system. The guest keeps its counter there.
 const fat = { sectors: 2000, tableSectors: 6 };
 const toHex = (mark: string): string => Buffer.from(mark).toString('hex');
 
@@ -26,7 +26,7 @@ const code = [
 ];
 const guids = ['a1311b5b6295d2118e3f00a0c969723b', '215b4e965964d2118e3900a0c969723b'];
 
-/** A raw disk of 2 MiB that boots under UEFI. Its guest counts on the disk, and reads each number back. */
+/** Builds a raw 2 MiB disk that boots under UEFI. The guest increments a counter on the disk, and reads each value back. */
 export function buildTestDisk(): Buffer {
   const disk = Buffer.alloc((partition.start + partition.sectors) * sectorBytes);
   disk.writeUInt8(0xef, 450);

@@ -113,12 +113,12 @@ async function moveLive(trial: Trial, member: string): Promise<Finding> {
     return result === 'Moved';
   });
   const seconds = secondsSince(startMs);
-  // A guest that had booted again would find another number than its first on the disk.
+  // A guest that had rebooted would fail, because the counter on its disk is no longer at its initial value.
   await awaitRounds(trial);
   return good('VM live move', `the guest moved to ${member} in ${seconds} s, and lost no write`);
 }
 
-/** The log is that of the VM's present member. */
+/** The log comes from the VM's current member. */
 function awaitRounds(trial: Trial): Promise<void> {
   const path = `${resourcePath(instances, trial)}/log`;
   return poll(trial, async ({ status }) => {

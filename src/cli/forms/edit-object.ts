@@ -51,7 +51,7 @@ async function editInEditor(
     } catch (error) {
       if (spec.trimEnd() === state.refused) throw error;
       state.refused = spec.trimEnd();
-      // At the end, so that the line in the message stays true.
+      // The comment goes at the end, so that the line number in the message stays correct.
       const problem = formatError(error).replaceAll('\n', '\n# ');
       const kept = saved.replace(/^# Refused: .*\n(#.*\n?)*/m, '').replace(/\n?$/, '\n');
       state.text = `${kept}# Refused: ${problem}\n# Save without changes to cancel.\n`;

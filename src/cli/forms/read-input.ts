@@ -18,7 +18,7 @@ export interface InputFlags {
 
 export interface InputOptions<Spec> extends InputFlags {
   readonly form?: LxdForm<Spec> | undefined;
-  /** What LXD's form is applied to. It is the result if there is no input. */
+  /** The spec that LXD's form is applied to. It is the result if there is no input. */
   readonly stored: Spec;
   readonly site?: Omit<Site, 'note'> | undefined;
   readonly whenBoth?: 'lxd' | 'spec';
@@ -26,7 +26,7 @@ export interface InputOptions<Spec> extends InputFlags {
 
 export interface Input<Spec> {
   readonly spec: Spec;
-  /** Of a whole object. */
+  /** The metadata, if the input is a whole object. */
   readonly given: Partial<ObjectMeta>;
   /** The part of `given` that a user can set. */
   readonly metadata: Pick<ObjectMeta, 'annotations' | 'labels'>;

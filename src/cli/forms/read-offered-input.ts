@@ -18,9 +18,9 @@ import { isNull, type YamlNode } from '../../documents/node.ts';
 import { parseDocument } from '../../documents/parse-yaml.ts';
 import { readBytes, standardInput } from '../../documents/read-text.ts';
 
-/** For the first byte of a pipe that was set up for this command. */
+/** How long to wait for the first byte of a pipe that was set up for this command. */
 const ownPipeMs = 5_000;
-/** For the first byte of a socket or an inherited pipe, which usually stays open and silent. */
+/** The same wait for a socket or an inherited pipe, which usually stays open and silent. */
 const otherStreamMs = 500;
 const wholeInputMs = 30_000;
 const pipeBytes = 65_536;
@@ -96,7 +96,7 @@ async function readStream(firstByteMs: number): Promise<Buffer> {
   );
 }
 
-/** Says why the input must be meant for another command, such as a later `kubectl create -f -`. */
+/** Returns why the input must be meant for another command, such as a later `kubectl create -f -`. */
 function findMismatch(text: string, kind: string): string | undefined {
   if (!looksLikeMap(text)) return 'not a YAML map';
   const found = asText(asObject(parseJson(text))['kind']) || /^kind: *["']?(\w+)/m.exec(text)?.[1];
@@ -111,7 +111,7 @@ function looksLikeMap(text: string): boolean {
   );
 }
 
-/** A pipe cannot be peeked at. Its writers have ended and it is empty, so what fits can be written back in order. */
+/** A pipe cannot be peeked at. Its writers have exited and it is empty, so input that fits can be written back in order. */
 function putBack(input: Stats, bytes: Buffer): boolean {
   if (!input.isFIFO() || bytes.length > pipeBytes) return false;
   try {

@@ -25,10 +25,10 @@ export interface BringUpDeps {
 }
 
 const lookEveryMs = 3_000;
-/** A server that is started again is back by then. */
+/** Enough failed polls for a server to restart. */
 const mostFailedLooks = 40;
 
-/** Takes a host from wherever it is to its goal. Undefined: it has not got there, and why is told. */
+/** Drives a host from its current state to its goal. Returns undefined on failure, after reporting the cause. */
 export async function bringUp(
   host: HostRecord,
   goal: Goal,
@@ -42,7 +42,7 @@ export async function bringUp(
     report(describeError(error));
     const lines = await deps.source.explain(host).catch((cause: unknown) => [describeError(cause)]);
     for (const line of lines) report(`| ${line}`);
-    // What an earlier run has left may have been fixed and used since.
+    // Release only a host that this run started. One from an earlier run may have been fixed and used since.
     const isWaste = error instanceof HostRefused && run.isStartedHere && !deps.keepsFailed;
     const isGone = isWaste && (await giveBack(host, goal, { ...deps, report }));
     report(
@@ -85,7 +85,7 @@ async function look(host: HostRecord, goal: Goal, source: HostSource) {
     if (missing === undefined) return { state, message: '', isReached: true } as const;
     return { state, message: [state.message, missing].filter(Boolean).join('; '), isReached: false } as const;
   } catch (error) {
-    if (error instanceof HostRefused) throw new Error(error.message, { cause: error }); // no fault of the host
+    if (error instanceof HostRefused) throw new Error(error.message, { cause: error }); // not the host's fault
     return { state: undefined, message: describeError(error), isReached: false } as const;
   }
 }

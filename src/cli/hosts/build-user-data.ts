@@ -3,15 +3,15 @@ import { isArmored, type Download, type Installation } from './read-installation
 
 export type HostRole =
   | { readonly token: string }
-  /** The first member of a cluster gives its kubeconfig to who knows the key. */
+  /** The first member of a cluster hands its kubeconfig to the client that knows the key. */
   | { readonly name: string; readonly handOverKey: string };
 
-// A host that has just booted often updates itself, and has not always its network yet.
+// A freshly booted host often runs its own updates, and its network may not be up yet.
 const apt = 'apt-get -q -y -o DPkg::Lock::Timeout=600 -o Acquire::Retries=5';
 
 /**
- * What cloud-init runs at the first boot. A script, because the `runcmd` of a cloud-config would take the place of that
- * in the vendor data. Secrets pass through `printf`, which is the shell's own: they are in no list of arguments.
+ * Returns the script that cloud-init runs at the first boot. It is not a cloud-config, whose `runcmd` would replace that of
+ * the vendor data. Secrets go through the shell's builtin `printf`, so they appear in no process's arguments.
  */
 export function buildUserData(installation: Installation, role: HostRole): string {
   const start = ['#!/bin/sh', 'set -eu', 'export DEBIAN_FRONTEND=noninteractive'];
@@ -31,7 +31,7 @@ function listInstallSteps({ repository, bundle, files, names }: Installation): r
   const byApt = [
     ...(repository === undefined ? [] : listRepositorySteps(repository)),
     ...files.map((file, index) => download(file, `${index}.deb`)),
-    // A host without a mirror may have all that is needed; where it has not, the installation says what.
+    // A host without a mirror may already have all packages. If not, the installation reports what is missing.
     `${apt} update || true`,
     `${apt} install ${wanted}`,
   ];
@@ -43,7 +43,7 @@ function listInstallSteps({ repository, bundle, files, names }: Installation): r
   ];
 }
 
-/** By apt, which every such host has, and which knows its proxy. */
+/** Downloads with apt's helper, which every such host has and which knows the host's proxy. */
 function download({ url, sha256 }: Download, name: string): string {
   const check = sha256 === undefined ? '' : ` SHA256:${sha256}`;
   return `/usr/lib/apt/apt-helper -o Acquire::Retries=5 download-file ${quoteForShell(url)} "$folder/${name}"${check}`;
@@ -65,7 +65,7 @@ function listMemberSteps(role: HostRole): readonly string[] {
   const preseed = JSON.stringify({ cluster: { enabled: true, ...own } });
   return [
     `init() { printf %s ${quoteForShell(preseed)} | muster init --preseed -; }`,
-    // It goes on where it was: the cluster may be between two leaders, or this host slow.
+    // "muster init" resumes when repeated. Retry, because the cluster may be electing a leader or this host may be slow.
     'tries=1',
     'until init; do [ $((tries += 1)) -le 8 ] || exit 1; sleep 5; done',
     ...('token' in role ? [] : [`printf %s ${quoteForShell(role.handOverKey)} | muster host hand-over`]),

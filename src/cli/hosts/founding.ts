@@ -1,4 +1,4 @@
-// Until a new cluster can keep the record of its first host, a file beside its kubeconfig does.
+// Until a new cluster can store the record of its first host, a file beside its kubeconfig holds it.
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { link, readFile, rm, writeFile } from 'node:fs/promises';
@@ -63,7 +63,7 @@ export function createFoundingGoal(
   };
 }
 
-/** Whole or not at all, and never over another file. */
+/** Creates the file atomically, and never overwrites an existing one. */
 async function rewrite(file: string, text: string): Promise<void> {
   const draft = `${file}.${randomBytes(4).toString('hex')}`;
   try {

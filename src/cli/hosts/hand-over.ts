@@ -1,11 +1,11 @@
-// The way of a new cluster's kubeconfig from its first host to who has asked for that host (ADR 197).
+// Transfers a new cluster's kubeconfig from its first host to the client that requested that host (ADR 197).
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { connect, createServer } from 'node:tls';
 
 export const handOverPort = 9445;
 
-// With no other suite, nobody gets by with a certificate in place of the key.
+// Only a PSK cipher suite is allowed, so that no peer can authenticate with a certificate instead of the key.
 const byKeyAlone = { ciphers: 'ECDHE-PSK-CHACHA20-POLY1305', maxVersion: 'TLSv1.2' } as const;
 const exchangeMs = 20_000;
 const mostChars = 1024 * 1024;
@@ -17,7 +17,7 @@ export interface HandOver {
   readonly port: number;
 }
 
-/** Serves until somebody who knows the key says that he has kept it. */
+/** Serves the kubeconfig until a client that knows the key confirms that it has stored it. */
 export async function offerKubeconfig(
   { key, port }: HandOver,
   kubeconfig: string,
@@ -25,7 +25,7 @@ export async function offerKubeconfig(
 ): Promise<void> {
   const options = { ...byKeyAlone, pskCallback: () => Buffer.from(key, 'hex'), handshakeTimeout: exchangeMs };
   const server = createServer(options, (socket) => {
-    socket.on('error', () => undefined); // it is offered to the next one
+    socket.on('error', () => undefined); // the next client can still fetch it
     socket.once('data', () => server.emit('kept'));
     socket.setTimeout(exchangeMs, () => socket.destroy());
     socket.write(kubeconfig + end);
@@ -41,7 +41,7 @@ export async function offerKubeconfig(
   }
 }
 
-/** The host is told only after `keep` has succeeded: until then it can be fetched again. */
+/** Confirms to the host only after `keep` has succeeded. Until then the kubeconfig can be fetched again. */
 export async function fetchKubeconfig(
   { key, port }: HandOver,
   host: string,
@@ -59,7 +59,7 @@ export async function fetchKubeconfig(
       if (text.endsWith(end) || text.length > mostChars) break;
     }
     if (!text.endsWith(end)) throw new Error('it sent an incomplete kubeconfig');
-    socket.on('error', () => undefined); // the host ends the offer by itself, later
+    socket.on('error', () => undefined); // the host's offer times out later
     await keep(text.slice(0, -1));
     if (!socket.destroyed) await once(socket.end('kept').resume(), 'close').catch(() => undefined);
   } finally {

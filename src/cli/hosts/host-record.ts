@@ -27,7 +27,7 @@ export async function listRecords({ clusterApi, signal }: Connection): Promise<r
   return (await clusterApi.list(configMaps, scope, signal)).items.map(parseRecord);
 }
 
-/** Fails where there is one of that name: two commands at once must not both make the host. */
+/** Fails if a record of that name exists, so that two concurrent commands do not both create the host. */
 export async function createRecord({ clusterApi, signal }: Connection, record: HostRecord): Promise<void> {
   const metadata = { ...nameHostRecord(record.name), labels: { [recordLabel]: 'true' } };
   await clusterApi.create(
@@ -49,7 +49,7 @@ function parseRecord({ metadata, data = {} }: ConfigMap): HostRecord {
   );
 }
 
-/** Undefined unless it is whole: an empty claim would match what is nobody's. */
+/** Returns undefined for an incomplete record: an empty claim would match resources that have none. */
 export function readRecord(fields: Readonly<Record<string, unknown>>): HostRecord | undefined {
   const { name, claim, placeId, place, namespace } = fields;
   const source = sourceKinds.find((kind) => kind === fields['source']);

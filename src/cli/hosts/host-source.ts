@@ -24,5 +24,5 @@ export interface HostState {
   readonly maasMachine?: string;
 }
 
-/** A clear no. After any other error the request may yet take effect. */
+/** A definite refusal. After any other error, the request may still take effect. */
 export class HostRefused extends Error {}

@@ -35,7 +35,7 @@ export function createJoinGoal(
   };
 }
 
-/** The token goes too: its user data may be kept somewhere. */
+/** Also deletes the join token, because the user data that contains it may be stored elsewhere. */
 export async function forgetHost(connection: ClusterConnection, host: HostRecord): Promise<void> {
   await connection.clusterApi.delete(secrets, nameJoinTokenSecret(host.name), {}, connection.signal);
   await deleteRecord(connection, host);

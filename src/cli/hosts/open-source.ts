@@ -48,7 +48,7 @@ const onlyFor = {
   maas: ['maasUrl', 'maasKeyFile', 'tag', 'zone', 'pool'],
 } as const;
 
-/** The source that new hosts are to come from. */
+/** Runs with the source that the flags select for new hosts. */
 export async function withSource<T>(flags: SourceFlags, run: (source: HostSource) => Promise<T>): Promise<T> {
   const foreign = onlyFor[flags.from === 'vm' ? 'maas' : 'vm'].find(
     (name) => String(flags[name] ?? '') !== '',
@@ -69,7 +69,7 @@ export async function withSource<T>(flags: SourceFlags, run: (source: HostSource
   );
 }
 
-/** The source that a host has come from. */
+/** Runs with the source that an existing host came from. */
 export async function withSourceOf<T>(
   host: HostRecord,
   flags: PlaceFlags,
@@ -96,7 +96,7 @@ export function requireSamePlace(host: HostRecord, { where }: HostSource): void 
   );
 }
 
-/** That of the flags, else the one that the cluster knows. */
+/** Returns the MAAS server from the flags, or else the one stored in the cluster. */
 export async function findMaasServer({ kubeconfig, maasUrl, maasKeyFile }: PlaceFlags): Promise<MaasServer> {
   if ((maasUrl === undefined) !== (maasKeyFile === undefined))
     throw new UsageError('--maas-url URL and --maas-key-file FILE must be used together');
@@ -119,7 +119,7 @@ async function readKeyFile(file: string): Promise<string> {
   try {
     return (await readFile(file, 'utf8')).trim();
   } catch {
-    // Without its name, which may be the key itself.
+    // The message omits the file's name, which may be the key itself.
     throw new UsageError('cannot read the file that --maas-key-file names');
   }
 }

@@ -24,7 +24,7 @@ export interface Installation {
   readonly names: readonly string[];
 }
 
-/** How the packet of a public key begins (RFC 9580, 4.2). */
+/** The possible first bytes of a public key packet (RFC 9580, 4.2). */
 const publicKeyTags = [0x98, 0x99, 0x9a, 0xc6];
 const mostKeyBytes = 32 * 1024;
 
@@ -49,7 +49,7 @@ export async function readInstallation(flags: InstallFlags): Promise<Installatio
 function readDownload(text: string, flag: string): Download {
   const url = readUrl(text, flag);
   const sha256 = /^#sha256=([0-9a-f]{64})$/.exec(url.hash)?.[1];
-  // It is installed by root, on a host that gets the keys of the cluster.
+  // Require integrity: root installs the file, on a host that gets the cluster's keys.
   if (sha256 === undefined && (url.protocol === 'http:' || url.hash !== ''))
     throw new UsageError(
       `${flag}: append #sha256= and the file's SHA-256 to the URL; only https URLs may omit it`,

@@ -30,7 +30,7 @@ const basePackages = [
 const longestStepMs = 3_600_000;
 const linesKept = 10;
 
-/** Written for each instance: no two share a name or a machine id, which systemd makes again where the file is empty. */
+/** Rendered for each instance, so that no two share a host name or machine ID. systemd regenerates an empty machine ID. */
 const templates = [
   { name: 'hostname', when: ['create', 'copy', 'rename'], text: '{{ instance.name }}\n' },
   {
@@ -42,8 +42,8 @@ const templates = [
 ];
 
 /**
- * Gets the new system's directory, then the packages. With apt, because debootstrap resolves neither virtual packages nor alternatives.
- * No service is started, and names are resolved as on this host.
+ * Arguments: the new system's directory, then the packages. Uses apt, because debootstrap resolves neither virtual packages
+ * nor alternatives. No service is started, and names are resolved as on this host.
  */
 const installing = `
 echo "I: Installing $*"
@@ -59,7 +59,7 @@ chroot . apt-get install --yes --no-install-recommends -o Dpkg::Options::=--forc
 rm usr/sbin/policy-rc.d etc/hosts
 `;
 
-/** These units need what only the host's root may do. */
+/** These units need privileges that only the host's root has. */
 const finishingContainer = `
 systemctl mask systemd-journald-audit.socket systemd-modules-load.service dev-hugepages.mount \\
   sys-kernel-config.mount sys-kernel-debug.mount sys-kernel-tracing.mount
@@ -94,8 +94,8 @@ fi
 `;
 
 /**
- * Writes a Debian that boots systemd, for the architecture of this host: a unified image, or for a VM a qcow2 disk.
- * The file is whole or not there.
+ * Builds a Debian image that boots systemd, for this host's architecture: a unified image, or a qcow2 disk for a VM. The
+ * file is written atomically.
  */
 export async function buildDebianImage(
   image: DebianImage,
@@ -137,7 +137,7 @@ export async function buildDebianImage(
       await run('sh', '-ec', packingDisk, work, packed);
     } else {
       await writeMetadata(work, image);
-      // The metadata first: members then need not read on to learn what it is.
+      // The metadata comes first, so that members can identify the image without reading further.
       const content = ['metadata.yaml', 'templates', 'rootfs'];
       await run('tar', '-czf', packed, '--numeric-owner', '--xattrs', '-C', work, ...content);
     }
@@ -163,7 +163,7 @@ async function writeMetadata(directory: string, { suite, nowMs }: DebianImage): 
     await writeFile(path.join(directory, 'templates', `${name}.tpl`), text);
 }
 
-/** With mounts and processes of its own: however it ends, nothing stays mounted in the directory that is then removed. */
+/** Runs in its own mount and PID namespaces, so that nothing stays mounted in the work directory when that is removed. */
 async function runApart(
   words: readonly string[],
   report: (line: string) => void,

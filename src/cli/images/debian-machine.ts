@@ -1,6 +1,6 @@
-// What a Debian needs, beyond that of a container, to be a VM.
+// What a Debian VM image needs in addition to a container image.
 
-/** cloud-init gives it its name, starts the guest agent, and grows the root partition with cloud-guest-utils. */
+/** cloud-init sets the host name, starts the guest agent, and grows the root partition with cloud-guest-utils. */
 export const machinePackages = [
   ...['linux-image-cloud-amd64', 'initramfs-tools', 'zstd', 'udev', 'systemd-timesyncd'],
   ...['shim-signed', 'grub-efi-amd64-signed', 'grub-efi-amd64', 'efibootmgr'],
@@ -42,8 +42,9 @@ printf '127.0.0.1\\tlocalhost\\n::1\\tlocalhost ip6-localhost ip6-loopback\\n' >
 `;
 
 /**
- * Gets the directory that has `rootfs`, then the file to make. It needs no mount and no loop device. The root partition is the last, so
- * that it can grow. Firmware finds shim by its name, shim finds GRUB beside itself, and the signed GRUB reads EFI/debian.
+ * Arguments: the directory that contains `rootfs`, then the output file. Needs no mount or loop device. The root partition
+ * is last, so that it can grow. Firmware finds shim by its name, shim finds GRUB beside itself, and the signed GRUB reads
+ * EFI/debian.
  */
 export const packingDisk = `
 cd "$0"

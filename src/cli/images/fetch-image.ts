@@ -18,7 +18,7 @@ type Connection = Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>
 
 const lookEveryMs = 500;
 
-/** Has the cluster fetch an image of a remote unless it has done so before; answers the name of its Image. */
+/** Makes the cluster fetch a remote's image unless it already has it. Returns the name of the Image. */
 export async function requireRemoteImage(
   connection: Connection,
   word: RemoteWord,
@@ -33,7 +33,7 @@ export async function requireRemoteImage(
   if (image === undefined) {
     console.error(`Fetching ${remote}:${alias}`);
     image = await createObject(connection, images, name, { spec }).catch((error: unknown) => {
-      // Another launch was quicker.
+      // A concurrent launch has just created it.
       if (isApiError(error, 'AlreadyExists')) return getImage(connection, name);
       throw error;
     });
@@ -43,14 +43,14 @@ export async function requireRemoteImage(
       `image "${name}" already comes from ${nameSource(image)}; create an Image with another name`,
     );
   }
-  // What a launch has left in the cache is now wanted for its own sake.
+  // An image that a launch cached is now explicitly requested, so it stops being a cache entry.
   if (keeping.cached !== true)
     await clusterApi.mergePatch(images, image.metadata, { spec: { ...keeping, cached: null } }, {}, signal);
   await waitForImage(connection, image);
   return name;
 }
 
-/** Until instances can be made of it, which may take long; says how far that is. */
+/** Waits until instances can be created from the image, and shows the progress. */
 export async function waitForImage({ clusterApi, signal }: Connection, image: Image): Promise<Image> {
   const { name, namespace = '', uid } = image.metadata;
   const source = nameSource(image);

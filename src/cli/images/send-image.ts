@@ -20,7 +20,7 @@ export interface SentImage extends Pick<Image['spec'], 'expiresAt' | 'type'> {
   readonly member?: string | undefined;
 }
 
-/** Makes an image of what is here, and waits until it can be used. Answers its member, which checks the digest. */
+/** Uploads local content as an image, and waits until it is usable. Returns the member that stored it and checked its digest. */
 export async function sendImage(
   connection: ClusterConnection,
   name: string,
@@ -45,7 +45,7 @@ export async function sendImage(
     await waitUntil(connection, images, image, (seen) => importerOf(seen) !== undefined);
     (await sendContent(endpoint, { method: 'PUT', path, body: open() }, signal)).resume();
   } catch (error) {
-    // Nobody else would bring what is missing.
+    // Delete the Image, because nothing else would upload the missing content.
     await clusterApi.delete(images, { name, namespace }, {}, signal);
     throw error;
   }

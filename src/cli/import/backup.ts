@@ -34,13 +34,13 @@ export interface Disk {
   readonly open: () => AsyncIterable<Buffer>;
 }
 
-/** The pool of a root disk whose source names none: that of the profiles is used. */
+/** A placeholder for a root disk whose source names no pool. The profiles' pool is used. */
 export const unnamedPool = 'pool-of-its-profiles';
 
-/** The one file in the tree of a machine or of a block volume. */
+/** The only file in the tree of a VM or a block volume. */
 export const diskFile = 'root.img';
 
-/** The first of an image's two files. JSON is YAML. */
+/** Packs the first of an image's two files. JSON is valid YAML. */
 export function packMetadata(metadata: object, templates: ReadonlyMap<string, string> = new Map()): Buffer {
   return packTexts([['metadata.yaml', JSON.stringify(metadata)], ...templates], 0);
 }

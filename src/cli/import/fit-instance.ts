@@ -34,7 +34,7 @@ export interface Fitted {
   readonly notes: readonly string[];
 }
 
-/** An instance of elsewhere among the profiles, pools and networks of this cluster. Fails with the way on where one is missing. */
+/** Adapts a foreign instance to this cluster's profiles, pools and networks. If one is missing, throws with a suggested fix. */
 export function fitInstance(original: LxdInstance, flags: FitFlags, here: Here): Fitted {
   if (!flags.profiles && flags.profile.length > 0)
     throw new UsageError('--profile and --no-profiles cannot be used together');
@@ -80,7 +80,7 @@ function withoutProfiles(instance: LxdInstance): LxdInstance {
   };
 }
 
-/** `--config` and `--device`, in the words of LXD. An empty value takes a key away. */
+/** Applies `--config` and `--device`, in LXD's syntax. An empty value removes a key. */
 function withOptions(instance: LxdInstance, flags: FitFlags): LxdInstance {
   let devices: LxdDevices = instance.devices ?? {};
   for (const text of flags.device) {
@@ -117,12 +117,15 @@ function describeInherited({ config, devices, expanded_config, expanded_devices 
 interface Fitting {
   readonly flags: FitFlags;
   readonly here: Here;
-  /** The devices of its profiles here. */
+  /** The devices of the instance's profiles in this cluster. */
   readonly usual: ReadonlyMap<string, InstanceDevice>;
   readonly notes: string[];
 }
 
-/** A NIC that a profile brought goes where its namesake in the profiles here is, unless its network is here too. */
+/**
+ * A NIC from a profile keeps its network if this cluster has it. Otherwise it uses that of the local profiles' NIC of that
+ * name.
+ */
 function fitNic(
   name: string,
   nic: InstanceDevice,

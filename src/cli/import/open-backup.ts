@@ -25,7 +25,7 @@ const refusals: readonly (readonly [RegExp, string])[] = [
   [/^conectix/, 'the VHD format is not supported; convert it with "qemu-img convert -f vpc -O qcow2"'],
 ];
 
-/** Says by its first bytes what a file is. Undefined: an export of our own. */
+/** Detects the file's format from its first bytes. Returns undefined for a Muster export. */
 export async function openBackup(source: Source, wanted: 'instance' | 'volume'): Promise<Backup | undefined> {
   try {
     return await recognise(source, wanted);
@@ -63,7 +63,7 @@ async function recognise(source: Source, wanted: 'instance' | 'volume'): Promise
   throw new Error(`it is a Muster export compressed with ${content.compression}; decompress it first`);
 }
 
-/** All these programs begin with a file that says what the rest is. A squashfs is sorted by name, though. */
+/** Returns the first file, which identifies the format. A squashfs is sorted by name, so there it skips ahead to LXD's index. */
 async function findTelling(entries: AsyncIterable<Entry>, isSorted: boolean): Promise<Entry | undefined> {
   for await (const entry of entries) {
     const isOnTheWay = isSorted && entry.name.startsWith('backup/') && entry.name !== lxdIndexEntry;

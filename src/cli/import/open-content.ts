@@ -55,7 +55,7 @@ export async function openContent({ file, signal, report }: Source): Promise<Con
     const input = count(whole, (bytes) => `${Math.floor((100 * bytes) / sizeBytes)} %`);
     if (compression === undefined) return input;
     if (compression.name !== 'squashfs') return readTool({ ...compression, input }, signal);
-    // It moves about in the file by itself.
+    // The tool needs to seek, so it opens the file itself.
     const output = readTool({ ...compression, words: [...compression.words, resolve(file)] }, signal);
     return count(output, (bytes) => `${Math.floor(bytes / 1024 ** 2)} MiB`);
   };

@@ -8,7 +8,7 @@ import { readSome, type ByteReader } from '../../base/tar/byte-reader.ts';
 import { describeFile, type Piece } from '../../base/tar/entry.ts';
 import { createTreeWriter } from './tree-writer.ts';
 
-/** A raw disk is sent without its holes. Other formats go as they are: qemu-img reads them in the jail of a member, and never here. */
+/** A raw disk is sent without its holes. Other formats are sent unchanged: qemu-img reads them only in a member's sandbox. */
 export function openMachineDisk(
   source: Source,
   name: string,
@@ -41,7 +41,7 @@ export function openMachineDisk(
   };
 }
 
-/** How long a compressed disk is, only its end says. */
+/** Reads the whole disk, because the size of a compressed one is known only at its end. */
 async function measure(source: Source): Promise<number> {
   await using content = await openContent(source);
   let sizeBytes = 0;

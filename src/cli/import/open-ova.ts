@@ -15,7 +15,7 @@ import { spoolAll } from './scratch-file.ts';
 const mostOvfBytes = 4 * 1024 ** 2;
 const algorithms = ['sha1', 'sha256', 'sha512'];
 
-/** The disk is sent as it is: qemu-img reads it in the jail of a member, and never here. */
+/** The disk is sent unchanged: qemu-img reads it only in a member's sandbox, never on this host. */
 export async function openOva(source: Source, name: string): Promise<Backup> {
   const { instance, disk, left } = parseOvf(await readDescriptor(source), name);
   const read = async (reading: Reading) => new Map([['', await readDisk(source, disk, reading)]]);

@@ -10,7 +10,7 @@ import { createTreeWriter } from './tree-writer.ts';
 
 export const pctConfigEntry = 'etc/vzdump/pct.conf';
 
-/** What `vzdump` writes of a container. */
+/** Opens a container dump written by Proxmox's `vzdump`. */
 export function openVzdump(source: Source, name: string, pctConfig: string): Backup {
   const { instance, left } = parsePctConfig(pctConfig, name);
   const read = (reading: Reading) =>

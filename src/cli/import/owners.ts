@@ -19,7 +19,7 @@ const capabilityKey = 'SCHILY.xattr.security.capability';
 const tags = { owner: 1, user: 2, ownGroup: 4, group: 8, mask: 16, other: 32 } as const;
 const noId = 0xffff_ffff;
 
-/** Without idmapped mounts LXD changes the owners on the disk, and exports them so. An id outside of the ranges stays. */
+/** Without idmapped mounts, LXD shifts the owners on the disk and exports them shifted. IDs outside the ranges are unchanged. */
 export function unshift(entry: Entry, ranges: readonly IdRange[]): Entry {
   if (ranges.length === 0) return entry;
   const inside = (side: 'isUser' | 'isGroup', id: number): number => {
@@ -41,20 +41,20 @@ export function unshift(entry: Entry, ranges: readonly IdRange[]): Entry {
       }
     });
   }
-  // The third version ends with the user for whom, as root, the capabilities count.
+  // Version 3 of the attribute ends with the user ID of the namespace root for which the capabilities apply.
   change(capabilityKey, (caps) => {
     if (caps.length === 24) caps.writeUInt32LE(inside('isUser', caps.readUInt32LE(20)), 20);
   });
   return { ...entry, uid: inside('isUser', entry.uid), gid: inside('isGroup', entry.gid), records };
 }
 
-/** `tar --acls` writes them as text, and members take them as the attributes that they are. `lost`: names without an id. */
+/** Converts the text ACLs of `tar --acls` to the extended attributes that members expect. `lost` gets names without an ID. */
 export function withAclsAsAttributes(entry: Entry, findId: FindId, lost: (name: string) => void): Entry {
   if (entry.records.size === 0) return entry;
   const records = new Map([...entry.records].filter(([key]) => !key.startsWith('SCHILY.acl.')));
   for (const [textKey, key] of aclKeys) {
     const text = entry.records.get(textKey) ?? '';
-    // LXD has the attribute itself under the key of the text.
+    // LXD stores the binary attribute under the key of the text form.
     if (text.startsWith('\x02\0\0\0')) records.set(key, text);
     const lines = text.split(/[\n,]/).filter((line) => line !== '');
     if (lines.length === 0 || records.has(key)) continue;
@@ -73,7 +73,7 @@ export function withAclsAsAttributes(entry: Entry, findId: FindId, lost: (name: 
   return { ...entry, records };
 }
 
-/** Such as `group:adm:r-x`; some write the id behind that. */
+/** Parses a rule such as `group:adm:r-x`. Some programs append the numeric ID. */
 function parseRule(line: string, findId: FindId) {
   const found = /^(user|group|mask|other):([^:]*):([r-][w-][x-])(?::(\d{1,9}))?/.exec(line);
   if (found === null) return undefined;

@@ -46,7 +46,7 @@ export function parseOvf(text: string, fileName: string): Appliance {
       root.bytes > machineDefaults.diskBytes
         ? { root: { type: 'disk', path: '/', pool: unnamedPool, size } }
         : {},
-    // As if from a profile: on a network that does not exist here, a NIC follows the profiles.
+    // Treated as if from a profile, so that a NIC whose network does not exist here follows the local profiles.
     expanded_devices: Object.fromEntries(
       ofType(types.nic).map((item, index) => [`eth${index}`, describeNic(item)]),
     ),
@@ -73,12 +73,12 @@ function parseEnvelope(text: string): XmlElement | undefined {
     return parseXml(text).root ?? undefined;
   } catch (error) {
     const [why = ''] = describeError(error).split('\n');
-    // Not as the cause, which quotes the file.
+    // The error is not attached as the cause, because it quotes the file.
     throw new Error(`its OVF descriptor is not valid XML: ${showText(why)}`);
   }
 }
 
-/** Of the first hardware section, in the default deployment option, and without the bounds of ranges. */
+/** Returns the items of the first hardware section for the default deployment option, without the bounds of ranges. */
 function listItems(envelope: XmlElement | undefined, system: XmlElement): readonly XmlElement[] {
   const options = findAll(findAll(envelope, 'DeploymentOptionSection')[0], 'Configuration');
   const option = attributeOf(
@@ -130,7 +130,7 @@ function describeNic(item: XmlElement): Values {
   return { type: 'nic', network: textOf(item, 'Connection') ?? 'none', hwaddr };
 }
 
-/** The standard has no place for these, so VMware and VirtualBox each have their own. */
+/** The standard does not cover these settings, so VMware and VirtualBox each have their own extension. */
 function describeFirmware(system: XmlElement): Values {
   const settings = new Map(
     findAll(system, 'Config').map((one) => [attributeOf(one, 'key'), attributeOf(one, 'value')]),

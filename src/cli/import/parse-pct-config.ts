@@ -4,15 +4,15 @@ import type { LxdInstance, Values } from '../../lxd/lxd-objects.ts';
 
 type Fields = ReadonlyMap<string, string>;
 
-/** What means nothing away from Proxmox, or is always so here. */
+/** Keys that have no meaning outside Proxmox, or that match Muster's fixed behavior. */
 const needless = /^(ostype|onboot|parent|lock|digest|console|tty|cmode)$/;
 
-/** The configuration of a container of Proxmox in the words of LXD, and what has none. */
+/** Translates a Proxmox container's configuration to LXD's terms. `left` lists the settings without an equivalent. */
 export function parsePctConfig(
   text: string,
   name: string,
 ): { instance: LxdInstance; left: readonly string[] } {
-  // Sections are its snapshots, of which a dump holds nothing.
+  // The sections describe snapshots, which a dump does not contain.
   const [own = ''] = text.split(/^\[/m, 1);
   const lines = own.split('\n').filter((line) => line.trim() !== '');
   const pairs = lines.filter((line) => !line.startsWith('#')).map((line) => splitAt(line, /[:=]/));
@@ -46,7 +46,7 @@ export function parsePctConfig(
     architecture: toKernelArchitecture(said.get('arch') ?? 'amd64'),
     profiles: ['default'],
     config,
-    // As if a profile had brought them: on a bridge that is not here, they go where the profiles here say.
+    // Treated as if from a profile, so that a NIC whose bridge does not exist here follows the local profiles.
     expanded_devices: nics,
   };
   return { instance, left };

@@ -8,7 +8,7 @@ import type { LocalDisk } from './upload.ts';
 /** Takes the snapshot's original name, or "" for the current disk. */
 type FindDisk = (name: string) => Promise<LocalDisk>;
 
-/** Reads all of it before anything is made, and says which of its files do not come along. */
+/** Reads the whole backup before anything is created, and reports the files that are left out. */
 export async function readBackup(
   { signal }: Pick<ClusterConnection, 'signal'>,
   backup: Backup,

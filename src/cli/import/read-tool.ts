@@ -11,7 +11,10 @@ export interface Tool {
 
 const mostSaidChars = 500;
 
-/** What a program of this host prints. Fails at the end with what it has said; it is killed when nobody reads on. */
+/**
+ * Streams a local program's output. If it fails, throws with its stderr at the end. It is killed when the consumer stops
+ * reading.
+ */
 export async function* readTool(
   { words, packageName, input }: Tool,
   signal: AbortSignal,
@@ -29,11 +32,11 @@ export async function* readTool(
     try {
       yield* input ?? [];
     } catch (cause) {
-      // The program would take it for the end.
+      // Record the failure, because the program would treat it as the end of its input.
       if (!child.stdin.destroyed) failure ??= new Error(`feeding ${program}`, { cause });
     }
   }
-  // Where it stops reading, its exit code says why.
+  // If the program stops reading, its exit code reports the cause.
   const fed = pipeline(feed, child.stdin).catch(() => undefined);
   try {
     yield* child.stdout as AsyncIterable<Buffer>;

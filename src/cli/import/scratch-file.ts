@@ -18,7 +18,7 @@ export function openScratchFile(): Promise<FileHandle> {
   });
 }
 
-/** An archive may hold far more than it seems to, and must not fill this host. */
+/** Returns the usable space, or throws if there is none. An archive can expand enormously, and must not fill this host's disk. */
 export async function requireSpace(): Promise<number> {
   const scratchDirectory = findScratchDirectory();
   const { bavail, bsize } = await statfs(scratchDirectory);
@@ -50,7 +50,7 @@ export async function openSpool(): Promise<Spool> {
   };
 }
 
-/** Keeps bytes as they are. Nothing else may be appended meanwhile. */
+/** Appends the bytes unchanged. Nothing else may be appended meanwhile. */
 export async function spoolAll(spool: Spool, chunks: AsyncIterable<Buffer>): Promise<Range> {
   const { start } = await spool.append(Buffer.alloc(0));
   let end = start;

@@ -17,13 +17,16 @@ export interface TreeWriter {
   end(): Promise<readonly Range[]>;
 }
 
-/** Hears of what is left out: what kind of thing, and which. */
+/** Called for each item that is left out, with its category and its name. */
 export type LeaveOut = (what: string, example: string) => void;
 
 const batchBytes = 1024 ** 2;
 const compress = promisify(gzip);
 
-/** Each batch is gzipped by itself. So the header of a large file, which is known only behind it, can be put before it. */
+/**
+ * Each batch is gzipped separately, so that a large file's header, which is known only after its data, can be placed before
+ * it.
+ */
 export function createTreeWriter(spool: Spool, leaveOut: LeaveOut): TreeWriter {
   const ranges: Range[] = [];
   const check = createTreeCheck();
@@ -64,7 +67,7 @@ export function createTreeWriter(spool: Spool, leaveOut: LeaveOut): TreeWriter {
   };
 }
 
-/** Root of a user namespace may make neither device nodes nor trusted attributes. Those of /dev nobody misses. */
+/** Drops device nodes and trusted attributes, which a user namespace's root cannot create. Those in /dev are dropped silently. */
 function keepServed(entry: Entry, leaveOut: LeaveOut): Entry | undefined {
   const { name, type, isWhiteout, records } = entry;
   if ((type === 'char' || type === 'block') && !isWhiteout) {
@@ -81,7 +84,7 @@ function keepServed(entry: Entry, leaveOut: LeaveOut): Entry | undefined {
 
 const ids = new Map<string, ReadonlyMap<string, number>>();
 
-/** As tar itself would. */
+/** Resolves names with this host's databases, as tar would. */
 const findId: FindId = (kind, name) => {
   if (!ids.has(kind)) {
     const lines = readFileSync(kind === 'user' ? '/etc/passwd' : '/etc/group', 'latin1').split('\n');

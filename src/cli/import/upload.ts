@@ -31,7 +31,7 @@ export interface LocalDisks {
   readonly snapshots: readonly (Omit<ExportedSnapshot, keyof ExportedDisk> & { readonly disk: LocalDisk })[];
 }
 
-/** With the name and the spec that it is to have. */
+/** The object to create, with its name and spec. */
 type Subject = Pick<ExportIndex, 'instance' | 'volume'>;
 
 interface UploadOptions {
@@ -96,7 +96,7 @@ async function send(
   for await (const line of createInterface({ input })) report(JSON.parse(line) as ImportStatus); // the route's format
 }
 
-/** An export with its index first, so that a refusal comes before the disks are sent. */
+/** Packs an export with its index first, so that a refusal comes before the disks are sent. */
 async function* pack(
   subject: Subject,
   { disk, snapshots }: LocalDisks,

@@ -34,7 +34,7 @@ export function readAddresses(
   return { address, clientAddresses };
 }
 
-/** Where clients are served besides: a wildcard is every address of the host. */
+/** Returns the additional addresses for clients. A wildcard means every address of the host. */
 export function readClientAddresses(config: Readonly<Record<string, string>>): readonly string[] {
   const core = config['core.https_address'];
   if (core === undefined || core === '') return [];
@@ -50,7 +50,7 @@ export function withPort(text: string, field: string): string {
   throw new UsageError(`preseed: ${field} "${text}" is not of the form host or host:port`);
 }
 
-/** What is wrong with an answer that has to be an address; undefined when it will do. */
+/** Returns the problem with an answer that must be an address, or undefined if it is valid. */
 export function checkAddress(text: string): string | undefined {
   if (/^(0\.0\.0\.0|\[?::\]?)(:\d+)?$/.test(text))
     return 'other members cannot connect to a wildcard address';

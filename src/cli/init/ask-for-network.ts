@@ -11,7 +11,7 @@ export interface NetworkAnswers {
   readonly nic?: Readonly<Record<string, string>>;
 }
 
-/** LXD's questions for what instances are connected to. */
+/** Asks LXD's questions about the instances' network. */
 export async function askForNetwork(
   asker: Asker,
   survey: HostSurvey,

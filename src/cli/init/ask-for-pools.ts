@@ -47,7 +47,7 @@ async function askForDirectory(asker: Asker): Promise<Values> {
   return source === 'own' ? {} : { source };
 }
 
-/** Where the host itself lies on such a pool, that is the nearest place. */
+/** If the host's own file system is btrfs or ZFS, offers it as the pool's source. */
 async function offerRootPool(
   asker: Asker,
   { btrfsDirectory, hasRootZpool }: HostSurvey,

@@ -32,7 +32,7 @@ export interface CarryOutDeps {
 const applyMs = 5 * 60_000;
 const applyAdvice = 'Create the rest manually, or with "muster init --preseed FILE", which can be repeated';
 
-/** Does what the plan says. What is there already is left as it is, so that it can be repeated. */
+/** Carries out the plan. Existing parts are left unchanged, so that it can be repeated. */
 export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void> {
   const { daemon, dataDir, report } = deps;
   const name = nameOf(plan);
@@ -46,7 +46,7 @@ export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void
     }
     report(`${dataDir} already contains a member; continuing with it.`);
   } else {
-    // Otherwise the member is made, and cannot start.
+    // Otherwise the member would be created, and then fail to start.
     const problem = await findListeningProblem(plan.address);
     if (problem !== undefined)
       throw new UsageError(`this host cannot be a member at ${plan.address}: ${problem}`);
@@ -70,9 +70,9 @@ export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void
   report(`To add a member: muster --kubeconfig ${kubeconfigOf(dataDir)} cluster add NAME`);
 }
 
-/** The pool "local" is in every new cluster, and stays what and where it is first made: the member has to know that before. */
+/** Passes the spec of the pool "local" up front: every new cluster has it, and its driver and source cannot change later. */
 function describeFirst({ name, objects }: BootstrapPlan): readonly string[] {
-  const local = objects.find(isLocalPool) as StoragePool | undefined; // by its kind
+  const local = objects.find(isLocalPool) as StoragePool | undefined; // checked by `isLocalPool`
   return ['--name', name, ...(local === undefined ? [] : ['--pool-spec', JSON.stringify(local.spec)])];
 }
 
@@ -91,7 +91,7 @@ async function findToken({ by }: JoinPlan): Promise<string> {
   return 'token' in by ? by.token : fetchToken(by, systemClock);
 }
 
-/** Of the member that the plan makes. */
+/** Returns the name of the member that the plan creates. */
 export function nameOf(plan: InitPlan): string {
   if (plan.kind === 'bootstrap') return plan.name;
   const { by } = plan;

@@ -23,7 +23,7 @@ export function findDaemon(): Daemon {
   return {
     async run(args, input = '') {
       const child = spawn(program, [...first, ...args], { stdio: ['pipe', 'ignore', 'inherit'] });
-      // One that has ended early says why itself.
+      // If musterd exits early, it prints the cause itself.
       child.stdin.on('error', () => undefined);
       child.stdin.end(input);
       const [code] = (await once(child, 'exit')) as [number | null];
@@ -48,7 +48,7 @@ export function findDaemon(): Daemon {
   };
 }
 
-/** Returns for each object what a new cluster would refuse in it. musterd has the schemas and the rules. */
+/** Returns each object's validation errors in a new cluster. Runs musterd, which has the schemas and the rules. */
 export function validateOffline(objects: readonly KubernetesObject[]): readonly (readonly StatusCause[])[] {
   const [program, ...first] = musterdCommand();
   const options = {

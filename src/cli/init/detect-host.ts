@@ -3,7 +3,7 @@ import { hostname, networkInterfaces } from 'node:os';
 import type { HostDefaults } from './addresses.ts';
 import type { NewHost } from './require-resources.ts';
 
-/** What the questions suggest for this host. */
+/** Returns the defaults that the prompts suggest for this host. */
 export function detectHost(): HostDefaults {
   const name = hostname().split('.')[0]?.toLowerCase() ?? 'member';
   const addresses = Object.values(networkInterfaces()).flatMap((found = []) =>

@@ -3,7 +3,7 @@ import { KeyError } from '../../lxd/key-error.ts';
 import type { HostDefaults } from './addresses.ts';
 import type { PreseedNetwork } from './preseed.ts';
 
-/** LXD names the subnet that carries a fan; here each member names its own address in that. */
+/** LXD names a fan's underlay subnet. In Muster each member names its own address in that subnet. */
 export function replaceFanKeys(network: PreseedNetwork, host: HostDefaults): PreseedNetwork {
   const {
     'fan.underlay_subnet': underlay = 'auto',

@@ -6,7 +6,7 @@ import { describeError } from '../../base/describe-error.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import { parseAddress } from '../../membership/client/address.ts';
 
-/** Why no member of this host can be reached at `host:port`, and what would be right; undefined when it will do. */
+/** Returns why a member on this host could not be reached at `host:port`, with a fix, or undefined if it could. */
 export async function findListeningProblem(address: string): Promise<string | undefined> {
   const at = parseAddress(address);
   if (at.problem !== undefined) return at.problem;
@@ -16,7 +16,7 @@ export async function findListeningProblem(address: string): Promise<string | un
     return `the name ${host} does not resolve; make it resolve on all members, or use an IP address`;
   }
   try {
-    // A name is served at whatever the host has.
+    // For a DNS name, the member listens on all addresses.
     await tryListening(port, isName ? undefined : host);
     return undefined;
   } catch (error) {

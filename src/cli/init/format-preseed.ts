@@ -1,7 +1,7 @@
 import { formatYaml } from '../yaml.ts';
 import type { Preseed } from './preseed.ts';
 
-/** The answers as a file for `muster init --preseed`. It holds the join token, if there is one. */
+/** Formats the answers as a file for `muster init --preseed`. It contains the join token, if there is one. */
 export function formatPreseed({
   config,
   networks,

@@ -29,12 +29,12 @@ export interface InterviewDeps {
 type Values = Preseed['config'];
 
 const mostAttempts = 3;
-/** What is so on another host says nothing about this one: a disk of the same name may hold anything. */
+/** Keys that get no default from other members: a disk with the same name on this host may hold anything. */
 const unguessed = ['source', 'bridge.tunnel.address'];
 
 /**
- * Asks LXD's questions about a cluster, in its order and with its defaults; the answers are a preseed. A pool, a
- * network and a profile that uses both are in every new cluster: the questions are how they are made on this host.
+ * Asks LXD's clustering questions, in its order and with its defaults, and returns the answers as a preseed. Every new
+ * cluster has a pool, a network and a profile that uses both; the questions only decide how they are set up on this host.
  */
 export async function interview(deps: InterviewDeps): Promise<Preseed> {
   const { asker, host, survey } = deps;
@@ -100,7 +100,7 @@ async function askForMaas(asker: Asker, serverName: string): Promise<Values> {
   };
 }
 
-/** Not for ever: an input that has ended is read as an empty secret. */
+/** The attempts are limited, because a closed input is read as an empty secret. */
 async function askForSecret(
   asker: Asker,
   question: string,

@@ -24,7 +24,7 @@ export interface AskForTokenDeps {
 
 const mostAttempts = 3;
 
-/** Every way into a cluster ends in a join token: one that somebody has copied, or one that is asked for here. */
+/** Returns a join token, which every way of joining ends in. The user pastes one, or it is fetched by password or discovery. */
 export async function askForJoinToken(deps: AskForTokenDeps, serverAddress: string): Promise<string> {
   const { asker, ways } = deps;
   asker.report(
@@ -66,7 +66,7 @@ function askForName({ asker, host }: AskForTokenDeps): Promise<string> {
   });
 }
 
-/** What another host refuses is explained, and asked for again; not for ever: it counts wrong passwords too. */
+/** Reports a failure and retries. The attempts are limited, because the other host counts wrong passwords too. */
 async function tryAgain<T>(asker: Asker, attempt: () => Promise<T>): Promise<T> {
   for (let left = mostAttempts - 1; left > 0; left -= 1) {
     try {

@@ -3,7 +3,7 @@ import { patchSpec } from '../../lxd/translate-config.ts';
 import type { HostDefaults } from './addresses.ts';
 import type { PreseedNetwork } from './preseed.ts';
 
-/** Adds what LXD gives a new bridge, and what `musterbr0` has already, where the preseed is silent. */
+/** For keys that the preseed omits, adds LXD's defaults for a new bridge, or the existing values of `musterbr0`. */
 export function withDefaults(network: PreseedNetwork, { hasIpv6 }: HostDefaults): PreseedNetwork {
   const { name, type, config } = network;
   if (name === 'musterbr0') {
@@ -15,7 +15,7 @@ export function withDefaults(network: PreseedNetwork, { hasIpv6 }: HostDefaults)
   return getsIpv6 ? { ...network, config: { 'ipv6.address': 'auto', ...config } } : network;
 }
 
-/** Returns the Network without those defaults. As in LXD, one that exists keeps what the preseed does not name. */
+/** Returns the Network without those defaults. As in LXD, an existing one keeps the settings that the preseed omits. */
 export function withoutDefaults(object: KubernetesObject, { config }: PreseedNetwork): KubernetesObject {
   const unless = (key: string, field: string): object =>
     Object.hasOwn(config, key) ? {} : { [field]: null };

@@ -44,7 +44,7 @@ function readEntry(fields: Fields, form: Pick<LxdForm<never>, 'fields' | 'readOn
   };
 }
 
-/** Networks belong to the whole cluster here. */
+/** In Muster, networks are cluster-scoped. */
 function parseNetwork(fields: Fields): PreseedNetwork {
   const { project = 'default', type = 'bridge', ...network } = readEntry(fields, networkForm);
   if (project !== 'default') throw fields.problem('project', `"${project}" is not supported: use "default"`);
@@ -58,7 +58,7 @@ function parseCluster(fields: Fields): PreseedCluster {
     clusterAddress: fields.text('cluster_address'),
     clusterToken: fields.text('cluster_token'),
     clusterPassword: fields.text('cluster_password'),
-    // A token carries the fingerprint: beside one, the certificate may be there and is not looked at.
+    // A token contains the fingerprint, so a certificate given with one is ignored.
     clusterCertificate: fields.text('cluster_certificate'),
     clusterCertificatePath: fields.text('cluster_certificate_path'),
   };
@@ -76,7 +76,7 @@ function parseCluster(fields: Fields): PreseedCluster {
   const enabled = fields.flag('enabled') ?? false;
   fields.finish();
   const given = Object.entries(optional).filter(([, value]) => value !== undefined && value !== '');
-  // The filter leaves only texts; the names are those of the type.
+  // The filter leaves only strings, and the keys are those of the type.
   return {
     enabled,
     memberConfig,

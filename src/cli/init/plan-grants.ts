@@ -10,7 +10,10 @@ import {
 } from '../../api/instance/host-access.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 
-/** Returns the `hostAccess` grants that an object of a preseed needs. Only the host's root applies one, so that is consent enough. */
+/**
+ * Returns the `hostAccess` grants that a preseed's object needs. Only the host's root can apply a preseed, which is consent
+ * enough.
+ */
 export function planGrants(object: KubernetesObject): readonly HostGrant[] {
   if (object.kind === networks.kind) return listNetworkGrants(object as Network); // by its kind
   if (object.kind !== profiles.kind) return [];

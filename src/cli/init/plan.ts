@@ -38,7 +38,7 @@ export interface BootstrapPlan {
   readonly objects: readonly KubernetesObject[];
   /** Appended to `spec.hostAccess` of the Cluster. */
   readonly grants?: readonly HostGrant[];
-  /** What is merged in place of such an object, if it exists already. */
+  /** For some objects, the patch to merge instead if the object already exists. */
   readonly patches?: ReadonlyMap<KubernetesObject, KubernetesObject>;
 }
 
@@ -51,7 +51,7 @@ export interface JoinPlan {
 }
 
 export interface PlanOptions {
-  /** Returns for each object what the API would refuse in it. */
+  /** Returns each object's validation errors. */
   readonly validate?: (objects: readonly KubernetesObject[]) => readonly (readonly StatusCause[])[];
   /** Receives each difference from what LXD would do. */
   readonly note?: (text: string) => void;
@@ -189,17 +189,17 @@ function isJoin({ clusterToken, clusterAddress, clusterPassword }: PreseedCluste
   return [clusterToken, clusterAddress, clusterPassword].some((given) => given !== undefined);
 }
 
-/** As in LXD, the other sections do not count; but where this host serves clients is its own to say. */
+/** As in LXD, the other sections are ignored. Only the addresses on which this host serves clients apply. */
 function planJoin(cluster: PreseedCluster, host: HostDefaults, clientAddresses: readonly string[]): JoinPlan {
   const { enabled, clusterToken, clusterPassword, serverAddress } = cluster;
-  // LXD writes an empty value for what is left to the default.
+  // LXD writes an empty value for a key that keeps its default.
   const memberConfig = cluster.memberConfig.filter(({ value }) => value !== '');
   if (!enabled) throw new UsageError('preseed: cluster.enabled must be true to join a cluster');
   const address = withPort(serverAddress ?? host.address, 'cluster.server_address');
   if (clusterToken !== undefined && clusterPassword !== undefined) {
     throw new UsageError('preseed: give cluster.cluster_token or cluster.cluster_password, not both');
   }
-  // All that is needed is in the token: its name wins over the file's.
+  // The token has everything that is needed, and its name overrides the file's.
   if (clusterToken !== undefined)
     return { kind: 'join', by: { token: clusterToken }, address, clientAddresses, memberConfig };
   if (clusterPassword === undefined) {

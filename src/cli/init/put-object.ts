@@ -24,7 +24,7 @@ const made: readonly Resource<KubernetesObject>[] = [
   storageVolumes,
 ] as readonly Resource<KubernetesObject>[]; // only the paths matter here
 
-/** Fields that the preseed does not name keep what they have, as in LXD. */
+/** Creates or patches the object. As in LXD, fields that the preseed omits keep their values. */
 export async function putObject(
   clusterApi: Pick<ClusterApi, 'create' | 'get' | 'mergePatch'>,
   object: KubernetesObject,
@@ -40,7 +40,7 @@ export async function putObject(
       await clusterApi.create(resource, object, signal);
       return 'created';
     } catch (error) {
-      // A new cluster makes its own default network and profile meanwhile.
+      // A new cluster creates its default network and profile concurrently.
       if (!isApiError(error, 'AlreadyExists')) throw error;
       return putObject(clusterApi, object, signal, patch);
     }

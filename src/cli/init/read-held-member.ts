@@ -7,7 +7,7 @@ export interface HeldMember {
   readonly address: string;
 }
 
-/** The member that this host is already; undefined where there is none. */
+/** Returns the member that this host already is, or undefined if there is none. */
 export function readHeldMember(dataDir: string): HeldMember | undefined {
   const file = path.join(dataDir, 'config.json');
   return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as HeldMember) : undefined; // as musterd has written it

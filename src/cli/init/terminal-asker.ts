@@ -3,7 +3,7 @@ import { readSecret } from '../../base/read-secret.ts';
 import type { Asker, TextOptions } from './asker.ts';
 import { UsageError } from '../usage-error.ts';
 
-/** LXD's look: the default stands in the question, and a wrong answer is explained and asked for again. */
+/** Prompts like LXD: the question shows the default, and an invalid answer is explained and asked again. */
 export function openTerminalAsker(): Asker & Disposable {
   const ended = new AbortController();
   const held: { terminal?: Interface | undefined } = {};
@@ -11,14 +11,14 @@ export function openTerminalAsker(): Asker & Disposable {
   function open(): Interface {
     const terminal = createInterface({ input: process.stdin, output: process.stderr });
     held.terminal = terminal;
-    // Without this, the end of a piped input would leave the question waiting for ever.
+    // Without this, the end of a piped input would leave the question waiting forever.
     terminal.once('close', () => {
       if (held.terminal === terminal) ended.abort(new UsageError('there was no answer; nothing was changed'));
     });
     return terminal;
   }
 
-  /** Two readers of one terminal would take each other's keys, and this one shows them. */
+  /** Two readers of one terminal would steal each other's input, and this one echoes it. */
   function close(): void {
     const { terminal } = held;
     held.terminal = undefined;

@@ -34,7 +34,7 @@ import { proxyKeys, translateProxyKeys } from '../../lxd/proxy-keys.ts';
 import type { Preseed } from './preseed.ts';
 
 export const trustPasswordKey = 'core.trust_password';
-/** These are not part of the Cluster: addresses are the member's, and the password and the MAAS server are Secrets. */
+/** These keys are not part of the Cluster: addresses belong to the member, and the password and MAAS server are Secrets. */
 const plannedKeys =
   /^((cluster|core)\.https_address|core\.trust_password|maas\.(api\.url|api\.key|machine))$/;
 
@@ -192,7 +192,7 @@ function toNamespace({ object: { spec = {}, ...namespace }, locate }: Translated
   return [{ object: { ...namespace, metadata: { ...namespace.metadata, annotations } }, locate }];
 }
 
-/** In LXD a NIC names an interface of the host itself. Here a Network does, so one is created for each such NIC. */
+/** In LXD a NIC names a host interface directly. In Muster a Network does, so one is created for each such NIC. */
 function extractNetworks(
   { profiles: all }: Preseed,
   managed: Site['networks'],

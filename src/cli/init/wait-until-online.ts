@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 
-/** What one check of a starting member has found. */
+/** The result of one check of a starting member. */
 export interface StartupProbe {
   /** Why the member is not online; undefined once it is. */
   readonly problem: string | undefined;

@@ -5,7 +5,7 @@ import { plainLine } from '../../base/plain-line.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { listIfAllowed } from './require-existing.ts';
 
-/** With those of its profiles that the user may see. */
+/** Expands the instance with those of its profiles that the user may list. */
 export async function readExpanded(
   connection: ClusterConnection,
   instance: Instance,
@@ -23,7 +23,7 @@ export function describeVolumes({ devices }: ExpandedInstance): readonly string[
   );
 }
 
-/** For commands that take the root disk alone, where people may think of all that they see inside. */
+/** Prints a note for each volume, for commands that take only the root disk: users may expect everything that is mounted. */
 export async function reportVolumes(
   connection: ClusterConnection,
   instance: Instance,

@@ -6,8 +6,9 @@ const types = { file: '0', link: '2', directory: '5', records: 'x' } as const;
 const mostRecordBytes = 16_384;
 
 /**
- * Passes an archive on as long as it is what `native/muster-session/tar.c` writes: one tree called `top`, of files, directories and
- * symbolic links. In a VM, root writes the archive. Whatever tar could read otherwise than we do is refused.
+ * Passes an archive through as long as it matches what `native/muster-session/tar.c` writes: one tree called `top`, of
+ * files, directories and symlinks. In a VM, the guest's root writes the archive, so anything that tar could parse
+ * differently is rejected.
  */
 export async function* checkPulledTree(chunks: AsyncIterable<Buffer>, top: string): AsyncGenerator<Buffer> {
   const tree = new Tree(Buffer.from(top).toString('latin1'));
@@ -33,16 +34,16 @@ export async function* checkPulledTree(chunks: AsyncIterable<Buffer>, top: strin
 }
 
 interface Entry {
-  /** Its bytes, which need not be text. */
+  /** The name as raw bytes, which need not be valid text. */
   readonly name: string;
   readonly type: string;
-  /** With its headers. */
+  /** The entry's size including its headers. */
   readonly wholeBytes: number;
 }
 
 class Tree {
   readonly #top: string;
-  /** The directories on the way to the last entry. Each comes before what is in it, and so replaces a link of an earlier pull. */
+  /** The ancestors of the last entry. Each directory precedes its contents, and so replaces a symlink from an earlier pull. */
   #open: string[] = [];
 
   constructor(top: string) {
@@ -84,7 +85,7 @@ function readHeader(bytes: Buffer) {
   const header = readTarHeader(bytes.subarray(0, tarBlockBytes));
   if (header === undefined) return 'end';
   const text = bytes.toString('latin1', 0, tarBlockBytes);
-  // Mode, owners, size, time and sum as plain numbers, and nothing behind the format's name, where a name can have a prefix.
+  // Require plain octal mode, owners, size, time and checksum, and only zeros after the magic, where a name prefix could be.
   if (!/^.{100}([0-7]{7}\0){3}([0-7]{11}\0){2}[0-7]{6}\0.{102}ustar\0[0]{2}\0+$/s.test(text))
     throw refusal('has a header in an unknown format');
   return { ...header, type: readType(bytes) };
@@ -101,7 +102,7 @@ function readRecords(text: string): ReadonlyMap<string, string> {
   const isKnown = records.every((record) =>
     /^((link)?path=[^\0]+|(size|uid|gid)=\d{1,15})$/.test(record.join('=')),
   );
-  // Written again, a repeated key or a length with leading zeros would come out differently.
+  // Re-encode and compare, which detects a repeated key or a length with leading zeros.
   if (!isKnown || formatRecords([...new Map(records)]) !== text) throw unknown();
   return new Map(records);
 }

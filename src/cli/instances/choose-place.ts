@@ -11,7 +11,7 @@ export interface PlaceFlags {
   readonly storage?: string | undefined;
 }
 
-/** What `--target` and `--storage` change in the spec of an instance. Its root disk keeps its other settings. */
+/** Returns the spec changes for `--target` and `--storage`. The root disk keeps its other settings. */
 export async function choosePlace(
   connection: ClusterConnection,
   instance: Instance,

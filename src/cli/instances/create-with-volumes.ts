@@ -5,8 +5,8 @@ import { createObject } from '../create-object.ts';
 import { readMount } from './docker-words.ts';
 
 /**
- * As Docker does, it makes those volumes of `--volume` that are missing, in `pool`; none for an instance that would be refused.
- * They stay when something fails later: a launch beside this one may use them by then.
+ * Like Docker, creates the missing volumes of `--volume` in `pool`, but not for an instance that would be rejected. They are
+ * kept after a later failure, because a concurrent launch may be using them by then.
  */
 export async function createWithVolumes(
   connection: ClusterConnection,
@@ -26,7 +26,7 @@ export async function createWithVolumes(
       await createObject(connection, storageVolumes, name, { spec: { pool } });
       console.error(`Volume ${name} created in pool ${pool}`);
     } catch (error) {
-      // A launch beside this one may have made it, and with that reached a quota.
+      // A concurrent launch may have created it, and so used up a quota.
       if (!(await isThere())) throw error;
     }
   }

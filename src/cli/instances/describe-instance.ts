@@ -10,7 +10,7 @@ import { plainLine } from '../../base/plain-line.ts';
 import { describeVolumes } from './attached-volumes.ts';
 import { findDueRequests } from '../../api/storage/disk-requests.ts';
 
-/** The same as `lxc info` in its order, and what is missing when something is. */
+/** Shows the fields of `lxc info` in the same order, and what the instance is waiting for, if anything. */
 export function describeInstance(instance: Instance, expanded: ExpandedInstance, space?: DiskSpace): string {
   const { metadata, spec, status } = instance;
   const progress = classifyProgress(instance);

@@ -3,10 +3,7 @@ import { Transform } from 'node:stream';
 const controlA = 0x01;
 const q = 0x71;
 
-/**
- * Passes on what is typed until Ctrl-A and then q, as LXD has it; who wants to send a Ctrl-A presses it twice. A console
- * has no end of its own.
- */
+/** Forwards input until Ctrl-A q, as in LXD, because a console never ends by itself. Ctrl-A twice sends one Ctrl-A. */
 export function createDetachKeys(detach: () => void): Transform {
   let isAfterControlA = false;
   return new Transform({

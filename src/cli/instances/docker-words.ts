@@ -6,7 +6,7 @@ export type NamedDevice = readonly [name: string, InstanceDevice];
 export const publishForm = '[ADDRESS:]PORT:PORT[/udp], such as 8080:80, with ports up to 65535';
 export const volumeForm = 'VOLUME:/PATH[:ro] or /DIRECTORY:/PATH[:ro], such as data:/data';
 
-/** A port as Docker publishes it. Undefined: it is not of `publishForm`. */
+/** Parses a port in Docker's publish syntax. Returns undefined if it does not match `publishForm`. */
 export function readPublish(text: string): NamedDevice | undefined {
   const [, address = '0.0.0.0', outside, inside = '', protocol = 'tcp'] =
     /^(?:([\d.]+|\[[\da-f:]+\]):)?(\d+(?:-\d+)?):(\d+(?:-\d+)?)(?:\/(tcp|udp))?$/.exec(text) ?? [];
@@ -18,7 +18,7 @@ export function readPublish(text: string): NamedDevice | undefined {
   return [name, { type: 'proxy', proxy }];
 }
 
-/** A volume or a directory as Docker mounts it. Undefined: it is not of `volumeForm`. */
+/** Parses a volume or directory in Docker's mount syntax. Returns undefined if it does not match `volumeForm`. */
 export function readMount(text: string): NamedDevice | undefined {
   const [, source, path = '', access] =
     /^(\/[^:]*|\w[\w.-]*):(\/[^:]*[^:/])\/?(?::(ro|rw))?$/.exec(text) ?? [];
@@ -28,7 +28,7 @@ export function readMount(text: string): NamedDevice | undefined {
   return [nameMount(path), { type: 'disk', disk }];
 }
 
-/** Two paths never get one name: one of them would not be mounted. */
+/** Returns a distinct device name for each path. If two shared a name, one would not be mounted. */
 export function nameMount(path: string): string {
   const isReadable = /^(?:\/[a-z0-9]+)+$/.test(path) && path.length <= 60;
   return toName(
@@ -36,7 +36,7 @@ export function nameMount(path: string): string {
   );
 }
 
-/** The nearest name that an object or a device may have. */
+/** Converts text to the closest valid name for an object or a device. */
 export function toName(text: string): string {
   return text
     .toLowerCase()

@@ -5,10 +5,10 @@ import type { ClusterConnection } from '../cluster-connection.ts';
 import { evaluateChange } from '../../api/instance/instance-progress.ts';
 
 const lookEveryMs = 150;
-/** A change is stored whatever comes of it: nobody has to wait for a member that is slow, or off. */
+/** Short, because the change is stored either way: the user need not wait for a slow or offline member. */
 const patienceMs = 3_000;
 
-/** What keeps a change that is stored from taking effect, as far as that is known soon; undefined when nothing does. */
+/** Returns what keeps a stored change from taking effect, as far as is known within `waitMs`, or undefined if nothing does. */
 export async function findHindrance(
   { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   { metadata: { name, namespace = '' } }: Instance,
@@ -25,7 +25,7 @@ export async function findHindrance(
   }
 }
 
-/** For commands that change an instance and are done with that. */
+/** For commands that change an instance without waiting for the result. */
 export async function reportHindrance(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   changed: Instance,

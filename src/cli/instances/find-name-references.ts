@@ -4,8 +4,8 @@ import type { ClusterConnection } from '../cluster-connection.ts';
 import { listIfAllowed } from './require-existing.ts';
 
 /**
- * Returns a line for each object that refers to an instance by name, before it gets the name `to` or, without one, is deleted.
- * Grants never follow: only their owner may change them.
+ * Returns a line for each object that refers to an instance by name, before it is renamed to `to` or, without `to`, deleted.
+ * Grants never follow a rename, because only their owner may change them.
  */
 export async function findNameReferences(
   connection: Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>,

@@ -17,7 +17,7 @@ export interface BootRun {
   readonly pause: (seconds: number, after: Instance) => Promise<void>;
 }
 
-/** As `runByPriority`. With `--no-wait` nothing can be waited for, so all go at once. */
+/** Like `runByPriority`. With `--no-wait`, all instances are handled at once. */
 export async function inBootOrder(
   connection: Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>,
   found: readonly Instance[],

@@ -3,7 +3,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Column } from '../output.ts';
 import { UsageError } from '../usage-error.ts';
 
-/** By the letters that `lxc list -c` has for them, as far as there is the same here. */
+/** Keyed by the letters of `lxc list -c`, for the columns that Muster has too. */
 const columns: ReadonlyMap<string, Column<Instance>> = new Map([
   ['e', { title: 'NAMESPACE', cell: ({ metadata }) => metadata.namespace }],
   ['n', { title: 'NAME', cell: ({ metadata }) => metadata.name }],
@@ -24,7 +24,7 @@ export const columnsHelp = [...columns]
   .map(([letter, { title }]) => `${letter} ${title.toLowerCase()}`)
   .join(', ');
 
-/** Those that were asked for; else what `lxc list` shows, with the namespace where there are several. */
+/** Returns the requested columns. The default is those of `lxc list`, plus the namespace if there are several. */
 export function instanceColumns(
   letters: string | undefined,
   hasNamespaces: boolean,

@@ -41,7 +41,7 @@ export function withInput(flags: LaunchOptions, { profiles, type }: InstanceSpec
   };
 }
 
-/** The flags override `input`. `findDevice` knows the devices that the profiles bring: one that is only changed here keeps the rest of itself. */
+/** The flags override `input`. `findDevice` returns the profiles' devices, so that a changed one keeps its other settings. */
 export function buildLaunchSpec(
   image: string | undefined,
   requests: LaunchOptions,
@@ -94,7 +94,7 @@ function readDockerDevices({ publish = [], volume = [] }: LaunchOptions): readon
   return [...publish.map((text) => readPublish(text) ?? refuse('--publish', text, publishForm)), ...mounts];
 }
 
-/** Undefined: the default ones. */
+/** Returns undefined for the default profiles. */
 export function namedProfiles({ profile, profiles }: LaunchOptions): readonly string[] | undefined {
   if (!profiles && profile.length > 0)
     throw new UsageError('--profile and --no-profiles cannot be used together');
@@ -121,7 +121,7 @@ export function readDevices(
     ...(storage === undefined ? [] : [`root,type=disk,path=/,pool=${storage}`]),
     ...device,
   ];
-  // Several flags may speak of one device, as --storage and --device root,size=... do.
+  // Several flags may configure one device, as --storage and --device root,size=... do.
   const fields = new Map<string, Readonly<Record<string, string>>>();
   for (const text of asked) {
     const [name = '', ...words] = text.split(',');

@@ -2,11 +2,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { PassThrough, type Readable, type Writable } from 'node:stream';
 
-/** The tar of this host: it keeps what it unpacks below its directory, whatever links are in the archive. */
+/** Starts this host's tar, which unpacks only below its directory, whatever links the archive contains. */
 export function startTar(args: readonly string[]): {
   readonly stdin: Writable;
   readonly stdout: Readable;
-  /** Rejects with what it said when it fails. */
+  /** Rejects if tar fails. Its own message goes to stderr. */
   readonly ended: Promise<void>;
   /** Kills it. Its result is then ignored. */
   readonly cancel: () => void;
@@ -20,6 +20,6 @@ export function startTar(args: readonly string[]): {
     child.kill();
     child.stdout.destroy();
   };
-  // Node throws away what nobody reads yet when a program ends.
+  // The PassThrough is needed because Node discards unread output when a child exits.
   return { stdin: child.stdin, stdout: child.stdout.pipe(new PassThrough()), ended, cancel };
 }

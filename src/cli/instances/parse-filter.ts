@@ -45,7 +45,7 @@ export function parseFilter(word: string): (instance: Instance) => boolean {
     );
   // Throws for an unknown key, also if there is no instance to test.
   readConfigKey({}, key);
-  // A manifest may say 512MiB where "muster config set" has stored 512Mi.
+  // A manifest may have 512MiB where "muster config set" has stored 512Mi.
   const spellings = values.flatMap((value) => [value, normalize(key, value)]);
   return ({ spec }) => {
     const found = readConfigKey(spec, key);

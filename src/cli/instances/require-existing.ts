@@ -7,14 +7,14 @@ import type { Resource } from '../../api/resource.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';
 
-/** Names that somebody has typed, and what they are meant to be: `['profile', profiles, ['web']]`. */
+/** Names that the user typed, with the kind that they should have: `['profile', profiles, ['web']]`. */
 export type Named = readonly [what: string, resource: Resource<KubernetesObject>, names: readonly string[]];
 
 const remoteHint = 'for a remote image, write images:debian/13 or docker:nginx';
 
 /**
- * The API takes an instance before what it names, since one apply brings all at once. Somebody who types a name means
- * one that there is.
+ * Throws for a name that does not exist. The API allows that, because one apply creates many objects, but a typed name
+ * should exist.
  */
 export async function requireExisting(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
@@ -49,16 +49,16 @@ interface HasParts {
   };
 }
 
-/** Why no member has it yet, of which the instance says only that. Nothing where one has it. */
+/** Explains why an object is not ready on any member, which the instance's status omits. Empty if some member has it. */
 export function describeNowhere(what: string, object: KubernetesObject): readonly string[] {
-  const { status } = object as HasParts; // pools, networks and images are so; the others have nothing of the kind
+  const { status } = object as HasParts; // pools, networks and images have this status; other kinds lack these fields
   const ready = findCondition(status, readyCondition);
   const isSomewhere = status?.members?.some(({ state }) => state === 'Created' || state === 'Ready') === true;
   if (ready?.status !== 'False' || isSomewhere) return [];
   return [`${what} "${object.metadata.name}" is not ready: ${ready.message}`];
 }
 
-/** `lxc launch -n` names the network, which would be looked for in vain here. */
+/** In `lxc launch`, -n names the network, so the error for a missing namespace points to --network. */
 export async function requireNamespace(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   namespace: string,
@@ -71,7 +71,7 @@ export async function requireNamespace(
   );
 }
 
-/** Undefined where the user may not see them: then the instance says what is missing. */
+/** Returns undefined if the user may not list them. The instance's status then reports what is missing. */
 export async function listIfAllowed<T extends KubernetesObject>(
   { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,

@@ -4,7 +4,7 @@ import type { ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';
 import { listIfAllowed } from './require-existing.ts';
 
-/** The driver of a pool never changes, so nothing is written that could only wait. */
+/** Rejects a pool that cannot hold root disks. Its driver never changes, so the instance would wait forever. */
 export async function requireRootPool(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   name: string | undefined,

@@ -11,10 +11,10 @@ export interface AttachOptions {
   readonly canDetach?: true;
 }
 
-/** Those that mean the program, and not this one, when somebody sends them here. */
+/** These signals are forwarded to the remote program instead of being handled here. */
 const passedOn = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2'] as const;
 
-/** Connects this process's own streams with a program behind the API, and answers its exit code. */
+/** Connects this process's standard streams to a remote program, and returns its exit code. */
 export async function runAttached(
   endpoint: ApiEndpoint,
   path: string,
@@ -23,7 +23,7 @@ export async function runAttached(
   const { stdin, stdout, stderr } = process;
   for (const stream of [stdout, stderr]) stream.on('error', endAtFailedWrite);
   using undo = new DisposableStack();
-  // What is typed while the program starts is for it.
+  // Enter raw mode first, so that input typed while the program starts reaches it.
   if (hasTerminal && stdin.isTTY) {
     stdin.setRawMode(true);
     undo.defer(() => stdin.setRawMode(false));
@@ -41,7 +41,7 @@ export async function runAttached(
   return await Promise.race([program.ended, detached.promise]);
 }
 
-/** As other programs end behind `| head`; Node ignores SIGPIPE. The member ends the program with the connection. */
+/** Exits as SIGPIPE would with `| head`, because Node ignores that signal. The member ends the program with the connection. */
 function endAtFailedWrite(error: NodeJS.ErrnoException): never {
   if (error.code === 'EPIPE') process.exit(128 + constants.signals.SIGPIPE);
   console.error(`muster: writing the output: ${error.message}`);

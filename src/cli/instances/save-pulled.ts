@@ -8,10 +8,10 @@ import { UsageError } from '../usage-error.ts';
 
 const ownOutput = /^\/dev\/(?:stdout|stderr|fd\/\d+)$/;
 
-/** A file that is there is replaced only by a whole one. Devices and pipes are written to, and stay as they are. */
+/** Replaces an existing file only with a complete one. Devices and pipes are written to, not replaced. */
 export async function savePulled(content: Readable, target: string, mode: number): Promise<void> {
   const found = await lstat(target).catch(() => undefined);
-  // An instance may have chosen where it leads, in a tree that was pulled before.
+  // The symlink may be from a tree that was pulled earlier, so an instance may have chosen its target.
   if (found?.isSymbolicLink() === true && !ownOutput.test(target)) {
     content.destroy();
     throw new UsageError(`${target} is a symbolic link; remove it, or name its target`);

@@ -7,7 +7,7 @@ import type { ClusterConnection } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';
 import { getInstance } from './instance-access.ts';
 
-/** To the first viewer that connects, and no other: every user of this host can reach the port. */
+/** Serves the screen only to the first viewer that connects, because every local user can reach the port. */
 export async function serveScreen(connection: ClusterConnection, name: string): Promise<void> {
   const { endpoint, namespace } = connection;
   if ((await getInstance(connection, name)).spec.type !== 'virtual-machine')

@@ -20,7 +20,7 @@ export interface StateFlags extends WaitFlags {
   readonly stateful?: boolean;
 }
 
-/** Starts or stops an instance, and waits until it is so. */
+/** Starts or stops an instance, and waits until it has reached that state. */
 export async function setRunning(
   connection: Connection,
   instance: Instance,
@@ -31,7 +31,7 @@ export async function setRunning(
   if (flags.wait !== false) await waitUntilRunning(connection, instance, running);
 }
 
-/** Has an instance pause where it is, and waits until it does. */
+/** Freezes an instance, and waits until it is frozen. */
 export async function freeze(connection: Connection, instance: Instance, { wait }: WaitFlags): Promise<void> {
   const { clusterApi, signal } = connection;
   const { name, namespace = '' } = instance.metadata;
@@ -48,7 +48,10 @@ export async function restart(connection: Connection, instance: Instance, flags:
   if (lacks !== '') console.error(`${instance.metadata.name} runs, but: ${lacks}`);
 }
 
-/** For where no Operation can be created. A member finishes a shutdown that it has begun, and then starts the instance. */
+/**
+ * The fallback when no Operation can be created. A member finishes a shutdown that it has begun, and then starts the
+ * instance.
+ */
 async function stopAndStart(connection: Connection, instance: Instance, flags: StateFlags): Promise<void> {
   if (instance.spec.ephemeral === true)
     throw new UsageError(

@@ -15,7 +15,7 @@ const lookEveryMs = 300;
 
 type Source = Pick<Instance | StorageVolume, 'kind' | 'metadata'>;
 
-/** Oldest first, and without the one that is there just for a standby copy. */
+/** Returns the snapshots oldest first, without the one that exists only for a standby copy. */
 export async function listSnapshots(
   { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   { kind, metadata: { name, namespace = '' } }: Source,
@@ -46,7 +46,7 @@ export async function getSnapshot(
   throw new UsageError(`${nameSource(of)} has no snapshot "${snapshot}"; available: ${names}`);
 }
 
-/** Until it is taken. */
+/** Waits until the snapshot is taken. */
 export async function waitForSnapshot(
   { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   created: Snapshot,
@@ -69,7 +69,7 @@ export function explainSnapshot({ status }: Snapshot): string {
   return findCondition(status, 'Ready')?.message ?? 'its member has not taken it yet';
 }
 
-/** The last part of `lxc info`; nothing where there is none. */
+/** Formats the snapshot table of `lxc info`, or returns an empty string if there are none. */
 export function describeSnapshots(known: readonly Snapshot[]): string {
   if (known.length === 0) return '';
   const rows = known.map((one) => [shortNameOf(one), describeTaken(one), one.spec.expiresAt ?? 'never']);

@@ -7,9 +7,9 @@ import { findUnplaced, type Progress, type Waiting } from '../../api/instance/in
 
 const lookEveryMs = 300;
 const patienceMs = 120_000;
-/** A pool or a network that was just made takes moments; room that is lacking does not come by itself. */
+/** Enough for a pool or network that was just created. Missing capacity does not appear by itself. */
 const placementPatienceMs = 10_000;
-/** For the whole command: it has to be able to say what it has waited for. */
+/** The limit for the whole command. It exceeds the waits, so that the command can report what it was waiting for. */
 export const instanceCommandMs = 2 * patienceMs + 30_000;
 
 export interface Awaited {
@@ -18,7 +18,7 @@ export interface Awaited {
   readonly done: string;
 }
 
-/** Waits for what was asked for, and says why that takes long. Undefined: it is gone, or another has its name. */
+/** Waits for the requested state, and shows the cause of a delay. Returns undefined if the instance is deleted or recreated. */
 export async function waitForInstance(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   instance: Instance,
@@ -27,7 +27,7 @@ export async function waitForInstance(
   try {
     return await lookUntilDone(connection, instance, awaited);
   } catch (error) {
-    // The reason says more than that something was aborted.
+    // The signal's reason is more informative than a generic abort error.
     connection.signal.throwIfAborted();
     throw error;
   }
@@ -56,7 +56,7 @@ async function lookUntilDone(
     const isNews = message !== last.message;
     if (isNews) last = { message, sinceMs: nowMs };
     if (nowMs - last.sinceMs > placementPatienceMs) refuseUnplaced(instance);
-    // Work that counts its progress may take as long as it advances.
+    // Work that reports its progress may take any time, as long as it advances.
     if (isNews && / %| received$/.test(message)) endMs = nowMs + patienceMs;
     if (nowMs > endMs) throw explainPatience(name, message);
     if (isWorthShowing(nowMs - last.sinceMs)) line.show(`${name}: ${message}`);

@@ -6,7 +6,7 @@ const outcomes = {
   gone: 'while it is in Git, it may be recreated from its image',
 };
 
-/** Or the command seems to succeed, and is undone without a word. "May": the repository can be suspended, or only report. */
+/** Warns that Git may silently revert the change. Only "may", because the repository can be suspended or only report drift. */
 export function warnOfGit({ metadata }: KubernetesObject, what: keyof typeof outcomes): void {
   const repository = metadata.labels?.[gitRepositoryLabel];
   if (repository !== undefined)

@@ -21,7 +21,7 @@ import { readStandardInput } from '../../documents/read-text.ts';
 const verdictMs = 45_000;
 const lookEveryMs = 150;
 
-/** Makes the object and waits for what the cluster makes of it. Where that fails, nothing is left. */
+/** Creates the ClusterLink, and waits for the cluster to set it up. On failure, deletes it again. */
 export async function createLink(
   connection: ClusterConnection,
   name: string,
@@ -49,7 +49,7 @@ export async function createLink(
     else if (flags.public === true) await confirmSite(connection, name);
     else await printToken(connection, name, flags);
   } catch (error) {
-    // Its Secrets go with it.
+    // Its Secrets are deleted with it.
     await clusterApi.delete(clusterLinks, { name }, { uid: link.metadata.uid ?? '' }, signal);
     throw error;
   }

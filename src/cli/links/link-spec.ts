@@ -16,7 +16,7 @@ export interface CreateFlags {
   readonly quiet?: boolean;
 }
 
-/** What else does not go together the cluster says itself. */
+/** The API validates the other invalid combinations. */
 export function buildLinkSpec(
   name: string,
   words: readonly string[],

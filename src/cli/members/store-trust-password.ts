@@ -6,7 +6,7 @@ import {
   trustPasswordPlace,
 } from '../../membership/client/trust-password.ts';
 
-/** Makes this the password with which hosts can join; one that is empty ends that, as in LXD. */
+/** Sets the password with which hosts can join. As in LXD, an empty one disables joining by password. */
 export async function storeTrustPassword(
   clusterApi: ClusterApi,
   password: string,

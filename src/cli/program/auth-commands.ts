@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { addList, addNamespaced, does, doesInCluster, listOption } from './flags.ts';
 
-/** `muster auth …`: logins of people and programs, and what they may do: short words for objects of RBAC. */
+/** `muster auth …`: logins for users and programs, and their permissions, as shorthand for RBAC objects. */
 export function addAuthCommands(program: Command): void {
   const load = () => import('../commands/auth/auth.ts');
   const auth = program.command('auth').description('manage logins and roles');

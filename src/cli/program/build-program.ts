@@ -31,7 +31,7 @@ import { addUiCommand } from './ui-commands.ts';
 import { does, doesInCluster, namespaceOption } from './flags.ts';
 import { addDashValues } from './input-hooks.ts';
 
-/** The commands of `muster`; `output` says where their help and complaints go, if not to the terminal. */
+/** Builds the commands of `muster`. `output` redirects their help and errors, which go to the terminal by default. */
 export function buildProgram(output: OutputConfiguration = {}): Command {
   const program = new Command('muster')
     .description('Manage a Muster cluster. Use kubectl for anything that has no command here.')

@@ -5,7 +5,7 @@ import { addLinkCommands } from './link-commands.ts';
 import { addMaintenanceCommands } from './maintenance-commands.ts';
 import { addMemberSettingCommands } from './member-setting-commands.ts';
 
-/** `muster cluster …`: LXD's words where they fit. Each action loads only what it needs. */
+/** `muster cluster …`, with LXD's command names where they fit. Each action imports only what it needs. */
 export function addClusterCommands(program: Command): void {
   const cluster = program
     .command('cluster')

@@ -3,7 +3,7 @@ import { does, type GlobalFlags } from './flags.ts';
 
 type Shell = 'bash' | 'fish' | 'zsh';
 
-/** The script a shell loads. All it knows is how to ask `muster __complete`, so that it never goes stale. */
+/** The scripts that shells load. They only call `muster __complete`, so they never go stale. */
 export const completionScripts: Readonly<Record<Shell, string>> = {
   bash: `# bash completion for muster; load it with: source <(muster completion bash)
 _muster() {

@@ -10,7 +10,7 @@ ${keys.join(', ').replaceAll(/(.{1,100})(?: |$)/g, '  $1\n')}
 Limits apply while the instance runs; the command reports changes that wait for the next start.
 A cluster key in place of the instance sets that key, like "muster cluster set".`;
 
-/** `muster config …`: what `lxc config` does for instances, and for the cluster where none is named. */
+/** `muster config …`: like `lxc config`, for an instance or, if none is named, the cluster. */
 export function addConfigCommands(program: Command): void {
   const load = () => import('../commands/instance/instance-config.ts');
   const config = program.command('config').description("manage instance settings, with LXD's keys");

@@ -9,7 +9,7 @@ const examples = `
   muster config device add web http proxy listen=tcp:0.0.0.0:80 connect=tcp:127.0.0.1:80
 Host resources need a grant in spec.hostAccess of the Cluster.`;
 
-/** `muster config device …` and `muster profile device …`: what instances get and lose while they run. */
+/** `muster config device …` and `muster profile device …`: devices that can be added and removed while instances run. */
 export function addDeviceCommands(parent: Command, kind: ConfiguredKind): void {
   const load = () => import('../commands/instance/instance-devices.ts');
   const device = parent

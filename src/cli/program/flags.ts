@@ -23,16 +23,16 @@ export interface SizeFlags {
   readonly size?: boolean;
 }
 
-/** For what may take as long as it likes. Timers of Node end there. */
+/** The timeout of commands without a time limit. It is the longest timer that Node supports. */
 export const longestMs = 2 ** 31 - 1;
 
-/** `never` stands for whatever the command's declaration says that its arguments are. */
+/** `never` stands for the argument types that the command declares. */
 type Act = (...given: never[]) => Promise<void>;
 type ActInCluster = (connection: ClusterConnection, ...given: never[]) => Promise<void>;
 
 /**
- * Lets a command do what `find` answers, whose module is loaded only then. It gets the arguments of the command, and
- * behind them its flags together with those of the program.
+ * Returns an action that lazily imports the function that `find` resolves to. That function gets the command's arguments,
+ * followed by its flags merged with the program's.
  */
 export function does(find: () => Promise<Act>) {
   return async (...given: readonly unknown[]): Promise<void> => {
@@ -41,7 +41,7 @@ export function does(find: () => Promise<Act>) {
   };
 }
 
-/** The same for what begins and ends with the cluster: it gets the connection first, with the namespace that is meant. */
+/** Like `does`, for a command that needs a cluster. The function first gets the connection, with the selected namespace. */
 export function doesInCluster(find: () => Promise<ActInCluster>, limitMs?: number) {
   return does(async () => {
     const [act, { withCluster }] = await Promise.all([find(), import('../cluster-connection.ts')]);
@@ -57,7 +57,7 @@ export function doesInCluster(find: () => Promise<ActInCluster>, limitMs?: numbe
   });
 }
 
-/** The same for a command whose first argument names an instance or a profile: it gets that in place of the name. */
+/** Like `doesInCluster`, for a command whose first argument names an instance or a profile. The function gets that object. */
 export function doesWithConfigured(
   kind: ConfiguredKind,
   find: () => Promise<(owner: Configured, ...given: never[]) => Promise<void> | void>,
@@ -74,7 +74,7 @@ export function doesWithConfigured(
 function readGiven(given: readonly unknown[]): readonly unknown[] {
   const command = given.at(-1) as Command;
   const { format, ...flags } = command.optsWithGlobals<{ readonly format?: OutputForm }>();
-  // Two words for one flag.
+  // --format is an alias of --output.
   return [...given.slice(0, -2), format === undefined ? flags : { ...flags, output: format }];
 }
 
@@ -97,7 +97,7 @@ export function outputOption(byDefault: OutputForm = 'table'): Option {
   return new Option('-o, --output <form>', 'output format').choices(outputForms).default(byDefault);
 }
 
-/** The same in LXD's words. */
+/** LXD's name for `--output`. */
 export function formatOption(): Option {
   return new Option('-f, --format <form>', 'the same as --output').choices(outputForms).hideHelp();
 }
@@ -125,7 +125,7 @@ export function readNumber(least: number, most: number): (text: string) => numbe
   };
 }
 
-/** One that may be given more than once. */
+/** An option that may be repeated. */
 export function listOption(flags: string, description: string): Option {
   return new Option(flags, description)
     .argParser<readonly string[]>((value, values) => [...values, value])

@@ -9,7 +9,7 @@ import {
 } from './flags.ts';
 
 const load = () => import('../commands/git.ts');
-// A fetch has a minute for each of its steps.
+// Each step of a fetch may take a minute.
 const syncMs = 600_000;
 
 /** `muster git …`: repositories that the cluster keeps applied. */

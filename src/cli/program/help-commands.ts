@@ -3,7 +3,7 @@ import { findSubcommand } from '../completion/candidates.ts';
 import { nameKnown } from '../../base/name-known.ts';
 import { findNearestWay, findUsageHint } from './lxc-words.ts';
 
-/** The program has over fifty commands, which nobody reads as one list. */
+/** The program has over fifty commands, too many for one flat list. */
 const headings = [
   ['The cluster:', 'setup init join cloud cluster host adopt backup replicator plan git'],
   [
@@ -18,8 +18,8 @@ const headings = [
 ] as const;
 
 /**
- * Gives every command that has others below it a `help` that follows any number of words, and says of a word that is
- * none of them so, also where help is asked for: commander alone would show the help of the last one that it knows.
+ * Gives every command with subcommands a `help` that accepts a path of any depth, and rejects an unknown subcommand even
+ * when help is requested. commander alone would show the help of the last command that it recognizes.
  */
 export function addHelpCommands(program: Command): void {
   program.addHelpText('beforeAll', ({ command }) => {

@@ -5,7 +5,7 @@ const inputHelp = `Settings can also come from standard input: as LXD prints the
 /** Passes the document on standard input, if there is one, to the command as the flag `input`. */
 export function takesInput(kind: string, command: Command, help = inputHelp): Command {
   return command.addHelpText('after', `\n${help}`).hook('preAction', async () => {
-    // The token of a link can come from there instead.
+    // A link's token can come from standard input instead.
     if (command.getOptionValue('token') === '-') return;
     const { readOfferedInput } = await import('../forms/read-offered-input.ts');
     command.setOptionValue('input', await readOfferedInput(kind));

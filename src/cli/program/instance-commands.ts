@@ -116,14 +116,14 @@ function addLaunchCommand(program: Command, name: string, description: string): 
     .addOption(noWaitOption())
     .addHelpText('after', launchHelp)
     .hook('preAction', (command) => {
-      // commander keeps this list without declaring it, and no other one that tells where -- stood.
+      // commander does not declare this list, but it is the only one that shows the position of --.
       const { rawArgs } = program as Command & { readonly rawArgs: readonly string[] };
       if (rawArgs.includes('--')) command.setOptionValue('args', rawArgs.slice(rawArgs.indexOf('--') + 1));
     })
     .action(
       doesInCluster(
         async () => (await import('../commands/instance/instance-launch.ts')).launchWithWords,
-        longestMs, // the image may have to come first
+        longestMs, // the image may have to be downloaded first
       ),
     );
   const parseOptions = launch.parseOptions.bind(launch);

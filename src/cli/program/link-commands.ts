@@ -4,7 +4,7 @@ import { UsageError } from '../usage-error.ts';
 import { addList, doesInCluster, listOption, longestMs, outputOption } from './flags.ts';
 import { takesInput } from './input-hooks.ts';
 
-/** They work on this host, or write into a kubeconfig whom it trusts: another cluster has no say in either. */
+/** These commands act on this host, or change what a kubeconfig trusts. A linked cluster must not influence either. */
 const ownCommands = new Set([
   ...['init', 'join', 'doctor', 'kubeconfig refresh', 'auth add'],
   ...[

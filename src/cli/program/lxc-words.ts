@@ -1,4 +1,4 @@
-/** Commands that people know from `lxc` and `docker` or type for `kubectl`, and what does the same here until there is more. */
+/** Commands from `lxc`, `docker` and `kubectl` that Muster lacks, each with its closest equivalent. */
 const nearestWays: ReadonlyMap<string, string> = new Map([
   ['alias', 'aliases of your shell'],
   ['auth group create', '"muster auth group add GROUP LOGIN", "muster auth grant group:GROUP ROLE"'],
@@ -37,7 +37,7 @@ const nearestWays: ReadonlyMap<string, string> = new Map([
   ),
 ]);
 
-/** Commands whose words differ from those of `lxc`, `incus` or `docker`, and what to tell those who get them wrong. */
+/** Commands whose usage differs from `lxc`, `incus` or `docker`, each with a hint for a usage error. */
 const usageHints: ReadonlyMap<string, string> = new Map([
   ['exec', 'Write -- before a command that has flags of its own: muster exec web -- ls -l'],
   [
@@ -54,7 +54,7 @@ export function findUsageHint(words: string): string | undefined {
   return usageHints.get(words);
 }
 
-/** Undefined where nothing comes near. */
+/** Returns undefined if there is no close equivalent. */
 export function findNearestWay(words: string): string | undefined {
   return nearestWays.get(words.replace(/^volume /, 'storage volume '));
 }

@@ -14,12 +14,12 @@ The target is NAMESPACE/NAME, NAMESPACE/* or *. This adds an entry to spec.hostA
 Lists, repeated for each entry: paths, nodes, datasets, addresses, gpus, pci, usb, kernelModules, sysctls, uids, gids
 Set to true: tpm, hugePages, nesting, privileged, rawLxc; for a network, rawDnsmasq`;
 
-// A person may take a while in the editor; each request has a deadline of its own.
+// The user may spend a long time in the editor. Each request has its own deadline.
 const editingMs = 24 * 3_600_000;
 
 const load = () => import('../commands/settings.ts');
 
-/** `muster cluster get|set|unset|role|failure-domain`: the settings that people give a member, or the cluster. */
+/** `muster cluster get|set|unset|role|failure-domain`: the settings of a member or of the cluster. */
 export function addMemberSettingCommands(cluster: Command): void {
   cluster
     .command('edit [member]')

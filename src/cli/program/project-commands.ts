@@ -26,7 +26,7 @@ export function addProjectCommands(program: Command): void {
   addReplicaModeCommands(project);
 }
 
-/** Wherever a command takes `--namespace`, LXD's word does the same. */
+/** Adds LXD's `--project` as an alias wherever a command takes `--namespace`. */
 export function addProjectFlags(command: Command): void {
   for (const below of command.commands) addProjectFlags(below);
   const flags = command.options.map(({ long }) => long);

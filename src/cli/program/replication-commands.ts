@@ -55,7 +55,7 @@ export function addReplicatorCommands(program: Command): void {
     .action(doesInCluster(async () => (await load()).runReplicator, longestMs));
 }
 
-/** `lxc project promote-replica` and its kin. */
+/** `lxc project promote-replica` and related commands. */
 export function addReplicaModeCommands(project: Command): void {
   const load = () => import('../replication/replica-modes.ts');
   project

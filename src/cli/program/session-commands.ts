@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { does, doesInCluster, listOption, longestMs, namespaceOption } from './flags.ts';
 
-/** Programs inside instances, on whichever member they are. */
+/** Commands that run programs inside instances, on any member. */
 export function addSessionCommands(program: Command): void {
   const load = () => import('../commands/instance/exec.ts');
   addExecFlags(program.command('exec <instance> <command...>'))

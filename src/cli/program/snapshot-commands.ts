@@ -9,7 +9,7 @@ import {
   noSizeOption,
 } from './flags.ts';
 
-/** `lxc snapshot`, `restore` and what builds on them. A snapshot is called INSTANCE/NAME, as there. */
+/** `lxc snapshot`, `restore` and the commands built on them. As in LXD, a snapshot is named INSTANCE/NAME. */
 export function addSnapshotCommands(program: Command): void {
   const load = () => import('../commands/instance/instance-snapshots.ts');
   program

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { doesInCluster } from './flags.ts';
 
-/** Instances and volumes that hosts have and the cluster does not know there. */
+/** `muster stray …`: instances and volumes that exist on a host, but that the cluster does not know there. */
 export function addStrayCommands(program: Command): void {
   const stray = program
     .command('stray')

@@ -50,7 +50,7 @@ export async function promoteReplica(
   const { clusterApi, signal } = connection;
   const { mode, cluster } = await readState(connection, name);
   if (typeof heir === 'string') await requireLink(connection, heir);
-  // One that it had before may be the very cluster that is lost.
+  // Clear any earlier failover target, which may be the cluster that was lost.
   const annotations = { [heirAnnotation]: typeof heir === 'string' ? heir : null };
   const heirWords =
     typeof heir === 'string'

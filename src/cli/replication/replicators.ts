@@ -81,7 +81,7 @@ export async function printReplicatorInfo(connection: ClusterConnection, name: s
   if (items.length > 0) process.stdout.write(`\n${formatObjects(items, transferColumns, 'table')}`);
 }
 
-/** A manifest may name a link that comes later; a person has more likely mistyped it. */
+/** Throws for a missing link. A manifest may name one that is created later, but on the command line it is probably a typo. */
 export async function requireLink({ clusterApi, signal }: ClusterConnection, name: string): Promise<void> {
   try {
     const link = await clusterApi.get(clusterLinks, { name }, signal);
@@ -89,7 +89,7 @@ export async function requireLink({ clusterApi, signal }: ClusterConnection, nam
     if (linkTypeOf(link) === 'public')
       throw new UsageError(`cluster link "${name}" is public, and cannot carry replicas`);
   } catch (error) {
-    // To use a link, nobody has to be able to read it.
+    // A user may use a link without being allowed to read it.
     if (!isApiError(error, 'Forbidden')) throw error;
   }
 }

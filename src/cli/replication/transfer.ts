@@ -23,7 +23,7 @@ export interface TransferFlags extends WaitFlags {
   readonly live?: boolean;
 }
 
-/** `LINK:` before a name, as `lxc` has remotes. */
+/** Whether a word has a `LINK:` prefix, like a remote in `lxc`. */
 export function namesLink(...words: readonly (string | undefined)[]): boolean {
   return words.some((word) => word?.includes(':') === true);
 }
@@ -105,7 +105,7 @@ export async function transferToNamespace(
   await carryOut(connection, { of, targetNamespace, mode, name, pool, member }, flags);
 }
 
-/** One write: the cluster does the rest, also when this program ends before. */
+/** Needs only one write. The cluster completes the Transfer even if this program exits. */
 export async function carryOut(
   connection: ClusterConnection,
   given: TransferSpec,

@@ -15,7 +15,7 @@ export interface Tally {
   readonly withheld: string[];
 }
 
-/** Fields that hold the name of something, a size or an address. A field that is not here is withheld, also a new one. */
+/** An allowlist of fields that hold a name, a size or an address. Any other field is withheld, including new ones. */
 const plainFields: ReadonlySet<string> = new Set([
   ...[
     'apiVersion',
@@ -71,7 +71,7 @@ const plainFields: ReadonlySet<string> = new Set([
   ...['version', 'kernel', 'architecture'],
 ]);
 
-/** Sentences of Muster. They may quote what it was given, so they still have to be scrubbed. */
+/** Messages written by Muster. They may quote user input, so they still have to be scrubbed. */
 const sentenceFields: ReadonlySet<string> = new Set(['message']);
 
 const withheld = '(withheld)';
@@ -79,7 +79,7 @@ const text: Schema = {};
 const time: Schema = { format: 'date-time' };
 const reference: Schema = { properties: { kind: text, name: text, namespace: text, uid: text } };
 
-/** Neither labels nor annotations, of which one repeats the whole manifest. */
+/** Omits labels and annotations, because one annotation repeats the whole manifest. */
 export const metadataSchema: Schema = {
   properties: {
     ...{
@@ -101,7 +101,10 @@ export const eventSchema: Schema = {
   },
 };
 
-/** What of a value may be shown: numbers, truths, and those texts that are known to be harmless, all only in fields of the schema. */
+/**
+ * Returns the parts of a value that may be shown: numbers, booleans and known-harmless strings, and only in fields of the
+ * schema.
+ */
 export function keepAllowed(value: unknown, schema: Schema | undefined, tally: Tally, field = ''): unknown {
   if (schema === undefined) return withhold(value, tally);
   if (Array.isArray(value)) return value.map((item) => keepAllowed(item, schema.items, tally, field));
@@ -118,7 +121,7 @@ function keepFields(
   { properties, additionalProperties: each }: Schema,
   tally: Tally,
 ): unknown {
-  // A map of things, as devices are, has names for keys. In a map of texts both sides are the user's.
+  // In a map of objects, such as devices, the keys are names. In a map of strings, both keys and values are user data.
   const ofEach = typeof each === 'object' && each.properties !== undefined ? each : undefined;
   if (properties === undefined && ofEach === undefined) return withhold(value, tally);
   const entries = Object.entries(value).flatMap(([key, child]) => {

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 const mostLines = 20_000;
 const mostBytes = 8 * 1024 * 1024;
 
-/** The end of the log of this host's musterd, from where `muster init` has sent it. */
+/** Returns the tail of this host's musterd log, from the file or the journal, wherever `muster init` directed it. */
 export async function readLog(dataDir: string): Promise<string> {
   const file = path.join(dataDir, 'musterd.log');
   if (!existsSync(file)) {
@@ -19,6 +19,6 @@ export async function readLog(dataDir: string): Promise<string> {
   const handle = await open(file);
   const start = Math.max(0, (await handle.stat()).size - mostBytes);
   const end = await text(handle.createReadStream({ start }));
-  // Half a line would not be known for one of musterd's.
+  // Drop the partial first line, which would not be recognized as a musterd log entry.
   return start === 0 ? end : end.slice(end.indexOf('\n') + 1);
 }

@@ -21,12 +21,12 @@ export interface Gathered extends Tally {
   readonly problems: string[];
 }
 
-// Whatever the member has: that also works without a majority.
+// Reads from the member's cache, which works without a quorum too.
 const anyState = { resourceVersion: '0' };
-// Their names are what a browser signs in with.
+// The names of Sessions are the credentials that browsers sign in with.
 const leftOut = new Set(['sessions']);
 
-/** Adds what one member knows of the cluster. What cannot be read is noted, and the rest is read all the same. */
+/** Adds one member's view of the cluster. Read errors are noted, and do not stop the other reads. */
 export async function readObjects(
   { clusterApi, endpoint, signal }: ClusterConnection,
   gathered: Gathered,
@@ -38,7 +38,7 @@ export async function readObjects(
   const definitions = (await list(customResourceDefinitions)).filter(
     ({ spec }) => spec.group === musterGroup,
   );
-  // Muster's own words are no secret, wherever else they stand.
+  // Words from Muster's own schemas are not secret, wherever else they appear.
   gathered.kept.push(JSON.stringify(definitions.map(({ spec }) => spec)));
   for (const { resource, schema } of definitions
     .map(describeKind)
@@ -46,14 +46,14 @@ export async function readObjects(
     const objects = (await list(resource)).map((object) => keepAllowed(object, schema, gathered));
     if (objects.length > 0) gathered.files.set(`objects/${resource.plural}.json`, objects);
   }
-  // What else an Event has is ours, and must not be taken for a secret.
+  // An Event's other fields are written by Muster, so they must not be treated as secrets.
   gathered.files.set(
     'events.json',
     (await list(events)).map((event) =>
       keepAllowed(event, eventSchema, { kept: gathered.kept, withheld: [] }),
     ),
   );
-  // Read only to be found in sentences.
+  // These values are read only so that they can be scrubbed from messages.
   for (const { data = {} } of await list(secrets))
     for (const value of Object.values(data)) gathered.withheld.push(value, decodeSecretText(value));
   for (const { data = {} } of await list(configMaps))

@@ -4,12 +4,12 @@ import type { Tally } from './keep-allowed.ts';
 export type Scrub = (text: string) => string;
 
 const mark = '(withheld)';
-// A shorter one would be found everywhere.
+// Shorter words would match everywhere.
 const word = /[\p{L}\p{N}]{6,}/gu;
 
 const shapes: readonly (readonly [RegExp, string])[] = [
   [/-----BEGIN [^]*?(?:-----END [A-Z ]*-----|$)/g, mark],
-  // Join tokens and those of accounts are JSON in base64.
+  // Join tokens and ServiceAccount tokens are base64-encoded JSON.
   [/\beyJ[\w+/=.-]{20,}/g, mark],
   [/\bAGE-SECRET-KEY-[\w-]+/g, mark],
   [/\b(Bearer|Basic) [\w+/=.~-]{8,}/g, `$1 ${mark}`],
@@ -18,8 +18,8 @@ const shapes: readonly (readonly [RegExp, string])[] = [
 ];
 
 /**
- * For sentences, where no list can say what is allowed: takes out what looks like a key, and every word of what was withheld
- * elsewhere, unless that word is shown anyway.
+ * Returns a scrubber for free text, where no allowlist applies. It removes anything that looks like a key, and every word of
+ * a withheld value, unless that word is shown elsewhere anyway.
  */
 export function createScrub({ kept, withheld }: Tally): Scrub {
   const wordsOf = (texts: readonly string[]) => new Set(texts.flatMap((text) => text.match(word) ?? []));
@@ -30,7 +30,7 @@ export function createScrub({ kept, withheld }: Tally): Scrub {
       .replace(word, (found) => (secret.has(found) && !shown.has(found) ? mark : found));
 }
 
-/** As JSON, with every text in it scrubbed. */
+/** Formats as JSON, with every string scrubbed. */
 export function formatScrubbed(value: unknown, scrub: Scrub, indent = 2): string {
   return `${JSON.stringify(value, (_, one: unknown) => (typeof one === 'string' ? scrub(one) : one), indent)}\n`;
 }
@@ -52,7 +52,7 @@ const logFields = [
   'term',
 ];
 
-/** Of each line of musterd only fields that are known. What is none of its lines, such as the stack of a crash, is a sentence. */
+/** Keeps only known fields of musterd's JSON lines. Other lines, such as a crash's stack trace, are scrubbed as free text. */
 export function scrubLog(log: string, scrub: Scrub): string {
   const lines = log.split(/^(\{.*)\n?/m);
   return lines.map((line, at) => (at % 2 === 0 ? scrub(line) : scrubEntry(line, scrub))).join('');
@@ -67,6 +67,6 @@ function scrubEntry(line: string, scrub: Scrub): string {
     const error = isJsonObject(entry['err']) ? String(entry['err']['message']) : undefined;
     return formatScrubbed({ ...Object.fromEntries(known), error }, scrub, 0);
   } catch {
-    return `${mark}\n`; // cut off
+    return `${mark}\n`; // a truncated line
   }
 }

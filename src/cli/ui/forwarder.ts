@@ -24,7 +24,7 @@ export interface ForwarderDeps {
 const mostBodyBytes = 65_536;
 const answerMs = 10_000;
 
-/** Passes the requests of one browser on to the cluster, with the credential of the kubeconfig. */
+/** Forwards one browser's requests to the cluster, with the kubeconfig's credential. */
 export class Forwarder {
   readonly #deps: ForwarderDeps;
   readonly #host: string;
@@ -42,7 +42,7 @@ export class Forwarder {
     return `http://${this.#host}${webPaths.login}#code=${this.#login.code}`;
   }
 
-  /** Never rejects. `head` is there for a WebSocket. */
+  /** Never rejects. `head` is set for a WebSocket. */
   async handle(request: IncomingMessage, response: ServerResponse, head?: Buffer): Promise<void> {
     const gone = new AbortController();
     response.once('close', () => gone.abort(new Error('the browser disconnected')));
@@ -63,7 +63,7 @@ export class Forwarder {
     this.#verdicts.set(socket, verdict);
     if (!(await verdict))
       throw apiError('Forbidden', 'this port is reserved for the local user who ran "muster ui"');
-    // Under any other name, a page whose own name was pointed at this host would count as ours.
+    // Check Host against DNS rebinding: a page whose name was pointed at this host would otherwise count as same-origin.
     if (headers.host !== this.#host || !target.startsWith('/'))
       throw apiError('Forbidden', 'open the link that "muster ui" printed');
     const url = new URL(`http://${this.#host}${target}`);
@@ -94,7 +94,7 @@ export class Forwarder {
       this.#deps.reportLink(this.link);
     }
     const code = request.method === 'POST' ? await readCode(request) : undefined;
-    // Before the code is spent: it is not lost when no member answers.
+    // Contact the member before spending the code, so that the code stays valid if no member answers.
     const { user, ...state } = await askState(this.#deps.ways);
     const cookie = code === undefined ? undefined : this.#login.spend(code);
     const isIn = cookie !== undefined || this.#login.isOf(request);
@@ -118,7 +118,7 @@ export function askState(ways: MemberWays): Promise<SessionState> {
       const text = await readText(answer, mostBodyBytes);
       if (answer.statusCode !== 200)
         throw new Error(`${webPaths.session} returned ${answer.statusCode ?? 0}`);
-      return JSON.parse(text) as SessionState; // a member has said it
+      return JSON.parse(text) as SessionState; // the response of a member
     },
   );
 }

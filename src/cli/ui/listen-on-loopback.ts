@@ -11,7 +11,10 @@ export interface Loopback extends Disposable {
   serve(handle: Handler): void;
 }
 
-/** On both addresses: browsers try ::1 first for a name below localhost, and another user who listened there would be sent the code. */
+/**
+ * Listens on both addresses: browsers try ::1 first for a localhost subdomain, and another user listening there would get
+ * the code.
+ */
 export async function listenOnLoopback(wanted: number): Promise<Loopback> {
   const first = await listen('127.0.0.1', wanted);
   if (first === undefined) throw new UsageError('this host has no address 127.0.0.1');
@@ -37,7 +40,7 @@ export async function listenOnLoopback(wanted: number): Promise<Loopback> {
   };
 }
 
-/** Undefined where the host has no such address. */
+/** Returns undefined if the host has no such address. */
 async function listen(host: string, port: number): Promise<Server | undefined> {
   // An upload may take any time.
   const server = createServer({ requestTimeout: 0 }).listen(port, host);
@@ -53,13 +56,13 @@ async function listen(host: string, port: number): Promise<Server | undefined> {
   }
 }
 
-/** Node makes no response for a WebSocket, and one is needed to refuse it. */
+/** Node creates no response for an upgrade request, but one is needed to refuse it. */
 function answerOnSocket(request: IncomingMessage): ServerResponse {
   const { socket } = request;
   const response = new ServerResponse(request);
-  socket.on('error', () => undefined); // the end, which follows, is all that matters
+  socket.on('error', () => undefined); // only the close that follows matters
   response.shouldKeepAlive = false;
-  // Another answer is still being written there; no browser asks so.
+  // This throws if another response is still being written to the socket, which no browser causes.
   try {
     response.assignSocket(socket);
   } catch {

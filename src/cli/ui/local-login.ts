@@ -5,7 +5,7 @@ import { readCookie } from '../../base/net/read-cookie.ts';
 
 const lifeSeconds = 7 * 86_400;
 
-/** Lets one browser in. Nothing of it is in the cluster, so that it works without a quorum, and ends with the command. */
+/** Authenticates one browser. It has no state in the cluster, so it works without a quorum, and ends with the command. */
 export class LocalLogin {
   readonly code = draw();
   readonly #secret = draw();
@@ -18,7 +18,7 @@ export class LocalLogin {
     this.#cookieName = `muster-${port}`;
   }
 
-  /** Aborts when the person signs out. */
+  /** Aborts when the user signs out. */
   get signal(): AbortSignal {
     return this.#over.signal;
   }
@@ -27,7 +27,7 @@ export class LocalLogin {
     return isSameSecret(readCookie(headers, this.#cookieName) ?? '', this.#secret);
   }
 
-  /** The value of `Set-Cookie`, the first time that the code is right. */
+  /** Returns the value of `Set-Cookie` the first time that the correct code is given. */
   spend(code: string): string | undefined {
     if (this.#isSpent || !isSameSecret(code, this.code)) return undefined;
     this.#isSpent = true;

@@ -21,7 +21,7 @@ const learnEveryMs = 30_000;
 const patienceMs = 4_000;
 const fitness = { silent: 0, unready: 1, ready: 2 };
 
-/** Stays with one member for as long as no other is fitter: of those in the kubeconfig, and those that the cluster names. */
+/** Stays with one member until another is healthier. Candidates come from the kubeconfig and from the cluster's member list. */
 export class MemberWays {
   readonly #given: readonly [ApiEndpoint, ...ApiEndpoint[]];
   readonly #clock: Clock;
@@ -69,7 +69,7 @@ export class MemberWays {
     const byServer = new Map([...this.#learnt, ...this.#given].map((one) => [one.server, one]));
     byServer.delete(this.#current.endpoint.server);
     const [first, ...rest] = byServer.values();
-    // It rejects only when all is over.
+    // It rejects only when the command is ending.
     return (
       first && chooseEndpoint([first, ...rest], this.#clock, this.#signal).then(openWay, () => undefined)
     );
@@ -102,13 +102,13 @@ export class MemberWays {
         .filter(({ status }) => status?.id !== undefined)
         .map((member) => ({ ...login, server: `https://${clientAddressOf(member)}` }));
     } catch {
-      // A tenant may not list them, and has those of the kubeconfig.
+      // A tenant may not list members, and uses only those in the kubeconfig.
     }
   }
 }
 
 function openWay(endpoint: ApiEndpoint): Way {
-  // A watch keeps its connection, so that a limit would let requests wait for ever.
+  // No connection limit: a watch holds its connection, so other requests could wait forever.
   return { endpoint, connection: openApiConnection(endpoint, Infinity), left: new AbortController() };
 }
 

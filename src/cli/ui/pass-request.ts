@@ -16,12 +16,12 @@ export interface Asked {
   readonly signal: AbortSignal;
 }
 
-// Named one by one: who asks is said by the kubeconfig alone.
+// An allowlist, so that only the kubeconfig determines the caller's identity.
 const passedOn =
   /^(?:accept|accept-encoding|content-type|user-agent|sec-websocket-(?:key|protocol|version))$/;
 const notPassedBack = /^(?:connection|keep-alive|set-cookie|transfer-encoding|upgrade)$/;
 
-/** Bytes pass as they come. What changes nothing is sent once more where its member is found to be gone. */
+/** Streams the request and the response. A read-only request is retried once if its member turns out to be gone. */
 export function passRequest(asked: Asked, ways: MemberWays): Promise<void> {
   const { request, response, head } = asked;
   const isSafe = head === undefined && !hasBody(asked);
@@ -62,9 +62,9 @@ async function passTo({ connection, left }: Way, asked: Asked): Promise<void> {
   };
   await connection.authenticate(signal);
   const outgoing = connection.begin({ method: request.method ?? 'GET', path, headers }, signal);
-  outgoing.on('error', () => undefined); // heard by who waits for the answer, or reads it
+  outgoing.on('error', () => undefined); // handled by the code that awaits or reads the response
   try {
-    // Not a pipeline: a refusal comes before the end of the body, and has to reach the browser.
+    // Not `pipeline`: a refusal can arrive before the end of the body, and has to reach the browser.
     if (hasBody(asked)) request.pipe(outgoing);
     else outgoing.end();
     const [answer, socket, early] = await Promise.race([

@@ -32,7 +32,7 @@ interface AuditFlags {
 
 type Ask = <T>(scope: string | undefined, query: Readonly<Record<string, string | undefined>>) => Promise<T>;
 
-// Longer than the member that is asked waits for another.
+// Longer than the time that the contacted member waits for another member.
 const deadlineMs = 15_000;
 const pauseMs = 1_000;
 const incompleteCode = 3;
@@ -59,7 +59,7 @@ export async function printAudit(
     warn: (message) => console.error(`muster: ${plainLine(message)}`),
   };
   const logs = members.map((member) => new MemberLog(member, deps));
-  // As behind "| head": nobody wants the rest.
+  // EPIPE is not an error: the reader, such as "| head", has closed the pipe.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 1));
   if (flags.output === 'table') console.log(tableHead);
   const format = flags.output === 'json' ? formatJson : createRowFormatter();
@@ -76,7 +76,7 @@ function buildFilter({ user, kind, name, verb, denied }: AuditFlags): readonly [
   ];
 }
 
-/** All that the user may read: the whole cluster, or else the namespace of the kubeconfig. */
+/** Chooses the widest scope that the user may read: the whole cluster, or else the kubeconfig's namespace. */
 async function chooseScope(
   ask: Ask,
   named: string | undefined,
@@ -92,13 +92,13 @@ async function chooseScope(
   }
 }
 
-/** Counted back from the cluster's clock, which wrote the log. */
+/** A duration is counted back from the cluster's clock, which wrote the log. */
 function readSince({ since, follow }: AuditFlags, now: string): string | undefined {
   if (since === undefined) return follow === true ? now : undefined;
   const wrong = new UsageError(
     `--since: write a time such as 2027-01-31T12:00:00Z, or how long ago: 30m, 2h, 7d`,
   );
-  // As kubectl has it: 30m are minutes. To LXD they would be months, which no log lasts.
+  // As in kubectl, 30m means minutes. In LXD's syntax it would be months, which is longer than any log is kept.
   const ago = since.replaceAll(/[hms]/g, (unit) => unit.toUpperCase()).replaceAll(/(?<=[a-z])(?=\d)/gi, ' ');
   try {
     const nowMs = Date.parse(now);

@@ -28,7 +28,7 @@ export async function grantRole(
   const { namespace, instance } = scope;
   const place = {
     ...(namespace === undefined ? {} : { namespace }),
-    // Rights go by name, and must not pass to the next instance that has it.
+    // RBAC matches by name, so the grant is deleted with the instance and does not pass to a later one of that name.
     ...(instance === undefined ? {} : { ownerReferences: [await referTo(connection, instance)] }),
   };
   if (instance !== undefined) {
@@ -63,7 +63,7 @@ function revokeLogin(connection: ClusterConnection, who: string, flags: ScopeFla
   );
 }
 
-/** With a role, from every binding that gives it there, whoever made that. Without one, the login itself. */
+/** With a role, removes the subject from every binding of it in the scope, whoever created it. Otherwise revokes the login. */
 export async function revoke(
   connection: ClusterConnection,
   who: string,
@@ -103,7 +103,7 @@ export async function revoke(
   console.error(`${who} is no longer ${word} of ${describeScope(scope)}.`);
 }
 
-/** Never the namespace of the kubeconfig alone: a right that lands elsewhere than meant is noticed late. */
+/** The scope must be explicit, not the kubeconfig's default: a grant in the wrong namespace would be noticed late. */
 function readScope({ namespace }: ClusterConnection, flags: ScopeFlags): Scope {
   const isWithin = (flags.namespace ?? flags.instance) !== undefined;
   if (isWithin === (flags.clusterWide === true))
@@ -116,7 +116,7 @@ async function referTo(connection: ClusterConnection, name: string) {
   return { apiVersion: instances.apiVersion, kind: instances.kind, name, uid };
 }
 
-/** The same for the same grant. Names of users may have any character, and those of objects may not. */
+/** Returns a stable name for a grant. User names may contain any character, but object names may not. */
 function nameBinding(role: RoleBinding['roleRef'], subject: Subject): string {
   const text = formatSubject(subject);
   const hash = sha256Hex(`${role.kind}/${role.name}/${text}`);

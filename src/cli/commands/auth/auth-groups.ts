@@ -7,7 +7,7 @@ import type { ClusterConnection } from '../../cluster-connection.ts';
 import { UsageError } from '../../usage-error.ts';
 import { requireIdentity } from './auth.ts';
 
-/** A group is no object: it is there as long as a login, a mapping or a binding names it. */
+/** A group is not an object: it exists as long as a login, a mapping or a binding names it. */
 export async function listGroups({ clusterApi, signal }: ClusterConnection): Promise<void> {
   const [logins, cluster, ...bindings] = await Promise.all([
     clusterApi.list(identities, {}, signal),

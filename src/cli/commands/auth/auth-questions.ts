@@ -19,7 +19,7 @@ type Parameters = readonly (readonly [string, string])[];
 
 const answerMs = 30_000;
 
-/** `resource` is a kind, a kind and a part such as `instances/exec`, or a path. */
+/** `resource` is a kind, a subresource such as `instances/exec`, or a path. */
 export async function printWhoCan(
   connection: ClusterConnection,
   verb: string,
@@ -102,7 +102,7 @@ function describeRule({
   return [verbs.join(','), [...resources, ...nonResourceURLs].join(',') + named];
 }
 
-/** Tenants name subjects and bindings, and administrators read them. */
+/** `formatTable` sanitizes the cells, which matters here: tenants choose the names, and administrators read them. */
 function print(
   items: readonly Permission[],
   { output }: QuestionFlags,

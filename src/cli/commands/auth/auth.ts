@@ -31,7 +31,7 @@ interface Issued {
   readonly status: { readonly certificate: string; readonly expirationTimestamp: string };
 }
 
-/** The kubeconfig alone goes to standard output. Its key is made here, and never leaves this host otherwise. */
+/** Prints only the kubeconfig to standard output. Its private key is generated here, and is not sent to the cluster. */
 export async function addIdentity(name: string, flags: AddFlags): Promise<void> {
   const expirationSeconds = readExpiry(flags.expires);
   await withCluster(flags.kubeconfig, async (connection) => {
@@ -48,7 +48,7 @@ export async function addIdentity(name: string, flags: AddFlags): Promise<void> 
       process.stdout.write(await describeLogin(connection, name, issued.status.certificate, keyPem));
       console.error(`${name} can log in with this kubeconfig until ${issued.status.expirationTimestamp}.`);
     } catch (error) {
-      // A login without a certificate is of no use, and would be in the way of the next attempt.
+      // A login without a certificate is useless, and would block the next attempt.
       if (isNew) await connection.clusterApi.delete(identities, { name }, {}, connection.signal);
       throw error;
     }
@@ -136,7 +136,7 @@ interface PersonKubeconfig {
   readonly members: readonly { readonly name: string; readonly server: string }[];
 }
 
-/** One context for each member, so that another one is at hand when the first is down. It holds a private key. */
+/** Has one context for each member, as a fallback when the first is down. The result contains a private key. */
 function formatPersonKubeconfig(given: PersonKubeconfig): string {
   const { user, caPem, certPem, keyPem, server, members } = given;
   const first = { name: 'muster', server };

@@ -92,7 +92,7 @@ export async function removeDisk(member: string, path: string, flags: RemoveFlag
   console.error(`${path} of ${member} removed from Ceph`);
 }
 
-/** With what Ceph says of its data, which changes for as long as that moves. */
+/** Adds Ceph's count of misplaced objects to the messages, so that they keep changing while data moves. */
 export function listDraining(
   { ceph, cephDisks: all }: CloudObjects,
   isMeant: (disk: CephDisk) => boolean,
@@ -123,7 +123,7 @@ export async function wipeDisk(
   console.error(`${path} of ${member} wiped`);
 }
 
-/** By the name of its object, the path in that, or the number of its OSD: a disk that has died has no other. */
+/** Accepts the object's name, its path, or its OSD number, which may be the only identity of a dead disk. */
 async function findCephDisk(connection: ClusterConnection, member: string, word: string): Promise<CephDisk> {
   const { clusterApi, signal } = connection;
   const own = (await clusterApi.list(cephDisks, {}, signal)).items.filter(

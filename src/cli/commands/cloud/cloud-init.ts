@@ -43,12 +43,12 @@ export function addToCloud(flags: CloudFlags): Promise<void> {
   return growCloud(flags, false);
 }
 
-/** Each step looks at what is there, so that it goes on where an earlier run has ended. */
+/** Each step checks the current state, so a run resumes where an earlier one ended. */
 async function growCloud(flags: CloudFlags, isInit: boolean): Promise<void> {
   const preseed = await readPreseed(flags.preseed);
   if (!process.stdin.isTTY && (preseed === undefined || (flags.yes ?? flags.dryRun) !== true))
     throw new UsageError('stdin is not a terminal: pass --preseed FILE and --yes');
-  // Who names a cluster means that one, and not this host.
+  // An explicit kubeconfig selects that cluster, not this host.
   const isElsewhere = flags.kubeconfig !== undefined || (process.env['KUBECONFIG'] ?? '') !== '';
   const isHere = !isElsewhere && flags.dryRun !== true;
   if (!isElsewhere && !isHere && readHeldMember(flags.dataDir) === undefined)
@@ -66,7 +66,7 @@ async function growCloud(flags: CloudFlags, isInit: boolean): Promise<void> {
   const desired = preseed === undefined ? await ask(survey, isInit) : setupFromPreseed(preseed, survey);
   if (!(await applySetup(desired, survey, given)) || flags.wait === false) return;
   const present = new Set(survey.hosts.map(({ name }) => name));
-  // A disk that has failed earlier is no failure of this run.
+  // A disk that failed earlier does not fail this run.
   const isAwaited = ({ metadata, spec }: CephDisk): boolean =>
     present.has(spec.member) &&
     metadata.deletionTimestamp === undefined &&
@@ -83,7 +83,7 @@ async function ask(survey: Survey, isInit: boolean): Promise<CloudSetup> {
   return await interview(asker, survey, isInit);
 }
 
-/** Makes this host a member. What becomes of its disks is decided where "muster cloud init" runs. */
+/** Makes this host a member. Its disks are configured on the host that runs "muster cloud init". */
 export async function joinCloud(flags: JoinFlags): Promise<void> {
   const userProblem = findUserProblem('muster cloud join');
   if (userProblem !== undefined) throw new UsageError(userProblem);

@@ -29,7 +29,7 @@ const condition = 'APICertificateValid';
 const shownMs = 30_000;
 const lookEveryMs = 200;
 
-/** Gives every member the certificate to show to clients; those that are off take it when they return. */
+/** Gives every member the certificate to serve to clients. Offline members get it when they return. */
 export async function updateCertificate(
   certFile: string,
   keyFile: string,
@@ -42,14 +42,14 @@ export async function updateCertificate(
   await withCluster(file, async (connection) => {
     const { items } = await connection.clusterApi.list(members, {}, connection.signal);
     await store(connection, files);
-    // First of all: from now on it may be what the next request is answered with.
+    // Trust it at once, because the next request may already be served with it.
     await trust(file, chain.anchorPem);
     await waitUntilShown(connection, chain.fingerprint);
     warnOfHosts(items, chain);
   });
 }
 
-/** Members show their own certificates again. */
+/** Makes the members serve their own certificates again. */
 export async function removeCertificate(flags: GlobalFlags): Promise<void> {
   const file = findOwnFile(findKubeconfigFiles(flags.kubeconfig, process.env));
   await withCluster(file, async ({ clusterApi, signal }) => {
@@ -73,7 +73,7 @@ async function store({ clusterApi, signal }: ClusterConnection, files: Certifica
 }
 
 async function trust(file: string, anchorPem: string | undefined): Promise<void> {
-  const config = readKubeconfigDocument(file) as TrustingKubeconfig; // what was connected with
+  const config = readKubeconfigDocument(file) as TrustingKubeconfig; // the connection was opened with this file
   const changed = withAuthorities(config, anchorPem === undefined ? {} : { anchorPem });
   if (changed === undefined) return;
   await replaceKubeconfig(file, formatYaml(changed));
@@ -95,7 +95,7 @@ async function waitUntilShown(connection: ClusterConnection, fingerprint: string
   }
 }
 
-/** The member that is asked changes its certificate meanwhile. */
+/** Returns an empty list while the contacted member is unavailable, because it is switching its certificate. */
 async function listMembers({ clusterApi, signal }: ClusterConnection): Promise<readonly Member[]> {
   return (await clusterApi.list(members, {}, signal).catch(ignoreReasons('ServiceUnavailable')))?.items ?? [];
 }
@@ -116,7 +116,7 @@ function isShownBy({ status }: Member, fingerprint: string): boolean {
   return findCondition(status, condition)?.message.includes(fingerprint) === true;
 }
 
-/** It is shown only to those who ask for what it carries; people may expect more. */
+/** Warns of uncovered addresses: the certificate is served only for the names that it covers, which users may not expect. */
 function warnOfHosts(all: readonly Member[], { certificates: [first] }: CertificateChain): void {
   const missing = all.flatMap(({ spec }) => {
     const { hostname } = new URL(`https://${spec.address}`);

@@ -7,7 +7,7 @@ import { getMember } from '../../members/member-access.ts';
 import type { GlobalFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
 
-/** A person's word that a host is off. It names the outage, and so does not count for the next one. */
+/** Records the user's assertion that a host is powered off. It names the current outage, so it does not apply to the next. */
 export async function declareFenced(
   name: string,
   flags: GlobalFlags & { readonly yes?: boolean },

@@ -12,7 +12,7 @@ import type { Cluster } from '../../../api/generated/cluster.ts';
 import type { Member } from '../../../api/generated/member.ts';
 import { memberSettings } from '../../../api/defaults.ts';
 
-/** Without a name, the cluster as a whole: above all its conditions, what is missing and what goes on. */
+/** Without a name, shows the cluster, mainly its conditions: what is missing, and what is in progress. */
 export async function showMember(
   { clusterApi, signal }: ClusterConnection,
   name: string | undefined,
@@ -28,7 +28,7 @@ export async function showMember(
   process.stdout.write(formatObject(cluster, clusterColumns, output));
 }
 
-/** What `lxc cluster list` shows, in its order. */
+/** The columns of `lxc cluster list`, in the same order. */
 export const memberColumns: readonly Column<Member>[] = [
   { title: 'NAME', cell: ({ metadata }) => metadata.name },
   { title: 'URL', cell: ({ spec, status }) => `https://${status?.address ?? spec.address}` },

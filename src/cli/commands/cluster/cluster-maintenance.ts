@@ -124,11 +124,11 @@ async function approve(
   printPlan(plan);
   if (dryRun === true) return false;
   if (yes === true || (plan.instances ?? []).length === 0 || (await confirm(question, '--yes'))) return true;
-  // A script must not go on to switch the host off.
+  // Fail, so that a script does not continue and power off the host.
   throw new UsageError('nothing was changed');
 }
 
-/** Only watches: the cluster goes on when this program ends. */
+/** Only watches: the cluster continues if this program exits. */
 async function follow(connection: ClusterConnection, { metadata: { name }, spec }: Member): Promise<void> {
   using line = openProgressLine();
   let total = 1;
@@ -146,7 +146,7 @@ async function follow(connection: ClusterConnection, { metadata: { name }, spec 
   }
 }
 
-/** The leader changes when it is the one that is evacuated. */
+/** Retries through an election, because the evacuated member may be the leader. */
 function getPatiently({ clusterApi, signal }: ClusterConnection, name: string): Promise<Member> {
   return outlastElection(() => getMember(clusterApi, name, signal));
 }

@@ -29,7 +29,7 @@ interface RemoveFlags extends GlobalFlags {
 const patienceMs = 60_000;
 const lookEveryMs = 300;
 
-/** Refuses while something would be lost, and lists it; with force, says what is lost and asks. */
+/** Refuses if data would be lost, and lists it. With `--force`, lists it and asks for confirmation. */
 export async function removeMember(name: string, flags: RemoveFlags): Promise<void> {
   const force = flags.compromised === true || flags.force === true;
   await withCluster(flags.kubeconfig, async (connection) => {
@@ -99,7 +99,7 @@ export async function findLosses({ clusterApi, signal }: ClusterConnection, name
 
 async function findCephDisks({ clusterApi, signal }: ClusterConnection, name: string): Promise<string[]> {
   const { items } = await clusterApi.list(cephDisks, {}, signal).catch((error: unknown) => {
-    // A cluster of an earlier release.
+    // A cluster of an earlier release has no such kind.
     if (isApiError(error, 'NotFound')) return { items: [] };
     throw error;
   });
@@ -117,7 +117,7 @@ function describe(what: string, names: readonly string[], advice = ''): string[]
   return names.length === 0 ? [] : [`${what} ${names.join(', ')}${advice}`];
 }
 
-/** Each look may go to another member: the one that was asked first may be the one that leaves. */
+/** Reconnects for each poll, because the member that was contacted first may be the one that is leaving. */
 async function waitUntilGone({ kubeconfig }: GlobalFlags, name: string): Promise<void> {
   const endMs = performance.now() + patienceMs;
   const told = new Set<string>();
@@ -125,7 +125,7 @@ async function waitUntilGone({ kubeconfig }: GlobalFlags, name: string): Promise
     const member = await withCluster(kubeconfig, ({ clusterApi, signal }) =>
       clusterApi.get(members, { name }, signal),
     ).catch((error: unknown) => {
-      // Who leads hands over first, and until the next one leads nobody can say.
+      // A leader that leaves hands over first, and no member can answer until the next one is elected.
       if (isApiError(error, 'ServiceUnavailable')) return 'unknown' as const;
       throw error;
     });

@@ -13,7 +13,7 @@ import { UsageError } from '../../usage-error.ts';
 const renamedMs = 60_000;
 const lookEveryMs = 200;
 
-/** Waits until the member is back under its new name; its instances run on meanwhile. */
+/** Waits until the member is back under its new name. Its instances keep running. */
 export async function renameMember(from: string, to: string, flags: GlobalFlags): Promise<void> {
   const problem = findNameProblem(to);
   if (problem !== undefined) throw new UsageError(problem);
@@ -28,7 +28,7 @@ export async function renameMember(from: string, to: string, flags: GlobalFlags)
       if (!isTrue(member.status, 'Online')) {
         throw new UsageError(`member ${from} is offline: it must be running to be renamed`);
       }
-      // It has to be the same member; its status may be written at any moment.
+      // The precondition is the uid, not the resourceVersion, because the status may be written at any moment.
       const metadata = { uid: member.metadata.uid, annotations: { [renameAnnotation]: to } };
       await clusterApi.mergePatch(members, { name: from }, { metadata }, {}, signal);
       await waitUntilRenamed(connection, { from, to });
@@ -51,7 +51,7 @@ async function waitUntilRenamed(
       const refusal = findRefusal(before);
       if (refusal !== undefined) throw new Error(refusal);
     } catch (error) {
-      // The member that is asked may be the one that starts again.
+      // The contacted member may be the one that is restarting.
       if (!isApiError(error)) throw error;
       seen = error.message;
     }
@@ -75,7 +75,7 @@ function isBack(member: Member | undefined): boolean {
   return isTrue(member?.status, 'Renamed') && isTrue(member?.status, 'Online');
 }
 
-/** A request that was refused is taken away. */
+/** Returns the reason if the rename was refused. The cluster removes the annotation of a refused request. */
 function findRefusal(member: Member | undefined): string | undefined {
   if (member?.metadata.annotations?.[renameAnnotation] !== undefined) return undefined;
   const { status, message } = findCondition(member?.status, 'Renamed') ?? {};

@@ -16,7 +16,7 @@ import type { GlobalFlags, OutputFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 
-/** The token alone goes to standard output, so that a script can take it. */
+/** Prints only the token to standard output, so that a script can capture it. */
 export async function addMember(
   { clusterApi, endpoint, signal }: ClusterConnection,
   name: string,
@@ -33,7 +33,7 @@ export async function addMember(
   process.stdout.write(`${encodeJoinToken(token)}\n`);
 }
 
-/** What people may see of a token. Not the Secret: it keeps the token's hash. */
+/** The view of a token for users. The Secret itself is not shown, because it holds the token's hash. */
 interface ShownToken extends KubernetesObject {
   readonly status: { readonly expiresAt: string; readonly state: 'joining' | 'unused' };
 }

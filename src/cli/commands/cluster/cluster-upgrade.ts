@@ -41,7 +41,7 @@ const warnings = new Map([
   ],
 ]);
 
-/** Begins an upgrade, lets one go on, or watches the one that runs. */
+/** Starts an upgrade, resumes a paused one, or watches the one that is running. */
 export async function upgradeCluster(connection: ClusterConnection, flags: UpgradeFlags): Promise<void> {
   const told = await readUpgrade(connection);
   if (flags.cancel === true) return cancel(connection, told);
@@ -60,7 +60,7 @@ async function readUpgrade({
   return (await clusterApi.get(clusters, { name: clusterName }, signal))?.status?.upgrade;
 }
 
-/** Answers its request, unless this is a dry run. */
+/** Returns the ID of the upgrade request, or undefined after a dry run. */
 async function begin(
   { clusterApi, signal }: ClusterConnection,
   paused: ClusterStatusUpgrade | undefined,
@@ -114,7 +114,7 @@ async function cancel(
     console.error(`"muster cluster restore ${told.member}" puts that member back into service.`);
 }
 
-/** Only watches, each time through a member that answers: the cluster goes on when this program, or its host, ends. */
+/** Only watches, reconnecting to a reachable member for each poll. The cluster continues if this program or its host stops. */
 async function follow(request: string, { kubeconfig }: GlobalFlags): Promise<void> {
   let [shown, heardMs, isTakenUp] = ['', performance.now(), false];
   for (;;) {

@@ -18,7 +18,7 @@ export async function setVirtualAddress(
   if (isIP(address) === 0) throw new UsageError(`"${address}" is not an IPv4 or IPv6 address`);
   await change(connection, {
     address,
-    // What is not said gets its default again.
+    // An omitted flag resets its field to the default.
     interface: flags.interface ?? null,
     port: flags.port === undefined ? null : readNumber('--port', flags.port, 65_535),
     routerID: flags.routerId === undefined ? null : readNumber('--router-id', flags.routerId, 255),

@@ -30,7 +30,7 @@ type GivenRole = NonNullable<MemberSpec['roles']>[number];
 const givenRoles: readonly GivenRole[] = ['control-plane', 'ovn-chassis', 'event-hub'];
 const automaticRoles = ['database-leader', 'database-voter', 'database-standby', 'database'];
 
-/** The member's given roles with others added; LXD's rules for a request. */
+/** Returns the member's manually assigned roles plus the requested ones, validated by LXD's rules. */
 export function withRoles(member: Member, requested: readonly string[]): GivenRole[] {
   const { roles } = memberSettings(member.spec);
   const added = requested.map((role) => {

@@ -9,7 +9,7 @@ import type { GlobalFlags } from '../../program/flags.ts';
 import { requestRotation, explainLogin, isUntrusted, waitUntilSettled } from './rotate-authority.ts';
 
 const patienceMs = 60_000;
-// The kubeconfig of a member's host is renewed by that member, which may be a moment behind the one that is asked.
+// A member renews the kubeconfig on its own host, and may lag briefly behind the contacted member.
 const untrustedMs = 10_000;
 const lookEveryMs = 300;
 
@@ -28,7 +28,7 @@ const afterwards = [
   '  review:        "muster cluster list", "muster auth list", and the bindings to cluster-admin',
 ].join('\n');
 
-/** Removes the member, and waits until nothing counts any more that was on its disk. */
+/** Removes the member, and waits until all keys that were on its disk are revoked. */
 export async function removeCompromised(
   connection: ClusterConnection,
   name: string,
@@ -42,7 +42,7 @@ export async function removeCompromised(
   const view = await waitForRotation(name, before?.id, flags);
   console.error(`Member ${name} removed; rotating the cluster's keys`);
   const endMs = performance.now() + untrustedMs;
-  // Its login may be a moment behind the member that is asked: only a lasting refusal is one.
+  // The kubeconfig's login may lag briefly behind the contacted member, so only a persistent refusal counts.
   while (!(await isSettled(view, flags, endMs))) await sleep(lookEveryMs);
   console.error(afterwards);
 }
@@ -57,7 +57,7 @@ async function isSettled(view: RotationView, flags: GlobalFlags, endMs: number):
   }
 }
 
-/** Each look is made with what the kubeconfig says then: its login is one of those that end. */
+/** Rereads the kubeconfig for each poll, because the rotation revokes its current login too. */
 async function waitForRotation(
   name: string,
   formerId: string | undefined,

@@ -40,7 +40,7 @@ const lookEveryMs = 500;
 const requestMs = 10_000;
 const dayMs = 24 * 3_600_000;
 
-/** Has the CA exchanged, and waits until every member that is online has got as far as it can now. */
+/** Requests a CA rotation, and waits until every online member has reached the last step that is possible now. */
 export async function rotateAuthority(flags: RotateFlags): Promise<void> {
   const request = readRequest(flags);
   const view = await withCluster(flags.kubeconfig, (connection) => begin(connection, request, flags));
@@ -85,14 +85,14 @@ async function begin(
   return exchange;
 }
 
-/** Who takes up a command that was left must not begin another exchange by that. */
+/** Repeating an interrupted command must not start a second rotation. */
 function refuseSoonAgain(before: RotationView | undefined): void {
   const finished = before?.step === 'Ended' ? before.finishedAt : undefined;
   if (finished === undefined || systemClock.now() - Date.parse(finished) >= dayMs) return;
   throw new UsageError(`the CA was already rotated at ${finished}; pass --again to rotate it again`);
 }
 
-/** Who hurries means the logins of others; that this command is the last one of this kubeconfig is easily missed. */
+/** A user who passes --now wants to revoke other logins, and may not realize that it revokes this kubeconfig too. */
 async function confirmOwnEnd(
   connection: ClusterConnection,
   before: RotationView | undefined,
@@ -108,7 +108,7 @@ async function confirmOwnEnd(
   if (!(await confirm('Continue?', '--yes'))) throw new UsageError('nothing was changed');
 }
 
-/** Without a request, how far it is. */
+/** Without `body`, only reads the rotation's progress. */
 export async function requestRotation(
   { endpoint, signal }: ClusterConnection,
   body?: RotationRequest,
@@ -130,14 +130,14 @@ export async function requestRotation(
 
 interface Look {
   readonly view: RotationView;
-  /** As the Cluster says it. */
+  /** The message of the Cluster's condition. */
   readonly message: string | undefined;
-  /** Online, and not there yet. */
+  /** Online members that have not reached the step yet. */
   readonly missing: readonly string[];
   readonly away: readonly string[];
 }
 
-/** Members take what they need while this looks: each look is made with what the kubeconfig says then. */
+/** Rereads the kubeconfig for each poll, because members renew their credentials meanwhile. */
 export async function waitUntilSettled(
   begun: RotationView,
   flags: GlobalFlags,
@@ -155,7 +155,7 @@ export async function waitUntilSettled(
         return;
       }
     } catch (error) {
-      // The member that is asked may be the one that is being restarted; the login may be the one that has ended.
+      // The contacted member may be restarting, or the rotation may have revoked this login.
       if (isApiError(error, 'Unauthorized')) throw explainLogin(error);
       if (!isApiError(error)) throw error;
       told.problem = describeError(error);
@@ -177,7 +177,7 @@ async function look(connection: ClusterConnection): Promise<Look> {
   if (view === undefined) throw new Error('the cluster reports no CA rotation');
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
   const { items } = await clusterApi.list(members, {}, signal);
-  // Some may be declared for hosts that have not come yet.
+  // A Member without an id is declared for a host that has not joined yet.
   const late = items.filter((member) => member.status?.id !== undefined && !hasReached(member, view));
   const namesOf = (some: readonly Member[]) => some.map(({ metadata }) => metadata.name);
   const said = findCondition(cluster?.status, rotationCondition);
@@ -189,7 +189,7 @@ async function look(connection: ClusterConnection): Promise<Look> {
   };
 }
 
-/** Nothing is left that does not wait for a date, or for a member that is off. */
+/** Whether all remaining work is waiting for a date or for an offline member. */
 function isSettled({ view: { step, endsAt, finishedAt }, missing }: Look, isUrgent: boolean): boolean {
   if (finishedAt !== undefined) return true;
   if (missing.length > 0) return false;
@@ -236,7 +236,7 @@ export function explainLogin(cause: unknown): Error {
   return new Error(message, { cause });
 }
 
-/** Whether a kubeconfig's own login ends with the CA that counts beside the new one, or alone until now. */
+/** Whether the kubeconfig's login was issued by the old CA, and so ends with it. */
 async function endsWithFormer(
   { endpoint, signal }: ClusterConnection,
   files: readonly string[],
@@ -251,7 +251,7 @@ async function endsWithFormer(
   );
 }
 
-/** A member renews the one in its data directory; copies are nobody's. */
+/** A member renews the kubeconfig in its own data directory, but no copy of it. */
 function isKeptByMember(file: string): boolean {
   const isNamedSo = path.basename(file) === 'admin.kubeconfig';
   return isNamedSo && existsSync(path.join(path.dirname(file), 'config.json'));

@@ -23,7 +23,7 @@ export async function listStrays(connection: ClusterConnection): Promise<void> {
   console.log(formatTable(titles, rows));
 }
 
-/** The object comes back as it was, so its host finds everything as it should be: what runs, runs on. */
+/** Recreates each object as it was, so that its host sees no change and a running instance keeps running. */
 export async function adoptStrays(
   connection: ClusterConnection,
   wanted: readonly string[],
@@ -39,7 +39,7 @@ export async function adoptStrays(
     try {
       await adopt(connection, stray);
     } catch (error) {
-      // One whose name is taken must not keep the others from coming back.
+      // A stray whose name is taken must not block the others.
       if (!(error instanceof UsageError)) throw error;
       refusals.push(error.message);
     }
@@ -66,13 +66,13 @@ async function adopt(connection: ClusterConnection, stray: FoundStray): Promise<
       `${member} has not reported the spec of ${what}: look for its record in records/instances/${stray.id}.json on that host`,
     );
   }
-  const lost = JSON.parse(manifest) as Instance; // as its host had it from the API
+  const lost = JSON.parse(manifest) as Instance; // its host stored it from the API
   const annotations = { ...lost.metadata.annotations, [restoreAnnotation]: 'true' };
-  // What was listed and chosen comes back, whatever else its host has written into the manifest.
+  // Use the name that was listed and chosen, whatever its host has written into the manifest.
   const metadata = { ...lost.metadata, namespace, name, annotations };
-  // The member may have another name by now.
+  // The member may have been renamed since.
   const status = { ...lost.status, member };
-  // Manifests that are kept applied may bring back another one of the name at any time.
+  // Loop, because continuously applied manifests may recreate an instance of this name at any time.
   for (;;) {
     try {
       await clusterApi.create(instances, { ...lost, metadata, status }, signal);
@@ -85,7 +85,7 @@ async function adopt(connection: ClusterConnection, stray: FoundStray): Promise<
   console.error(`Instance ${what} adopted on ${member}`);
 }
 
-/** One that waits for this very name has nothing yet, on any member: it may go. */
+/** Deletes an unplaced instance that holds the stray's name. That is safe, because it has no data on any member yet. */
 async function makeWay({ clusterApi, signal }: ClusterConnection, name: ObjectName): Promise<void> {
   const current = await clusterApi.get(instances, name, signal);
   if (current === undefined) return;
@@ -96,7 +96,7 @@ async function makeWay({ clusterApi, signal }: ClusterConnection, name: ObjectNa
       `instance ${what} already exists in the cluster; delete that instance before adopting the stray. The stray's disk is kept`,
     );
   }
-  // It has changed since: it may just have been placed.
+  // On a conflict it may just have been placed, so the caller checks again.
   await clusterApi.delete(instances, name, { uid, resourceVersion }, signal).catch(ignoreReasons('Conflict'));
   await sleep(lookEveryMs / 10, undefined, { signal });
 }
@@ -125,7 +125,7 @@ export async function discardStrays(
   for (const stray of chosen) await discard(connection, stray);
 }
 
-/** The host removes it, and the request goes with it. */
+/** Requests the discard, and waits until the host has removed the stray. The request is removed with it. */
 async function discard(connection: ClusterConnection, { id, member }: FoundStray): Promise<void> {
   const { clusterApi, signal } = connection;
   await requestDiscard(connection, member, id);
@@ -143,7 +143,7 @@ async function discard(connection: ClusterConnection, { id, member }: FoundStray
   }
 }
 
-/** The Member may have changed since it was read: its host and the controllers write into it all the time. */
+/** Retries on conflict, because the Member's host and the controllers write to it constantly. */
 async function requestDiscard(
   { clusterApi, signal }: ClusterConnection,
   name: string,
@@ -180,7 +180,7 @@ async function readStrays(
   return holders.flatMap((one) => straysOf(one).map((stray) => ({ ...stray, member: one.metadata.name })));
 }
 
-/** By its id, or its name with or without the namespace. Copies on several members have one id, and only one may be current. */
+/** Accepts an id, or a name with or without its namespace. Copies on several members share an id, so the match must be unique. */
 function findStray(strays: readonly FoundStray[], text: string): FoundStray {
   const named = strays.filter(({ id, namespace, name }) => [id, name, `${namespace}/${name}`].includes(text));
   const [only] = named;

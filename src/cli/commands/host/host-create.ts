@@ -18,7 +18,7 @@ import { UsageError } from '../../usage-error.ts';
 import { refreshKubeconfig } from '../kubeconfig-refresh.ts';
 
 interface CreateFlags extends SourceFlags, InstallFlags {
-  /** Where the kubeconfig of the cluster goes that the hosts found. */
+  /** The path for the kubeconfig of the cluster that the hosts bootstrap. */
   readonly newCluster?: string;
   readonly timeout: number;
   readonly keepFailed?: true;
@@ -28,7 +28,7 @@ interface Making extends BringUpDeps {
   readonly installation: Installation;
 }
 
-/** Makes hosts that join the cluster, or found one. Run again, it goes on with what is there. */
+/** Creates hosts that join the cluster, or bootstrap a new one. A second run resumes with the existing hosts. */
 export async function createHosts(given: readonly string[], flags: CreateFlags): Promise<void> {
   const names = [...new Set(given)];
   const problem = names.map(findNameProblem).find(Boolean);
@@ -74,7 +74,7 @@ async function foundCluster(
   )
     throw new Error(`${name} has not bootstrapped the cluster`);
   await withCluster(kubeconfig, async (connection) => {
-    // It has to be able to give its hosts back.
+    // The new cluster needs the MAAS credentials to release its hosts later.
     if (flags.from === 'maas')
       await storeMaasServer(connection.clusterApi, await findMaasServer(flags), connection.signal);
     if (!(await listRecords(connection)).some(({ claim }) => claim === host.claim))
@@ -83,7 +83,7 @@ async function foundCluster(
   await endFounding(kubeconfig);
 }
 
-/** A kubeconfig that is there is that of an earlier run, or a mistake. */
+/** An existing kubeconfig must be from an earlier run with this host. Anything else is a mistake. */
 async function requireFounded(kubeconfig: string, name: string): Promise<void> {
   const refuse = (cause?: unknown): never => {
     throw new UsageError(
@@ -95,7 +95,7 @@ async function requireFounded(kubeconfig: string, name: string): Promise<void> {
   if (!records.some((record) => record.name === name)) refuse();
 }
 
-/** Answers the names of those that have not got there. */
+/** Returns the names of the hosts that failed to join. */
 async function joinAll(
   connection: ClusterConnection,
   names: readonly string[],
@@ -113,7 +113,7 @@ async function joinAll(
   return outcomes.flat();
 }
 
-/** Refuses before it writes anything. */
+/** Checks all names before it writes anything. */
 async function claimNames(
   connection: ClusterConnection,
   names: readonly string[],
@@ -138,7 +138,7 @@ function buildRecord(name: string, { where }: HostSource): HostRecord {
   return { name, claim: randomUUID(), ...where };
 }
 
-/** Writes into the Member what the source knows, but over no choice of a person. Answers its address. */
+/** Copies the source's facts into the Member, without overriding a user's choice. Returns the member's address. */
 async function describeMember(
   { clusterApi, signal }: ClusterConnection,
   { name }: HostRecord,

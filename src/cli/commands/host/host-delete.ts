@@ -18,7 +18,7 @@ interface DeleteFlags extends PlaceFlags {
   readonly yes?: true;
 }
 
-/** Takes the members out of the cluster, one after the other, and gives their hosts back. */
+/** Removes the members from the cluster one at a time, and releases their hosts. */
 export async function deleteHosts(given: readonly string[], flags: DeleteFlags): Promise<void> {
   const names = [...new Set(given)];
   const { newCluster } = flags;
@@ -34,11 +34,11 @@ export async function deleteHosts(given: readonly string[], flags: DeleteFlags):
   if (orphan !== undefined)
     throw new UsageError(`only this cluster tracks the host ${orphan.name}; delete that host too`);
   await requireConsent(names, flags);
-  // Or it might lead to none of those that are left.
+  // Refresh first, or the kubeconfig might name none of the remaining members.
   const isOutdated = await namesOneOf(kubeconfig, names);
   const own = kubeconfig === undefined ? {} : { kubeconfig };
   if (isOutdated) await refreshKubeconfig(own);
-  // The last member keeps the records of all others.
+  // Members go last, because the cluster holds the records of all other hosts.
   for (const host of hosts.toSorted(
     (a, b) => Number(joined.includes(a.name)) - Number(joined.includes(b.name)),
   ))
@@ -55,7 +55,7 @@ async function deleteHost(
   const joined = await listMembers(kubeconfig);
   const isLast = joined.length === 1 && joined.includes(name);
   if (joined.includes(name) && !isLast) {
-    // Before the member goes: a source that is not there would leave half of it done.
+    // Check the source before removing the member: an unreachable source would leave the deletion half done.
     await withSourceOf(host, flags, (source) => source.observe(host));
     await removeMember(name, {
       ...(kubeconfig !== undefined && { kubeconfig }),
@@ -70,7 +70,7 @@ async function deleteHost(
   );
 }
 
-/** There is no cluster yet that could be asked. */
+/** Deletes the first host of an unfinished bootstrap, where there is no cluster to contact yet. */
 async function abandonFounding(
   kubeconfig: string,
   names: readonly string[],
@@ -78,7 +78,7 @@ async function abandonFounding(
 ): Promise<void> {
   const { host } = (await readFounding(kubeconfig)) ?? {};
   if (host === undefined) throw new UsageError(`no cluster is being bootstrapped for ${kubeconfig}`);
-  // The others are only made once it is there.
+  // The other hosts are created only after the cluster exists.
   if (!names.includes(host.name))
     throw new UsageError(`so far the cluster of ${kubeconfig} has only the host ${host.name}`);
   await requireConsent([host.name], flags);

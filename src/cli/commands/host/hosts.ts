@@ -12,7 +12,7 @@ import { formatObjects } from '../../output.ts';
 import type { GlobalFlags, OutputFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
 
-/** As long as a join token is good by default. */
+/** The default lifetime of a join token. */
 const offerHours = 3;
 
 export async function listHosts(connection: ClusterConnection, { output }: OutputFlags): Promise<void> {
@@ -50,7 +50,7 @@ export async function listHosts(connection: ClusterConnection, { output }: Outpu
   );
 }
 
-/** The key is tried before it is kept. */
+/** Tests the key before storing it. */
 export async function connectMaas(url: string, { kubeconfig }: GlobalFlags): Promise<void> {
   const server = checkMaasServer({ url, key: (await readSecret('API key')).trim() });
   await openMaasSource(server);

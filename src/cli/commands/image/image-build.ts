@@ -14,7 +14,7 @@ const suites: ReadonlyMap<string, string> = new Map([
   ['13', 'trixie'],
 ]);
 
-/** `muster image build debian/13`: makes a file here, and needs no cluster. */
+/** `muster image build debian/13`: builds a local file, and needs no cluster. */
 export async function buildImage(
   system: string,
   given: string | undefined,
@@ -32,7 +32,7 @@ export async function buildImage(
     isMachine,
     nowMs: systemClock.now(),
   };
-  // Hundreds of megabytes have to be removed before this ends.
+  // Catch the signals, because hundreds of megabytes of temporary files have to be removed before exiting.
   const stop = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => stop.abort());
   await buildDebianImage(image, file, console.error, stop.signal);

@@ -17,7 +17,7 @@ interface ImportFlags {
   readonly vm?: boolean;
 }
 
-/** A unified tarball, from here or by its url, or the two files of an image whose metadata are apart. */
+/** Imports a unified tarball from a local file or a URL, or the two files of a split image. */
 export async function importOneImage(
   connection: ClusterConnection,
   file: string,

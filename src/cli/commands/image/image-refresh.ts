@@ -9,7 +9,7 @@ import { getImage } from '../../images/image-access.ts';
 
 const lookEveryMs = 500;
 
-/** Has the cluster look for a newer version now, and waits for what comes of it. */
+/** Makes the cluster check for a newer version now, and waits for the result. */
 export async function refreshImage(connection: ClusterConnection, word: string): Promise<void> {
   const { clusterApi, signal } = connection;
   const { metadata } = await waitForImage(connection, await getImage(connection, word));

@@ -43,7 +43,7 @@ const columns: readonly Column<Image>[] = [
   },
 ];
 
-/** Of the namespace or, with `images:` first, of a remote. Further words have to be in the name or in what is said of it. */
+/** Lists the namespace's images or, with `images:` first, a remote's. Further words must match the name or the description. */
 export async function listImages(
   connection: ClusterConnection,
   words: readonly string[],
@@ -104,7 +104,7 @@ async function listRemote(
   process.stdout.write(`${formatTable(titles, rows)}\n`);
 }
 
-/** `os=debian` is about a property, any other word about what people read. */
+/** `os=debian` matches a property. Any other word matches the displayed texts. */
 export function isAbout(
   word: string,
   texts: readonly string[],
@@ -143,7 +143,7 @@ export async function showImage(connection: ClusterConnection, word: string): Pr
   process.stdout.write(formatWhole(JSON.parse(JSON.stringify(text)) as object, 'yaml'));
 }
 
-/** From a remote, or another one of the namespace. */
+/** Copies an image from a remote, or another image of the namespace. */
 export async function copyOneImage(
   connection: ClusterConnection,
   source: string,
@@ -182,7 +182,7 @@ export async function deleteImages(
   }
 }
 
-/** A fingerprint means the content, under all its names. */
+/** A name selects one Image. A fingerprint selects all Images with that content. */
 async function listNames(connection: ClusterConnection, word: string): Promise<readonly Image[]> {
   const { clusterApi, namespace, signal } = connection;
   const image = await getImage(connection, word);
@@ -191,7 +191,7 @@ async function listNames(connection: ClusterConnection, word: string): Promise<r
   return items.filter((one) => fingerprintOf(one) === fingerprintOf(image));
 }
 
-/** The deletion would wait for its instances, cannot be taken back, and until then keeps all others from the name. */
+/** Throws if an image is in use: its deletion would wait for the instances, cannot be undone, and blocks the name meanwhile. */
 async function requireUnused(connection: ClusterConnection, doomed: readonly Image[]): Promise<void> {
   const all = (await listIfAllowed(connection, instances, connection.namespace)) ?? [];
   for (const {
@@ -208,7 +208,7 @@ async function requireUnused(connection: ClusterConnection, doomed: readonly Ima
   }
 }
 
-/** An alias is an Image of its own: the last one of a content is the image. */
+/** Each alias is its own Image, so deleting the last alias would delete the content. */
 export async function deleteAlias(
   connection: ClusterConnection,
   name: string,

@@ -23,10 +23,10 @@ interface ExecFlags extends SessionFlags {
   readonly env: readonly string[];
 }
 
-// Timers of Node end there; a session that lasts 24 days has been forgotten.
+// The longest timer that Node supports, about 24 days. A session that old has been abandoned.
 const sessionMs = 2 ** 31 - 1;
 
-/** Ends this program with the exit code of that one. Without words, it is the login shell of the user. */
+/** Exits with the remote command's exit code. Without words, runs the user's login shell. */
 export async function runInInstance(name: string, words: readonly string[], flags: ExecFlags): Promise<void> {
   const hasTerminal = wantsTerminal(flags);
   const env = hasTerminal ? [`TERM=${process.env['TERM'] ?? 'dumb'}`, ...flags.env] : flags.env;
@@ -49,7 +49,7 @@ export async function openShell(name: string, flags: ExecFlags): Promise<void> {
   await runInInstance(name, [], flags);
 }
 
-/** Until Ctrl-A q, or the instance stops. */
+/** Runs until the user presses Ctrl-A q, or the instance stops. */
 export async function openConsole(
   name: string,
   flags: SessionFlags & { readonly vga?: boolean },
@@ -76,7 +76,7 @@ function attach(name: string, part: string, flags: SessionFlags, options: Attach
       try {
         return await runAttached(connection.endpoint, `${path}/${part}`, options);
       } catch (error) {
-        // Says which there are instead.
+        // `getInstance` throws a better error, which lists the existing instances.
         if (isApiError(error, 'NotFound')) await getInstance({ ...connection, namespace }, name);
         throw error;
       } finally {
@@ -88,7 +88,7 @@ function attach(name: string, part: string, flags: SessionFlags, options: Attach
   );
 }
 
-/** As LXD: where both ends of a person's terminal are there, unless something else is said. */
+/** As in LXD: uses a terminal if stdin and stdout are both terminals, unless a flag overrides that. */
 function wantsTerminal({ forceInteractive, forceNoninteractive, mode = 'auto' }: ExecFlags): boolean {
   if (forceInteractive === true && forceNoninteractive === true) {
     throw new UsageError('-t and -T cannot be used together');

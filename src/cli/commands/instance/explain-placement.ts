@@ -9,7 +9,7 @@ export async function explainPlacement(connection: ClusterConnection, name: stri
   console.log(formatPlacement(await getInstance(connection, name)));
 }
 
-/** What the controller wrote down when it decided; for one that waits, when it last tried. */
+/** Formats the scheduler's recorded decision, or its last attempt for an instance that is still pending. */
 export function formatPlacement({ metadata: { name }, status = {} }: Instance): string {
   const { member, placement, healed, epoch } = status;
   if (member !== undefined && healed !== undefined && healed.epoch === epoch)

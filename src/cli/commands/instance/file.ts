@@ -191,7 +191,7 @@ async function pullTree(
   await Promise.all([pipeline(checked, tar.stdin), tar.ended]);
 }
 
-/** In the editor of the person, and back where it was changed. */
+/** Opens the file in the user's editor, and writes it back if it was changed. */
 export async function editFile(connection: ClusterConnection, target: string): Promise<void> {
   const remote = parseRemotePath(target);
   const answer = await ask(connection, remote, 'GET', {});
@@ -246,7 +246,7 @@ function splitLast(files: readonly string[]): [sources: readonly string[], targe
   return [sources, target];
 }
 
-/** Whoever made the file chose its name, and a terminal obeys what it is shown. */
+/** File names are untrusted, and a terminal would execute their control characters. */
 function printable(name: string): string {
   return name.replace(/[\u0000-\u001f\u007f-\u009f]/g, '?');
 }
@@ -280,7 +280,7 @@ async function ask(
       signal,
     );
   } catch (error) {
-    // Of the instance or of the file: the one that there is not is named.
+    // The 404 may be for the instance or for the file. `getInstance` throws if the instance is the missing one.
     if (isApiError(error, 'NotFound')) await getInstance(connection, instance);
     throw error;
   }

@@ -46,7 +46,7 @@ async function readSpec(
   return withoutCarriedOut(spec, instance);
 }
 
-/** People put these settings back later, or into another instance, whose disk those wishes would erase. */
+/** Omits completed rebuild and restore requests. Users reapply these settings later or to another instance, erasing its disk. */
 function withoutCarriedOut(
   { rebuild: _rebuild, restore: _restore, ...spec }: InstanceSpec,
   instance: Instance,
@@ -74,13 +74,13 @@ export async function changeConfig(
   else await change(name, readKeyValues(settings), flags);
 }
 
-/** The setting is as the profiles say again. */
+/** Unsets the key, so that the profiles' value applies again. */
 export async function unsetConfig(name: string, key: string | undefined, flags: ConfigFlags): Promise<void> {
   if (key === undefined) await unsetSetting(name, key, flags);
   else await change(name, new Map([[key, undefined]]), flags);
 }
 
-/** All or none of them. */
+/** Applies all values in one atomic write. */
 async function change(
   name: string,
   values: ReadonlyMap<string, string | undefined>,

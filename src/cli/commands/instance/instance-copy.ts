@@ -30,7 +30,7 @@ import { runOperation } from '../../run-operation.ts';
 
 const { apiVersion, kind } = instances;
 
-/** As LXD, the new one does not run yet: two of the same may not be wanted at the same time. */
+/** As in LXD, the copy is not started: the user may not want two identical instances to run at once. */
 export async function copyInstance(
   connection: ClusterConnection,
   source: string,
@@ -84,7 +84,7 @@ async function copyBeside(
   console.error(`Instance ${name} copied from ${source}; "muster start ${name}" starts it`);
 }
 
-/** One write: the cluster does the rest, also when this program ends before. */
+/** Needs only one write. The cluster completes the rename even if this program exits. */
 export async function renameInstance(
   connection: ClusterConnection,
   from: string,
@@ -106,13 +106,13 @@ export async function renameInstance(
   }).catch((error: unknown) => cancelRename(connection, from, created, error));
   if (renamed === undefined) throw new Error(`${name} was deleted while this command waited for it`);
   const left = await waitForInstance(connection, former, { evaluate: classifyProgress, done: 'is deleted' });
-  // While it names the former one it is not healed, and a saved manifest of it would take over the next of that name.
+  // With `renamedFrom` it is not healed, and a saved manifest of it would take over the next instance of that name.
   if (left === undefined)
     await clusterApi.mergePatch(instances, { namespace, name }, { spec: { renamedFrom: null } }, {}, signal);
   console.error(`Instance ${from} renamed to ${name}`);
 }
 
-/** Deletes the new instance, unless the disk is on its way to it: then the cluster completes the rename when it can. */
+/** Deletes the new instance, unless the disk is already being handed to it: then the cluster completes the rename when it can. */
 async function cancelRename(
   connection: ClusterConnection,
   from: string,
@@ -128,7 +128,7 @@ async function cancelRename(
   throw new Error(`${describeError(error).replace(/; it continues\b.*$/s, '')}; ${from} was not renamed`);
 }
 
-/** `[IMAGE] INSTANCE`. What runs is rebuilt only by force, as it is deleted. */
+/** `[IMAGE] INSTANCE`. As with deletion, a running instance requires `--force`. */
 export async function rebuildInstance(
   connection: ClusterConnection,
   first: string,

@@ -12,12 +12,12 @@ import { UsageError } from '../../usage-error.ts';
 import { printNote, readSite } from '../../forms/read-input.ts';
 import { translateSiteDevice } from '../../../lxd/forms/instance-forms.ts';
 
-/** What it says itself; the devices of an instance's profiles are theirs. */
+/** Prints only the object's own devices, not those of an instance's profiles. */
 export function printDevices({ spec }: Configured): void {
   process.stdout.write(formatYaml(spec.devices ?? {}));
 }
 
-/** In the words of `lxc config device add`. */
+/** Takes the arguments of `lxc config device add`. */
 export async function addDevice(
   { name, command, spec, change, connection }: Configured,
   device: string,
@@ -58,7 +58,7 @@ export async function removeDevice(owner: Configured, device: string): Promise<v
   await owner.change({ devices: { [device]: null } });
 }
 
-/** A device replaces its namesake as a whole, so the instance gets a copy of the profile's, with the changes. */
+/** An instance's device replaces the profile's device of that name entirely, so it gets a full copy with the changes. */
 export async function overrideDevice(
   connection: ClusterConnection,
   name: string,

@@ -25,13 +25,13 @@ export async function printInstance(
     return;
   }
   const expanded = await readExpanded(connection, instance);
-  // An earlier release has none, and somebody may not be allowed to see them.
+  // An earlier release has no Snapshots, and the user may not be allowed to list them.
   const snapshots = await listSnapshots(connection, instance).catch(() => []);
   const space = await findSpace(connection, instance);
   process.stdout.write(describeInstance(instance, expanded, space) + describeSnapshots(snapshots));
 }
 
-/** Its member may be away, and the rest is worth showing all the same. */
+/** Returns undefined if the member is unreachable, so that the rest can still be shown. */
 async function findSpace(
   { endpoint, signal }: ClusterConnection,
   { metadata, spec, status }: Instance,

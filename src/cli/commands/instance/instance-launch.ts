@@ -36,7 +36,7 @@ import { readInput, type InputFlags } from '../../forms/read-input.ts';
 import { launchForm } from '../../../lxd/forms/instance-forms.ts';
 import { hasEnded, hasExited } from '../../../api/instance/should-run.ts';
 
-/** Without a name, the first word of the command has taken its place. */
+/** If no name was given, `first` is the first word of the command. */
 export async function launchWithWords(
   connection: ClusterConnection,
   image: string,
@@ -47,7 +47,7 @@ export async function launchWithWords(
   const words = first === undefined ? [] : [first, ...rest];
   const [name, more] = words.slice(0, words.length - (requests.args?.length ?? 0));
   if (more !== undefined) throw new UsageError(`unexpected argument "${more}"; a command must follow --`);
-  // -p is a profile to lxc and a port to Docker, and no word can be both.
+  // -p means a profile in lxc and a port in Docker. No value is valid as both.
   const { port = [], profile = [] } = Object.groupBy(requests.profile, (word) =>
     word.includes(':') ? 'port' : 'profile',
   );
@@ -58,7 +58,7 @@ export async function launchWithWords(
   });
 }
 
-/** Makes an instance and waits until it runs. */
+/** Creates an instance, and waits until it runs. */
 async function launchInstance(
   connection: ClusterConnection,
   word: string,
@@ -120,7 +120,7 @@ async function findImage(
   return remote === undefined ? word : requireRemoteImage(connection, { ...remote, vm });
 }
 
-/** The image decides, as in LXD: the type of an instance cannot be fixed afterwards. */
+/** The image determines the type, as in LXD. A wrong type could not be corrected later. */
 async function isMachine(
   connection: ClusterConnection,
   name: string | undefined,
@@ -147,7 +147,7 @@ function namedIn(image: string | undefined, { profile, target }: LaunchOptions):
   ];
 }
 
-/** By whichever flag, or by a profile. */
+/** Returns the pools and networks that the devices refer to, whether they came from a flag or a profile. */
 function namedByDevices(devices: readonly InstanceDevice[]): readonly Named[] {
   return [
     ['storage pool', storagePools, devices.flatMap(({ disk }) => disk?.pool ?? [])],
@@ -170,7 +170,7 @@ async function readProfileDevices(
   return expansion.kind === 'expanded' ? expansion.instance.devices : new Map();
 }
 
-/** LXD makes up a name, too, where nobody gives one. */
+/** Generates a name when none is given, as LXD does. */
 function makeName(image: string): string {
   const stem = image
     .toLowerCase()

@@ -27,7 +27,7 @@ interface MoveFlags
 
 const lookEveryMs = 200;
 
-/** Names the member or group in the instance's spec; the cluster does the rest. With a second name it is LXD's word for a rename. */
+/** Writes the member or group into the instance's spec, and the cluster moves it. As in LXD, a second name means a rename. */
 export async function moveInstance(
   connection: ClusterConnection,
   name: string,
@@ -66,7 +66,7 @@ async function moveToMember(
         : `${name} is already on member ${target}`,
     );
   const { placement, ...rest } = await choosePlace(connection, instance, flags);
-  // A member in the spec would count before the group.
+  // `placement.member` is cleared, because it would take precedence over a group.
   const spec = { ...rest, moveToPool: null, placement: { member: null, ...placement } };
   await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
   if (flags.wait === false) return;
@@ -75,14 +75,14 @@ async function moveToMember(
   console.error(`${name} is on member ${member}`);
 }
 
-/** Who names a member there has left out `--target`, and a rename would give the instance other addresses. */
+/** Rejects a member's name: the user has forgotten `--target`, and a rename would change the instance's addresses. */
 async function renameUnlessMember(
   connection: ClusterConnection,
   name: string,
   newName: string,
   flags: MoveFlags,
 ): Promise<void> {
-  // A tenant knows of the members only where instances are.
+  // A tenant may not list members, and knows only those that host its instances.
   const known =
     (await listIfAllowed(connection, members, ''))?.map(({ metadata }) => metadata.name) ??
     (await listIfAllowed(connection, instances, connection.namespace))?.map(({ status }) => status?.member);
@@ -106,13 +106,13 @@ function checkFlags(newName: string | undefined, flags: MoveFlags): void {
   }
 }
 
-/** In the words of `--target`. */
+/** Returns the spec's placement in the syntax of `--target`. */
 function readDesiredTarget({ spec }: Instance): string | undefined {
   const { member, clusterGroup } = spec.placement ?? {};
   return member ?? (clusterGroup && `@${clusterGroup}`);
 }
 
-/** False while its spec or the end of an evacuation would take it elsewhere: naming its member then makes it stay. */
+/** False if its spec or the end of an evacuation would move it elsewhere. Targeting its current member then pins it there. */
 function isSettledAt(instance: Instance, target: string): boolean {
   const { move, evacuation } = instance.status ?? {};
   if (!isAtTarget(instance, target) || move !== undefined) return false;
@@ -137,7 +137,7 @@ async function cancelMove(connection: ClusterConnection, instance: Instance): Pr
   console.error(`${name} stays on member ${member ?? ''}, which spec.placement.member now names`);
 }
 
-/** For as long as it takes: the members give up by themselves when nothing advances. */
+/** Has no timeout, because the members themselves abort a move that makes no progress. */
 async function waitForHandOver(connection: ClusterConnection, name: string, target: string): Promise<string> {
   using line = openProgressLine();
   for (;;) {

@@ -23,7 +23,7 @@ interface SnapshotFlags {
   readonly stateful?: boolean;
 }
 
-/** What follows `incus snapshot`. An instance may be called so too. */
+/** The subcommands of `incus snapshot`. They are valid instance names too. */
 const incusWords: ReadonlySet<string> = new Set(['create', 'delete', 'list', 'rename', 'restore', 'show']);
 
 export async function takeSnapshot(
@@ -51,7 +51,7 @@ export async function takeSnapshot(
   console.error(`Snapshot ${name}/${shortNameOf(taken)} created`);
 }
 
-/** The object would stay, and be taken whenever the machine runs again. */
+/** Without this check the Snapshot would stay pending, and be taken whenever the VM runs again. */
 function requireMemory(instance: Instance): void {
   const {
     metadata: { name },
@@ -80,7 +80,7 @@ interface PublishFlags {
   readonly reuse?: boolean;
 }
 
-/** Makes an image of an instance as it is now, also while it runs, or of a snapshot. */
+/** Creates an image from an instance's current disk, even while it runs, or from a snapshot. */
 export async function publishInstance(
   connection: ClusterConnection,
   source: string,

@@ -85,7 +85,7 @@ export async function restartInstances(
 
 const gone = { evaluate: classifyProgress, done: 'is deleted' };
 
-/** What runs is deleted only by force, as LXD does it: a name is soon mistyped. */
+/** As in LXD, deleting a running instance requires `--force`, because a name is easily mistyped. */
 export async function deleteInstances(
   connection: ClusterConnection,
   words: readonly string[],
@@ -136,7 +136,7 @@ async function chooseInstances(
   return items.filter((one) => one.metadata.deletionTimestamp === undefined && isConcerned(one));
 }
 
-/** All of them have to be there before anything happens to one. */
+/** Fails if any instance is missing, before any of them is changed. */
 function getInstances(connection: ClusterConnection, names: readonly string[]): Promise<readonly Instance[]> {
   return Promise.all([...new Set(names)].map((name) => getInstance(connection, name)));
 }

@@ -17,7 +17,7 @@ interface ListFlags extends OutputFlags {
   readonly selector?: string;
 }
 
-/** A word is a filter or the beginning of a name, as `lxc list` has it. */
+/** As in `lxc list`, each word is a filter or a name prefix. */
 export async function listInstances(
   connection: ClusterConnection,
   words: readonly string[],

@@ -26,13 +26,13 @@ export async function printLog(connection: ClusterConnection, name: string, flag
     if (stdout.isTTY) await pipeline(answer, createPlainText(), stdout, { end: false });
     else await pipeline(answer, stdout, { end: false });
   } catch (error) {
-    // Says which there are instead.
+    // `getInstance` throws a better error, which lists the existing instances.
     if (isApiError(error, 'NotFound')) await getInstance(connection, name);
     throw error;
   }
 }
 
-/** Whoever is in the instance chose these bytes, and a terminal obeys what it is shown. */
+/** Strips control sequences: the guest chose these bytes, and a terminal would execute them. */
 function createPlainText(): Transform {
   const decoder = new StringDecoder();
   const clean = (text: string): string =>

@@ -12,7 +12,7 @@ import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import type { WaitFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
 
-/** Moves the root disk into another pool of the same member. One write: the member does the rest. */
+/** Moves the root disk to another pool on the same member. The member does the work after one write. */
 export async function moveToPool(
   connection: ClusterConnection,
   instance: Instance,

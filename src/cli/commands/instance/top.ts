@@ -18,7 +18,7 @@ const usages: Resource<Usage> = {
   ...{ apiVersion: 'metrics.k8s.io/v1beta1', kind: 'PodMetrics', plural: 'pods', namespaced: true },
 };
 
-/** What the instances that run take of their members now, the busiest first. */
+/** Prints the current resource usage of running instances, busiest first. */
 export async function printUsage(
   connection: ClusterConnection,
   name: string | undefined,
@@ -80,7 +80,7 @@ const columns: readonly Column<Usage>[] = [
   { title: 'MEMORY', cell: (usage) => `${Math.round(readKibibytes(usage) / 1_024)}MiB` },
 ];
 
-/** The API has billionths of a CPU, and kibibytes. */
+/** The API reports nanocores and kibibytes. */
 function readCpus({ containers: [instance] }: Usage): number {
   return Number.parseInt(instance?.usage.cpu ?? '0', 10) / 1e9;
 }

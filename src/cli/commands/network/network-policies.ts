@@ -25,7 +25,7 @@ import { readKeyValues } from '../../../lxd/words/key-values.ts';
 
 type Policy = NetworkACL | NetworkAddressSet | NetworkForward;
 
-/** What the three kinds have in common. */
+/** Returns the commands that the three policy kinds share. */
 function openKind<T extends Policy>(
   resource: Resource<T>,
   own: readonly Column<T>[],
@@ -68,7 +68,7 @@ function openKind<T extends Policy>(
       const { metadata } = await get(connection, name);
       await connection.clusterApi.delete(resource, metadata, {}, connection.signal);
     },
-    /** Lists are written whole, so the write is for the version that was read. */
+    /** Lists are replaced whole, so the write is conditional on the version that was read. */
     async change(
       connection: ClusterConnection,
       name: string,

@@ -75,7 +75,7 @@ async function listPorts(
   });
 }
 
-/** Of a bridge that each member has by itself, only that member knows. */
+/** On a per-member bridge only that member knows the attached NICs, so each member is queried. */
 async function listSeats(connection: ClusterConnection, network: Network): Promise<string[][]> {
   const { clusterApi, signal } = connection;
   const [states, all, shared] = await Promise.all([
@@ -103,7 +103,7 @@ async function listSeats(connection: ClusterConnection, network: Network): Promi
   );
 }
 
-/** By member. One that does not answer is named, and holds nobody up. */
+/** Returns the states by member. A member that does not answer is reported and skipped. */
 async function readStates({ endpoint, signal }: ClusterConnection, { metadata, spec, status }: Network) {
   const path = `/apis/${networks.apiVersion}/${networks.plural}/${metadata.name}/state`;
   const states = new Map<string, NetworkState>();

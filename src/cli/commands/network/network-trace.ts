@@ -11,7 +11,7 @@ import { canonicalIp } from '../../../base/net/canonical-ip.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { UsageError } from '../../usage-error.ts';
 
-/** Ends with 1 unless it arrives by every way. */
+/** Exits with 1 unless the packet arrives on every path. */
 export async function traceNetwork(
   connection: ClusterConnection,
   from: string,
@@ -25,7 +25,7 @@ export async function traceNetwork(
   const endsOf = (word: string) => findEnds(world, word, connection.namespace, family);
   const receivers = endsOf(to);
   const pairs = endsOf(from).flatMap((sender) => receivers.map((receiver) => ({ sender, receiver })));
-  // Of several NICs, those that share a network.
+  // Among several NICs, prefer a pair that shares a network.
   const near = pairs.filter(({ sender, receiver }) => sender.nic?.network === receiver.nic?.network);
   const traces = [...near, ...pairs].slice(0, 1).flatMap(({ sender, receiver }) => {
     const packet = { ...service, source: sender.address, destination: receiver.address };

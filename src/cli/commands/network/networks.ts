@@ -99,7 +99,7 @@ function requireTarget(connection: ClusterConnection, target: string | undefined
   return requireExisting(connection, '', [['member', members, target === undefined ? [] : [target]]]);
 }
 
-/** What was written stays when it does not work, and a peer that does not answer keeps no network from being ready. */
+/** Waits until the network is ready. The spec stays written if that fails. A peer that does not answer only causes a note. */
 async function untilWorks(connection: ClusterConnection, written: Network, wayOut: string): Promise<Network> {
   const { name } = written.metadata;
   const network = await waitUntilReady(connection, networks, written).catch((error: unknown) => {
@@ -140,7 +140,7 @@ export function unsetNetwork(
   return change(connection, name, (spec) => withSettings(spec, new Map([[key, undefined]]), flags.target));
 }
 
-/** The list of members is written whole, so the write is for the version that was read. */
+/** The member list is replaced whole, so the write is conditional on the version that was read. */
 async function change(
   connection: ClusterConnection,
   name: string,
@@ -221,7 +221,7 @@ async function readDevices(connection: ClusterConnection, name: string): Promise
 export async function deleteNetwork(connection: ClusterConnection, name: string): Promise<void> {
   const { clusterApi, signal } = connection;
   await getNetwork(connection, name);
-  // The API would accept the deletion, which cannot be taken back; and the condition InUse lags.
+  // The API would accept the deletion, which cannot be undone. The specs are read because the condition InUse lags.
   const lists = await Promise.all([
     clusterApi.list(instances, {}, signal),
     clusterApi.list(profiles, {}, signal),

@@ -3,7 +3,7 @@ import type { NetworkForwardPort, NetworkForwardTarget } from '../../../api/gene
 import { parseRange, parseSelector } from '../../../lxd/acl-rule.ts';
 import { UsageError } from '../../usage-error.ts';
 
-/** `443`, `443:8443`, `8000-8010`, each with `/udp` or not. */
+/** Parses `443`, `443:8443` or `8000-8010`, each with an optional `/udp`. */
 export function parseForwardPort(word: string): NetworkForwardPort {
   const [, range, target, protocol] = /^(\d+(?:-\d+)?)(?::(\d+))?(?:\/(tcp|udp))?$/.exec(word) ?? [];
   if (range === undefined)

@@ -51,7 +51,7 @@ export async function copyProfile(
   await create(connection, name, (await getProfile(connection, source)).spec);
 }
 
-/** The API would accept the deletion and hold it back; a person would rather hear who is in the way. */
+/** Refuses a profile in use, and names its users. The API would accept the deletion and defer it. */
 export async function deleteProfile(connection: ClusterConnection, name: string): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   await getProfile(connection, name);

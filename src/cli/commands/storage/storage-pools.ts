@@ -43,7 +43,7 @@ export async function editPool(connection: ClusterConnection, name: string): Pro
   await editObject(connection, storagePools, await getPool(connection, name), { form: poolForm });
 }
 
-/** What each member has of it. */
+/** Prints the pool's state on each member. */
 export async function printPool(connection: ClusterConnection, name: string): Promise<void> {
   const pool = await getPool(connection, name);
   const inGibibytes = (bytes: number | undefined): string =>
@@ -59,7 +59,7 @@ export async function printPool(connection: ClusterConnection, name: string): Pr
   console.log(formatTable(['MEMBER', 'STATE', 'USED', 'TOTAL', 'SOURCE', 'MESSAGE'], rows));
 }
 
-/** In LXD's words; with `--target`, the source is that member's alone. */
+/** Takes LXD's keys. With `--target`, the source applies only to that member. */
 export async function createPool(
   connection: ClusterConnection,
   name: string,
@@ -92,7 +92,7 @@ export async function createPool(
   console.error(`Storage pool ${name} is ready on all online members`);
 }
 
-/** The API says which settings can be changed. */
+/** The API validates which settings can be changed. */
 export async function changePool(
   connection: ClusterConnection,
   name: string,
@@ -112,7 +112,7 @@ export async function changePool(
 export async function deletePool(connection: ClusterConnection, name: string): Promise<void> {
   const { clusterApi, signal } = connection;
   await getPool(connection, name);
-  // The API would accept the deletion, which cannot be taken back.
+  // The API would accept the deletion, which cannot be undone.
   const users = await listUsers(connection, name);
   if (users.length > 0) {
     const some = users.slice(0, usersShown).join(', ') + (users.length > usersShown ? ' and others' : '');
@@ -122,7 +122,7 @@ export async function deletePool(connection: ClusterConnection, name: string): P
   console.error(`Storage pool ${name} will be deleted when nothing uses it`);
 }
 
-/** From the specs, because the condition InUse lags, and counts what is being deleted. */
+/** Reads the specs, because the condition InUse lags and also counts objects that are being deleted. */
 async function listUsers(
   { clusterApi, signal }: ClusterConnection,
   pool: string,

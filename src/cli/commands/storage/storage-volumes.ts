@@ -172,7 +172,7 @@ export async function deleteVolume(
     await removeSnapshot(connection, await getSnapshot(connection, found, rest.join('/')));
     return;
   }
-  // The API would accept the deletion, which cannot be taken back, and the data would go at the next detach.
+  // The API would accept the deletion, which cannot be undone, and would erase the data at the next detach.
   const users = await listUsers(connection, found);
   if (users.length > 0) {
     throw new UsageError(

@@ -35,7 +35,7 @@ async function copyBeside(
   const taken = snapshot.length === 0 ? undefined : await getSnapshot(connection, volume, snapshot.join('/'));
   const { contentType } = volume.spec;
   const size = flags.size === false ? undefined : volume.spec.size;
-  // It goes to its snapshot by itself, and a Restriction may forbid naming a member.
+  // The copy is placed with its snapshot automatically, and a Restriction may forbid naming a member.
   const copy = await nameVolume(
     connection,
     name,

@@ -65,7 +65,7 @@ async function moveToMember(
       (seen) => findPlaced(seen) !== undefined && isDone(seen),
       () => false,
     );
-  // It has followed an instance away from that member, and only a change of the field moves it.
+  // The volume has followed an instance away from that member, and only a change of the field moves it back.
   if (volume.spec.member === member) await waitFor(await request(undefined), () => true);
   const isRefused = (seen: StorageVolume): boolean => findPlaced(seen)?.reason === cannotMoveReason;
   const seen = await waitFor(await request(member), (one) => isRefused(one) || one.status?.member === member);
@@ -79,7 +79,7 @@ async function moveToMember(
   console.error(`volume ${name} is on member ${member}`);
 }
 
-/** The condition for the present spec. */
+/** Returns the condition Placed if it is for the current generation. */
 function findPlaced({ metadata, status }: StorageVolume) {
   const placed = findCondition(status, 'Placed');
   return placed?.observedGeneration === metadata.generation ? placed : undefined;

@@ -14,7 +14,7 @@ export interface MaasRequest {
 
 const mostBytes = 8 * 1024 * 1024;
 
-/** One call of the API 2.0; answers its JSON. */
+/** Calls MAAS's API 2.0, and returns the parsed JSON. */
 export async function askMaas(server: MaasServer, request: MaasRequest, limitMs = 120_000): Promise<unknown> {
   const doing = `asking MAAS at ${server.url} for ${/\bop=(\w+)/.exec(request.path)?.[1] ?? 'machines'}`;
   const { status, text } = await exchange(server, request, limitMs).catch((error: unknown) => {
@@ -23,11 +23,11 @@ export async function askMaas(server: MaasServer, request: MaasRequest, limitMs 
   if (status === 200) return parseAnswer(text, doing);
   const advice = status === 401 ? ' (the key was rejected, or the clocks differ)' : '';
   const message = `${doing}: it returned ${status}${advice}: ${cleanMaasText(server, text)}`;
-  // A gateway that fails says nothing of what the server behind it has done.
+  // After a gateway error, the server behind it may still have carried out the request.
   throw status < 500 && status !== 408 && status !== 429 ? new HostRefused(message) : new Error(message);
 }
 
-/** What a server says may repeat what it was sent: the key, or user data with a token. */
+/** Redacts a server's text, which may echo the request: the key, or user data with a token. */
 export function cleanMaasText({ key }: MaasServer, text: string): string {
   const keyless = key.split(':').reduce((rest, part) => rest.replaceAll(part, '…'), text);
   return briefLine(keyless.replace(/[A-Za-z0-9+/=%]{60,}/g, '…'), 300);

@@ -10,12 +10,12 @@ export interface MaasServer {
   readonly key: string;
 }
 
-/** On a Member: what MAAS calls its host. LXD: maas.machine. */
+/** On a Member: its host's name in MAAS, like LXD's maas.machine. */
 export const maasMachineAnnotation = 'muster.dev/maas-machine';
 
 const place = { namespace: systemNamespace, name: 'maas' };
 
-/** Like that of the key, the complaint does not repeat what was given: the two are easily mixed up. */
+/** As for the key, the error does not repeat the input, because the URL and the key are easily mixed up. */
 export function findMaasUrlProblem(text: string): string | undefined {
   const url = URL.parse(text);
   const isPlain = url !== null && url.username + url.password + url.search + url.hash === '';

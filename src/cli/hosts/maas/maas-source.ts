@@ -24,7 +24,7 @@ interface Machine {
   readonly addresses: readonly string[];
 }
 
-/** They keep the name of their agent until they are Ready, and are not ours any more. */
+/** Machines in these states may still have their `agent_name`, but no longer belong to this cluster. */
 const leaving = ['Releasing', 'Disk erasing', 'Ready'];
 const mostEvents = 15;
 
@@ -33,7 +33,7 @@ export async function openMaasSource(
   server: MaasServer,
   requests: MaasOptions = { constraints: [] },
 ): Promise<HostSource> {
-  // A server that passes over the filter would offer other people's machines for release.
+  // A server that ignores the filter would offer other users' machines for release.
   if ((await listMachines(server, randomUUID())).length > 0)
     throw new Error(`MAAS at ${server.url} ignores the agent_name filter, so it is not safe to use`);
   const change = (machine: Machine, op: string, form: Form) =>
@@ -117,7 +117,7 @@ function evaluateMachine(machine: Machine | undefined): HostState {
   const known = { message, maasMachine: hostname, ...(zone !== '' && { failureDomain: zone }) };
   if (status === 'Allocated') return { ...known, kind: 'unstarted' };
   if (status === 'Deployed') return { ...known, kind: 'started', addresses };
-  // What else there is, such as a rescue, is somebody's doing and may pass.
+  // Any other state, such as rescue mode, results from an operator's action and may be temporary.
   return { ...known, kind: ['Failed deployment', 'Broken'].includes(status) ? 'failed' : 'started' };
 }
 

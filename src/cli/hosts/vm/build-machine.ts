@@ -20,7 +20,7 @@ export interface MachineShape {
   readonly target: string | undefined;
 }
 
-/** The objects of a host that is a VM, in the order in which they are made. */
+/** Returns the objects of a host that is a VM, in creation order. */
 export function buildMachine(
   { name, claim }: HostRecord,
   shape: MachineShape,
@@ -45,7 +45,7 @@ export function buildMachine(
     spec: {
       ...{ type: 'virtual-machine' as const, image, resources: { cpus, memory }, devices },
       cloudInit: { userData },
-      // Made again from its image, it would have lost its member, and its token is used up.
+      // Recreated from its image, the VM would have lost its member's data, and its join token is already used.
       healing: 'never' as const,
       ...(profiles.length > 0 && { profiles: [...profiles] }),
       ...(target !== undefined && { placement: readTarget(target) }),

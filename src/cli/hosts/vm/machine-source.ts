@@ -18,7 +18,7 @@ import { readBootLog } from './read-boot-log.ts';
 const removalMs = 300_000;
 const lookEveryMs = 500;
 
-/** Virtual machines in the namespace of the connection. Without a shape it only looks and removes. */
+/** A source of VMs in the connection's namespace. Without `shape`, it can only observe and remove them. */
 export async function openMachineSource(
   connection: ClusterConnection,
   shape?: MachineShape,
@@ -99,7 +99,7 @@ async function listClaimed<T extends KubernetesObject>(
     { namespace, labelSelector: `${claimLabel}=${claim}` },
     signal,
   );
-  // The name too, because a copy that somebody has made may have the label.
+  // Match the name too, because a user's copy of the object may have the label.
   return items.filter(
     ({ metadata }) =>
       metadata.labels?.[claimLabel] === claim &&

@@ -14,7 +14,7 @@ const mostLines = 25;
 const mostChars = 16_384;
 const readMs = 30_000;
 
-/** The end of what cloud-init has printed; where the machine's agent does not answer, that of its console. */
+/** Returns the tail of cloud-init's output, or of the console log if the VM's agent does not answer. */
 export async function readBootLog(
   { endpoint, namespace }: ClusterConnection,
   name: string,

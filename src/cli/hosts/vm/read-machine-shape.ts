@@ -25,7 +25,7 @@ const usual = {
   ...{ storage: 'local', network: 'musterbr0' },
 };
 
-/** Refuses what could not work before anything is made, and has the image fetched. */
+/** Validates the flags before anything is created, and makes the cluster fetch the image. */
 export async function readMachineShape(
   connection: ClusterConnection,
   flags: MachineFlags,

@@ -2,14 +2,15 @@ import { showText } from '../../../base/tar/entry.ts';
 import type { LeaveOut } from '../tree-writer.ts';
 import { fieldsOf, listOf, parseFields, textOf } from './parse-index.ts';
 
-// What members take.
+// The limits that members accept.
 export const mostTemplateBytes = 65_536;
 const mostTemplates = 32;
 const templateName = /^\w[\w.+@-]{0,88}$/;
 
 /**
- * The templates of the image that a container came from, which copies of it need. `files` are those beside its rootfs.
- * Those for `create` would overwrite what its owner has made of them; but /etc/hostname is never unpacked.
+ * Keeps the templates of a container's image, which copies of it need. `files` are the files beside its rootfs. Once it has
+ * run, the `create` trigger is dropped because it would overwrite the owner's changes, except for /etc/hostname, which is
+ * never unpacked.
  */
 export function keepTemplates(files: ReadonlyMap<string, string>, hasRun: boolean, leaveOut: LeaveOut) {
   const metadata = parseFields(files.get('metadata.yaml') || '{}', 'metadata.yaml');

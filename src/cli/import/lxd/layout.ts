@@ -30,7 +30,7 @@ export function toBytes(text: string): string {
   return Buffer.from(text).toString('latin1');
 }
 
-/** The rest of a name within a directory; undefined for one that is elsewhere. */
+/** Returns the name relative to a directory, or undefined if it is outside that directory. */
 export function within(directory: string, name: string): string | undefined {
   if (directory === '') return name;
   return `${name}/`.startsWith(`${directory}/`) ? name.slice(directory.length + 1) : undefined;

@@ -9,7 +9,7 @@ import { splitDisks } from './split-disks.ts';
 
 export const lxdIndexEntry = 'backup/index.yaml';
 
-/** What `lxc export`, `incus export` and their `storage volume export` write. */
+/** Opens the output of `lxc export`, `incus export` or their `storage volume export`. */
 export async function openLxdBackup(source: Source, indexText: string): Promise<Backup> {
   const index = await completeIndex(source, indexText);
   const { instance, volume, snapshots, optimizedFor, type } = index;
@@ -47,7 +47,7 @@ async function* withoutIndex(entries: AsyncIterable<Entry>): AsyncGenerator<Entr
   }
 }
 
-/** Older exports say what the instance is only on its disk, which takes one more pass. */
+/** Older exports describe the instance only in a file on its disk, which takes one more pass to read. */
 async function completeIndex(source: Source, text: string): Promise<LxdIndex> {
   const index = parseLxdIndex(text);
   if (index.instance !== undefined || index.volume !== undefined) return index;

@@ -48,7 +48,7 @@ export function parseLxdIndex(text: string, backupYaml?: string): LxdIndex {
   return { type, optimizedFor, instance, snapshots: readSnapshots(index, config['snapshots']) };
 }
 
-/** Neither program writes aliases, with which a few lines could name billions. */
+/** Rejects YAML aliases. Neither program writes them, and with them a few lines could expand to billions of values. */
 export function parseFields(text: string, file: string): Fields {
   try {
     return fieldsOf(parseYaml(text, { maxAliases: 0 }));
@@ -75,7 +75,7 @@ function readInstance(said: Fields, name: string): LxdInstance {
   };
 }
 
-/** The index names those that are in the file; the configuration may know of more. */
+/** The index lists the snapshots that are in the file. The configuration may describe more. */
 function readSnapshots(index: Fields, described: unknown): readonly LxdSnapshot[] {
   const names = listOf(index['snapshots']).map(textOf);
   if (names.length > mostSnapshots) throw new Error(`it has more than ${mostSnapshots} snapshots`);
@@ -91,11 +91,11 @@ function readSnapshots(index: Fields, described: unknown): readonly LxdSnapshot[
   });
 }
 
-/** By which the owners on that disk are shifted. */
+/** Returns the ID map by which the owners on that disk are shifted. */
 export function readIdRanges(config: Values | null | undefined): readonly IdRange[] {
   const text = config?.['volatile.last_state.idmap'] ?? config?.['volatile.idmap.last'] ?? '';
   const ranges = listOf(text === '' ? [] : JSON.parse(text)).map(fieldsOf);
-  // The kernel takes no more.
+  // The kernel's limit.
   if (ranges.length > 680) throw new Error('its ID map is too long');
   return ranges.map(({ Isuid, Isgid, Hostid, Nsid, Maprange }) => {
     const [hostId, insideId, count] = [Hostid, Nsid, Maprange].map((id) => {

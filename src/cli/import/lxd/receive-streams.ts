@@ -31,7 +31,7 @@ export function requireReceiver(optimizedFor: string, { isBlock }: Layout): Open
   return isBlock ? openZfsVolumes : openZfsDatasets;
 }
 
-/** Makes of the entries of an optimized export those of a plain one. No stream is received unless the archive is whole. */
+/** Converts the entries of an optimized export to those of a plain one. No stream is received unless the archive is complete. */
 export async function* receiveStreams(
   { receiver, layout, leaveOut, report, signal }: Receiving,
   entries: AsyncIterable<Entry>,
@@ -64,7 +64,7 @@ export async function* receiveStreams(
       }
     }
   }
-  // On ZFS, what LXD keeps beside the disk of a machine has streams of its own.
+  // On ZFS, the files that LXD keeps beside a VM's disk have their own streams.
   for (const directory of layout.directories.values()) streams.delete(`${directory}-config.bin`);
   for (const name of streams.keys()) leaveOut('streams that belong to none of its disks', showName(name));
 }
@@ -72,14 +72,14 @@ export async function* receiveStreams(
 async function* bytesOf({ content }: Entry): AsyncGenerator<Buffer> {
   let end = 0;
   for await (const { at, bytes } of content) {
-    // An archive that was packed again may have holes in it.
+    // A repacked archive may store the file as sparse.
     for (; end < at; end += Math.min(at - end, 1024 ** 2)) yield Buffer.alloc(Math.min(at - end, 1024 ** 2));
     yield bytes;
     end += bytes.length;
   }
 }
 
-/** Subvolumes within a disk, such as Docker makes, each after those that it lies in. */
+/** Returns the subvolumes within each disk, such as those that Docker creates, with parents before children. */
 function listNested(header: string): ReadonlyMap<string, readonly string[]> {
   const all = listOf(parseFields(header, 'optimized_header.yaml')['subvolumes']).map(fieldsOf);
   const byDisk = Map.groupBy(all, ({ snapshot }) => textOf(snapshot));

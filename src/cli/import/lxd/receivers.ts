@@ -15,7 +15,7 @@ export interface Receiver extends AsyncDisposable {
 
 export type OpenReceiver = (signal: AbortSignal) => Promise<Receiver>;
 
-/** Shell scripts, which have the name of the scratch file as $0. `open` has its path as $1; `receive` a number. */
+/** Shell scripts. $0 is the scratch file's name. $1 is its path for `open`, and a number for `receive`. */
 interface Scripts {
   readonly packageName: string;
   readonly open: string;
@@ -25,7 +25,7 @@ interface Scripts {
 
 const harmless = 'nodev,nosuid,noexec';
 
-// The loop device and the file go with the mount. --chroot keeps the paths of a stream within it.
+// The loop device and the file are released with the mount. --chroot confines a stream's paths to it.
 export const openBtrfs = openReceiver({
   packageName: 'btrfs-progs',
   open: `
@@ -37,7 +37,7 @@ export const openBtrfs = openReceiver({
     mv -T "$new" "/media/tree-$1"`,
 });
 
-// Whatever properties a stream brings, nothing of it is mounted or shared on this host.
+// Whatever properties a stream sets, none of its datasets is mounted or shared on this host.
 const zfs = {
   packageName: 'zfsutils-linux',
   open: `
@@ -63,7 +63,7 @@ export const openZfsDatasets = openReceiver({
     trap 'umount "/media/tree-$1"' EXIT`,
 });
 
-// With volmode=dev the kernel does not look for partitions. The device comes a moment later, and udev need not be there.
+// With volmode=dev the kernel does not scan for partitions. The device appears shortly after, and udev may be absent.
 export const openZfsVolumes = openReceiver({
   ...zfs,
   receive: `
@@ -83,7 +83,7 @@ export const openZfsVolumes = openReceiver({
     dd if="$device" of="/media/tree-$1/${diskFile}" bs=1M iflag=direct conv=sparse status=none`,
 });
 
-// A link in the place of the tree would have the files of this host packed.
+// If the tree's root were a symlink, tar would pack this host's files.
 const pack = `
   [ ! -L "/media/tree-$1" ] || { echo 'its stream has made a link of its root' >&2; exit 1; }
   tar --create --file=- --numeric-owner --sparse --xattrs --xattrs-include='*' -C "/media/tree-$1" .`;
@@ -99,7 +99,7 @@ function openReceiver({ packageName, open, receive }: Scripts): OpenReceiver {
     let count = 0;
     return {
       async *receive(input) {
-        // With its first process all others of the namespace end, also when this program is killed.
+        // When the first process of the PID namespace exits, all others end too, even if this program is killed.
         const enter = ['nsenter', `--mount=/proc/${holder.pid}/ns/mnt`, 'setpriv', '--pdeathsig=KILL'];
         const alone = [...enter, 'unshare', '--pid', '--kill-child'];
         const script = `{ ${receive}\n} >&2\n${pack}`;
@@ -113,9 +113,12 @@ function openReceiver({ packageName, open, receive }: Scripts): OpenReceiver {
   };
 }
 
-/** A shell with mounts of its own, which cleans up when its input ends: also then, when this program is killed. */
+/**
+ * Starts a shell in its own mount namespace. It cleans up when its stdin closes, which also happens if this program is
+ * killed.
+ */
 async function hold(open: string, name: string) {
-  // Half of the room: what is received is packed beside it.
+  // Half of the free space, because the received tree is packed beside it.
   const sizeBytes = Math.floor((await requireSpace()) / 2);
   const script = `
     trap 'rm -f "./$0"' EXIT

@@ -10,7 +10,7 @@ import { readIdRanges, type LxdIndex } from './parse-index.ts';
 
 const mostSideFiles = 256;
 
-/** One pass over the entries of an export makes an image of each of its disks. */
+/** Builds an image of each disk in one pass over the entries of an export. */
 export async function splitDisks(
   index: LxdIndex,
   entries: AsyncIterable<Entry>,
@@ -39,7 +39,7 @@ export async function splitDisks(
   );
 }
 
-/** One after the other, as an export has them. Each has the map of ids of its own time. */
+/** Packs the disks one after the other, in the export's order. Each uses the ID map from the time it was taken. */
 function createTrees({ instance, volume, snapshots }: LxdIndex, { spool, leaveOut }: Reading) {
   const configs = new Map(snapshots.map(({ name, config }) => [name, config]));
   configs.set('', (instance ?? volume)?.config);
@@ -87,7 +87,7 @@ interface Placed {
   readonly disk: string;
   /** Within the directory of that disk. */
   readonly name: string;
-  /** As it is to be packed. Absent for what LXD keeps beside the disk. */
+  /** The entry to pack. Absent for the files that LXD keeps beside the disk. */
   readonly entry?: Entry;
 }
 
