@@ -1,17 +1,18 @@
 /*
- * muster-blocks: makes a sparse file like another one, and reads the holes of neither. Each side's output is the other's input.
+ * muster-blocks: synchronizes a sparse file with another, without reading holes. Each side's output is the other's input.
  *
  *   muster-blocks receive FOLDER NAME OWNER [DEVICE blank|used]
- *       Tells the digest of each block that the file has, and takes those that differ. File and folder are made, and become the owner's.
+ *       Sends the digest of each block of the file, and writes the blocks that differ. Creates the file and directory for OWNER.
  *   muster-blocks send FOLDER NAME [DEVICE]
- *       Answers with the blocks that differ, and then with the size and the time of the file.
+ *       Sends the blocks that differ, and then the size and the modification time of the file.
  *   muster-blocks map DEVICE
- *       Prints the size, and then a line with the offset and the length of each part that is not zeros.
+ *       Prints the size, and then a line with the offset and the length of each extent that is not zeros.
  *   muster-blocks read DEVICE
- *       Writes the bytes of the parts whose lines are on standard input.
+ *       Writes the bytes of the extents that are listed on standard input.
  *
- * Both sides are root of the host in a folder of a tenant, so they touch only a plain file that has this one name.
- * With a device, the data is there, and the file has only the size and the time. A device cannot report holes, so all of it is read.
+ * Both sides run as the host's root in a tenant's directory, so they open only a regular file with a single hard link.
+ * With DEVICE, the data is on the device, and the file holds only the size and the time. A device cannot report holes, so
+ * all of it is read.
  */
 #define _GNU_SOURCE
 #include <endian.h>
@@ -35,7 +36,7 @@
 
 enum kind { HAVE, DATA /* the block follows */, HOLE, END /* the offset is the size */, NO_FILE, ALIVE };
 
-/* Little-endian on the way. Offsets rise. */
+/* Little-endian on the wire. Records are sent in ascending order of offset. */
 struct record {
 	int64_t kind, offset, seconds, nanoseconds;
 	unsigned char digest[SHA256_DIGEST_LENGTH];
@@ -88,7 +89,7 @@ static struct record take(void)
 	return swap_bytes(record);
 }
 
-/* Looked at before it is opened: it may be a device. */
+/* Checks the type before opening the file, because it may be a device. */
 static int open_plain(int folder, const char *name, int flags, struct stat *found)
 {
 	char path[32];
@@ -111,7 +112,7 @@ static struct disk open_device(const char *path, int flags)
 	return disk;
 }
 
-/* The first block from here on that is not all hole. */
+/* Returns the first block at or after `from` that is not entirely a hole. */
 static off_t find_data(const struct disk *disk, off_t from)
 {
 	if (from >= disk->size)
@@ -168,7 +169,7 @@ static void send_file(int folder, const char *name, const char *device)
 			if (offset != theirs.offset || memcmp(record.digest, theirs.digest, sizeof record.digest) != 0)
 				put(record);
 		}
-		/* The digests of gigabytes fit into the buffers of a connection, which is given up when nothing moves on it. */
+		/* A keepalive: the digests of gigabytes fit into the socket buffers, and an idle connection would be closed. */
 		if (++compared % SILENT_BLOCKS_MAX == 0) {
 			put((struct record){ .kind = ALIVE });
 			flush();
@@ -190,7 +191,7 @@ static void write_all(int file, const unsigned char *bytes, size_t count, off_t 
 	}
 }
 
-/* The first page from here on that is all zeros, or else the end of the block. */
+/* Returns the first page at or after `from` that is all zeros, or else the end of the block. */
 static size_t find_empty_page(const unsigned char *bytes, size_t from)
 {
 	while (from < BLOCK_BYTES && memcmp(bytes + from, zeros, PAGE_BYTES) != 0)
@@ -198,7 +199,7 @@ static size_t find_empty_page(const unsigned char *bytes, size_t from)
 	return from;
 }
 
-/* Empty pages become holes: the file must fit where its source does. */
+/* Zero pages become holes, so that the file needs no more space than its source. */
 static void write_block(const struct disk *disk, struct record record)
 {
 	int file = disk->file;
@@ -215,7 +216,7 @@ static void write_block(const struct disk *disk, struct record record)
 	}
 }
 
-/* In a thread, so that neither half of the receiver outlives the other. */
+/* Runs in a thread rather than a process, so that neither half of the receiver outlives the other. */
 static void *tell_digests(void *argument)
 {
 	const struct disk *disk = argument;
@@ -237,12 +238,12 @@ static void receive_file(int folder, const char *name, uid_t owner, const char *
 	struct stat found;
 	struct record record;
 	require(mknodat(folder, name, S_IFREG | 0600, 0) == 0 || errno == EEXIST, "making the disk");
-	/* Whatever else has the name is left to rsync. */
+	/* If the name is not a plain file, it is left to rsync. */
 	int file = open_plain(folder, name, O_RDWR, &found);
 	require(fchown(folder, owner, owner) == 0 && (file < 0 || fchown(file, owner, owner) == 0), "setting the owner");
 	struct disk disk = device == NULL ? (struct disk){ file, file < 0 ? 0 : found.st_size, false } : open_device(device, O_RDWR);
 	struct disk told = { disk.file, is_blank ? 0 : disk.size, disk.is_device };
-	/* No block comes before its digest, or that of a later one, has left. So the two never meet. */
+	/* A block arrives only after its digest or a later one was sent, so the two threads never work on the same block. */
 	pthread_t teller;
 	errno = pthread_create(&teller, NULL, tell_digests, &told);
 	require(errno == 0, "starting a thread");
@@ -262,7 +263,7 @@ static void receive_file(int folder, const char *name, uid_t owner, const char *
 	require(record.offset <= disk.size, "the disk is larger than the volume");
 }
 
-/* Short runs of zeros count as data, so that the number of parts is bounded. */
+/* Short runs of zeros count as data, so that the number of extents is bounded. */
 static void print_map(const char *device)
 {
 	struct disk disk = open_device(device, O_RDONLY);

@@ -249,7 +249,7 @@ static bool change_flags(int file, int wanted)
 	return ioctl(file, FS_IOC_SETFLAGS, &flags) == 0;
 }
 
-/* The removal that follows reports what stays flagged. */
+/* Errors are ignored here: the removal that follows reports the files that stay flagged. */
 static void clear_entry(const char *name, const struct statx *found)
 {
 	int file = flags_of(found) == 0 ? -1 : open_in(AT_FDCWD, name, O_RDONLY);

@@ -1,4 +1,4 @@
-/* Shows a folder of another process, which may have mounts and a root of its own, to this one and its children alone. */
+/* Mounts a directory of another process, which may have its own mounts and root, for this process and its children only. */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <linux/mount.h>
@@ -40,16 +40,16 @@ void borrow(const char *pid, const char *folder)
 					 .propagation = MS_PRIVATE };
 	struct view own = open_view("self");
 	int tree;
-	/* The kernel copies only mounts of the namespace that one is in. */
+	/* The kernel clones only mounts of the caller's own namespace. */
 	enter(open_view(pid));
-	/* An image can make a link of rootfs. That is not followed, and cannot be mounted on a folder. */
+	/* An image can make rootfs a symlink. It is not followed, and then cannot be mounted on a directory. */
 	tree = syscall(SYS_open_tree, AT_FDCWD, folder, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_SYMLINK_NOFOLLOW);
 	if (tree < 0)
 		fail("opening", folder);
 	enter(own);
 	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
 		fail("leaving", "the mounts of the host");
-	/* Every host has this folder, and no program that copies files needs what is in it. */
+	/* Every host has /run, and no program that copies files needs its content. */
 	if (mount("borrowed", "/run", "tmpfs", 0, "mode=755") < 0 || mkdir("/run/rootfs", 0755) < 0 ||
 	    syscall(SYS_mount_setattr, tree, "", AT_EMPTY_PATH, &attributes, sizeof attributes) < 0 ||
 	    syscall(SYS_move_mount, tree, "", AT_FDCWD, "/run/rootfs", MOVE_MOUNT_F_EMPTY_PATH) < 0)

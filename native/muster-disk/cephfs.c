@@ -1,6 +1,6 @@
 /*
- * The kernel cannot map the ids of a mount of ceph-fuse, so bindfs does. It works by paths and as root, which is safe on what
- * nobody else can change: the drafts and snapshots that are all that is packed, unpacked or sent in such a pool.
+ * The kernel cannot idmap a ceph-fuse mount, so bindfs shifts the IDs. It works by path and as root, which is safe only on
+ * trees that no other process can change. In such a pool, only drafts and snapshots are packed, unpacked or sent.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -40,7 +40,10 @@ static dev_t device_of(const char *path)
 	return found.st_dev;
 }
 
-/* Returns in a child that ends with that process. Its own signal of death would not do: it has given up the right to send it by then. */
+/*
+ * Returns in a child that is killed when `process` exits. PR_SET_PDEATHSIG alone would not do, because that process has
+ * dropped the privilege to send the signal by then.
+ */
 static void live_with(int process)
 {
 	pid_t child = fork();
@@ -69,7 +72,7 @@ static void run_bindfs(int user, const char *directory, long offset)
 	fail("starting", "bindfs");
 }
 
-/* In a mount namespace of our own. The mount is attached nowhere, and is served for as long as this process lives. */
+/* Call it in a private mount namespace. Returns a detached mount, which is served for as long as this process lives. */
 int open_shifted(const char *directory, long offset)
 {
 	struct stat entry;
@@ -85,7 +88,7 @@ int open_shifted(const char *directory, long offset)
 		usleep(LOOK_MS * 1000);
 	}
 	int tree = open_tree(AT_FDCWD, directory, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
-	/* A snapshot is a link into its volume, which only root may pass. To this process it becomes a folder. */
+	/* A snapshot is a symlink into its volume, which only root may traverse. For this process, replace it with a directory. */
 	if (lstat(directory, &entry) == 0 && S_ISLNK(entry.st_mode) &&
 	    (mount("none", dirname(strdup(directory)), "tmpfs", 0, "mode=711") < 0 || mkdir(directory, 0700) < 0))
 		fail("creating a directory in", directory);

@@ -3,7 +3,7 @@
 
 #include <stdbool.h>
 
-/* In bytes; a limit of 0 is none. */
+/* In bytes. A limit of 0 means no limit. */
 struct space {
 	unsigned long long used, limit;
 };

@@ -1,19 +1,19 @@
 /*
- * muster-disk: what storage drivers need of the kernel, and no program of Debian 12 does.
+ * muster-disk: kernel calls that the storage drivers need and that no program in Debian 12 provides.
  *
  *   muster-disk look MARK FOLDER
- *       Prints the line in the file MARK, then the names in the folder; nothing where there is no mark.
+ *       Prints the line in the file MARK, then the names in the directory. Prints nothing if there is no mark.
  *   muster-disk measure FOLDER
- *       Prints the size of a block, how many there are and how many are free; then the folder's path without links.
+ *       Prints the block size, the total and the free number of blocks, and then the directory's resolved path.
  *   muster-disk space FOLDER...
  *       Prints a line for each volume: the bytes that it uses, its limit or 0, and what its file system has left. The line is
- *       empty where nobody counts them: see space.c.
+ *       empty if the kernel does not track the usage: see space.c.
  *   muster-disk give FOLDER OWNER[:GROUP] [NAME]
- *       Makes the folder that user's alone, and then renames it.
+ *       Gives the directory to that user with mode 700, and then renames it to NAME.
  *   muster-disk exchange A B
- *       A becomes B and B becomes A, in one step: nobody, and no power failure, finds less than both.
+ *       Swaps A and B atomically: both paths exist at all times, even after a power failure.
  *   muster-disk snapshot FROM FOLDER NAME
- *       A copy of a btrfs subvolume, in that folder: see snapshot.c.
+ *       Creates a copy of a btrfs subvolume in that directory: see snapshot.c.
  *   muster-disk delete-subvolume PATH
  *       Deletes a btrfs subvolume and its quota group. Fails if it holds other subvolumes.
  *   muster-disk reuse SNAPSHOT VOLUME DRAFT
@@ -24,28 +24,29 @@
  *   muster-disk list-flags|set-flags|clear-flags FOLDER
  *       Lists the immutable and append-only files, sets the flags of such a list on standard input, or clears them all.
  *   muster-disk remove FOLDER
- *       With all that is in it, but for what is mounted there: see remove.c.
+ *       Removes the directory recursively, except for what is mounted in it: see remove.c.
  *   muster-disk project FOLDER
- *       Makes the folder, as a project of its own where the file system has project quotas: see project.c.
+ *       Creates the directory, as its own project if the file system has project quotas: see project.c.
  *   muster-disk limit FOLDER BYTES
- *       How much such a folder may hold; 0 for no limit. Prints "no-quotas" or "no-project" where it cannot have one.
+ *       Sets the quota of such a directory; 0 for no limit. Prints "no-quotas" or "no-project" if it cannot have one.
  *   muster-disk grow FILE BYTES
- *       Makes a sparse file, or makes it larger; a link is refused. Prints the size that it had.
+ *       Creates or enlarges a sparse file; a link is refused. Prints its previous size.
  *   muster-disk idle DEVICE
- *       Prints "busy" if the device stays mounted for a second, in whatever namespace, or is locked.
+ *       Prints "busy" if the device stays mounted for a second, in any namespace, or is locked.
  *   muster-disk locked DEVICE
  *       Prints "busy" if a QEMU has the device for a second: muster-vm locks the descriptors that it passes on.
  *   muster-disk zvol DATASET SECONDS
  *       Prints the device of a ZFS volume; nothing if it has none within that time.
  *   muster-disk map FROM TO COUNT DIRECTORY PROGRAM ARGUMENT...
- *       Runs the program. To it, and to nobody else, what belongs to the ids from FROM on in the directory belongs to
- *       those from TO on; what it makes there is stored the same way back.
+ *       Runs the program with a private idmapped mount of the directory: the IDs from FROM on appear as those from TO on,
+ *     and the owners of new files are mapped back.
  *   muster-disk confine FROM TO COUNT DIRECTORY PROGRAM ARGUMENT...
- *       The same, and the kernel follows no symbolic link and opens no device in the directory. The program can still read and make them.
+ *       The same, and the kernel follows no symbolic link and opens no device in the directory. The program can
+ *     still read and create them.
  *   muster-disk seal DIRECTORY PROGRAM ARGUMENT...
  *       Like confine without a map, and every other mount is read-only.
  *   muster-disk borrow PID FOLDER PROGRAM ARGUMENT...
- *       Runs the program, which finds that process's folder at /run/rootfs, to be read only: see borrow.c.
+ *       Runs the program, with that process's directory mounted read-only at /run/rootfs: see borrow.c.
  *   muster-disk as BASE COUNT PROGRAM ARGUMENT...
  *       Runs the program as root of a new user namespace, which has the users and groups from BASE on.
  */
@@ -84,7 +85,7 @@ static void write_map(pid_t pid, const char *name, char **ids)
 	close(fd);
 }
 
-/* A mount takes its map from a user namespace, which lives as long as a process is in it or a file of it is open. */
+/* An idmapped mount takes its map from a user namespace, which lives while it has a process or an open descriptor. */
 static int open_user_namespace(char **ids)
 {
 	char path[64];
@@ -124,7 +125,7 @@ static void map_ids(char **ids, const char *directory, unsigned flags)
 			    syscall(SYS_open_tree, AT_FDCWD, directory, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
 	if (tree < 0)
 		fail("opening", directory);
-	/* Some file systems cannot map ids, and do well where none have to be. */
+	/* Some file systems do not support idmapped mounts, so none is requested if the IDs are equal. */
 	if (is_mapped && !is_shifted) {
 		attributes.attr_set |= MOUNT_ATTR_IDMAP;
 		attributes.userns_fd = open_user_namespace(ids);
@@ -153,7 +154,7 @@ static void grow(const char *path, off_t bytes)
 	printf("%lld\n", (long long)had);
 }
 
-/* The mounts of a container go a moment after its last process. */
+/* The mounts of a container are removed a moment after its last process exits. */
 static void await_idle(const char *device)
 {
 	for (int tries = 0; tries < 50; tries++) {

@@ -1,4 +1,4 @@
-/* What each launch does to a pool, in one process each instead of several. */
+/* The pool operations of each launch, with one process for each instead of several. */
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
@@ -28,7 +28,7 @@ void look(const char *mark_file, const char *folder)
 	for (struct dirent *entry; errno = 0, (entry = readdir(entries)) != NULL;)
 		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
 			puts(entry->d_name);
-	/* Half a list would say that volumes are gone. */
+	/* A partial list would make volumes appear to be gone. */
 	if (errno != 0 || fflush(stdout) != 0)
 		fail("listing", folder);
 }

@@ -1,6 +1,6 @@
 /*
- * Project quotas of ext4 and XFS. A folder becomes a project while it is empty, and the kernel passes that on to all that is
- * made in it; nobody in a user namespace can take a file out of it. So we never walk through a tenant's files.
+ * Project quotas of ext4 and XFS. A directory becomes a project while it is empty, and all files created in it inherit that.
+ * No process in a user namespace can move a file out of the project, so we never have to walk a tenant's files.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -17,7 +17,7 @@
 
 #include "disk.h"
 
-/* Ours are from here to twice this: far from those that people write into /etc/projects. */
+/* Our project IDs range from this to twice this, far from those that administrators put into /etc/projects. */
 #define FIRST_PROJECT (1U << 30)
 
 static int ask_quota(int folder, unsigned command, unsigned project, void *data)
@@ -44,7 +44,7 @@ static unsigned read_project(int folder)
 	return ioctl(folder, FS_IOC_FSGETXATTR, &attributes) < 0 ? 0 : attributes.fsx_projid;
 }
 
-/* 0 for a folder that is in the project of the one above it, whose limit is not ours to set. */
+/* Returns 0 for a directory that inherits its parent's project, whose limit we must not set. */
 static unsigned read_own_project(int folder)
 {
 	int above = openat(folder, "..", O_RDONLY | O_CLOEXEC);
@@ -78,7 +78,7 @@ void make_project(const char *path)
 	attributes.fsx_projid = FIRST_PROJECT + made.st_ino % FIRST_PROJECT;
 	while (ask_quota(folder, Q_GETQUOTA, attributes.fsx_projid, &used) == 0 && used.dqb_curinodes > 0)
 		attributes.fsx_projid++;
-	/* A deleted folder may have left a limit under this number. */
+	/* A deleted directory may have left a limit under this project ID. */
 	if (set_limit(folder, attributes.fsx_projid, 0) < 0 || ioctl(folder, FS_IOC_FSSETXATTR, &attributes) < 0)
 		fail("making a project of", path);
 }

@@ -12,7 +12,7 @@
 
 static const char *top;
 
-/* Closes the folder. Whichever thread is last in a folder finds it empty. */
+/* Closes the directory. The last thread to finish a directory finds it empty, and removes it. */
 static void remove_share(int folder, uintptr_t share, int depth)
 {
 	DIR *entries = fdopendir(folder);
@@ -47,7 +47,7 @@ void remove_tree(const char *path)
 	if (rmdir(path) == 0)
 		return;
 	clear_flags(path);
-	/* It goes to any depth, and says what is in the way. */
+	/* Fall back to rm, which handles any depth and reports what it cannot remove. */
 	execlp("rm", "rm", "-rf", "--one-file-system", "--", path, NULL);
 	fail("starting", "rm");
 }

@@ -1,6 +1,7 @@
 /*
- * Begins the draft of a restore with hard links to those files of the volume that are as the snapshot has them, byte for byte.
- * The volume loses nothing by that, and the snapshot shares nothing. Whatever is odd, or fails, is left to the copy that follows.
+ * Seeds the draft of a restore with hard links to the volume's files that are byte for byte equal to the snapshot's. The
+ * volume is not changed, and nothing is shared with the snapshot. Unusual files and failures are left to the copy that
+ * follows.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -20,12 +21,12 @@
 
 #include "disk.h"
 
-/* Each compares its share of the files, which takes a CPU or waits for the disk. */
+/* Each thread compares a share of the files, which needs a CPU or waits for the disk. */
 #define THREADS 4
 
 static int top_snapshot, top_volume, top_draft;
 
-/* Not one with holes: a copy skips them. */
+/* Excludes sparse files, because a copy skips their holes. */
 static bool is_plain(int folder, const char *name, struct stat *found)
 {
 	return fstatat(folder, name, found, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(found->st_mode) && found->st_nlink == 1 &&
@@ -52,7 +53,7 @@ static void reuse_file(int snapshot, int volume, int draft, const char *name)
 		return;
 	int kept = open_in(snapshot, name, O_RDONLY), used = open_in(volume, name, O_RDONLY);
 	bool is_same = flistxattr(kept, NULL, 0) == 0 && flistxattr(used, NULL, 0) == 0 && have_same_bytes(kept, used, was.st_size);
-	/* No file is linked from one project quota into another. */
+	/* Files cannot be hard-linked across quota projects, so nothing can be reused. */
 	if (is_same && linkat(used, "", draft, name, AT_EMPTY_PATH) < 0 && errno == EXDEV)
 		exit(0);
 	close(kept);

@@ -1,8 +1,8 @@
 /*
- * Copies a btrfs subvolume at once, with those inside it, which a snapshot by itself leaves out.
+ * Snapshots a btrfs subvolume together with its nested subvolumes, which a plain snapshot leaves out.
  *
- * Root of a container may have made them, and moves folders about while we are at it. So where they are is asked of the file system
- * and looked up below the subvolume alone, through no link; and the copy is nobody else's yet.
+ * A container's root may have created them, and may move directories meanwhile. So their paths are queried from the file
+ * system, and resolved only below the subvolume, without following links. No other process has access to the copy yet.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -20,7 +20,7 @@
 
 #include "disk.h"
 
-/* One may be in another as deep as somebody inside likes, and each costs descriptors and stack. */
+/* A container can nest subvolumes to any depth, and each level costs descriptors and stack. */
 #define DEPTH_MAX 100
 
 static int open_below(int folder, const char *path)
@@ -34,7 +34,7 @@ static int open_below(int folder, const char *path)
 
 static void copy_tree(int from, int parent, const char *name, int depth);
 
-/* What went meanwhile is no part of the copy. */
+/* A subvolume that was removed meanwhile is skipped. */
 static void copy_inner(int from, int copy, uint64_t tree, uint64_t folder, int depth)
 {
 	struct btrfs_ioctl_ino_lookup_user_args place = { .dirid = folder, .treeid = tree };
@@ -45,7 +45,7 @@ static void copy_inner(int from, int copy, uint64_t tree, uint64_t folder, int d
 	}
 	int above = open_below(from, place.path), parent = open_below(copy, place.path);
 	int inner = above < 0 ? -1 : open_below(above, place.name);
-	/* An empty folder stands for it in the copy. */
+	/* The snapshot has an empty directory in place of the nested subvolume. */
 	struct stat was;
 	if (inner >= 0 && parent >= 0 && fstat(parent, &was) == 0) {
 		if (unlinkat(parent, place.name, AT_REMOVEDIR) == 0)
@@ -85,7 +85,7 @@ static void copy_tree(int from, int parent, const char *name, int depth)
 		for (int index = 0; index < inner.num_items; index++)
 			copy_inner(from, copy, inner.rootref[index].treeid, inner.rootref[index].dirid, depth);
 	} while (found < 0);
-	/* Last: nothing can be put into one that is read-only. */
+	/* Set last, because nothing can be created in a read-only subvolume. */
 	if (ioctl(from, BTRFS_IOC_SUBVOL_GETFLAGS, &flags) == 0 && (flags & BTRFS_SUBVOL_RDONLY) != 0 &&
 	    ioctl(copy, BTRFS_IOC_SUBVOL_SETFLAGS, &flags) < 0)
 		fail("closing", name);

@@ -1,4 +1,4 @@
-/* What the kernel counts anyway of the folder of a volume. Where it counts nothing, nothing is said: no tree is walked. */
+/* Reports the usage that the kernel already tracks for a volume's directory, or nothing if it tracks none. Walks no tree. */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <linux/btrfs.h>
@@ -24,7 +24,7 @@ static bool read_qgroups(const char *uuid, const char *group, const char *name, 
 	return is_read;
 }
 
-/* Simple quotas count only what a subvolume has written itself; with them the file "mode" says "squota". */
+/* Simple quotas count only what a subvolume has written itself. With them, the file "mode" contains "squota". */
 static bool has_simple_quotas(const char *uuid)
 {
 	char path[96], mode = '\0';

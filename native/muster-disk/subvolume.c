@@ -1,4 +1,4 @@
-/* Deletes a btrfs subvolume that has no others in it. The name and the content go in one step. */
+/* Deletes a btrfs subvolume that has no nested ones. The name and the content are removed in one step. */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <libgen.h>

@@ -1,4 +1,4 @@
-/* For walking, as root of the host, through what root of a container has made. */
+/* Helpers for walking a tree that a container's root controls, as the host's root. */
 #define _GNU_SOURCE
 #include <dirent.h>
 #include <fcntl.h>

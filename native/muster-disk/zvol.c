@@ -1,4 +1,4 @@
-/* Finds the device of a ZFS volume. Its link is made by udev: late under load, and never where there is none. */
+/* Finds the device of a ZFS volume. udev creates its link late under load, and a host without udev has no link. */
 #include <fcntl.h>
 #include <glob.h>
 #include <limits.h>
@@ -16,7 +16,7 @@ typedef char dataset_name[256];
 static int print_if_named(const char *device, const char *dataset)
 {
 	dataset_name name = "";
-	/* A partition answers with the name of its disk. */
+	/* Skip partitions, which report the name of their disk. */
 	int fd = strchr(device, 'p') == NULL ? open(device, O_RDONLY) : -1;
 	if (fd < 0)
 		return 0;

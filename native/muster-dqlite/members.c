@@ -1,4 +1,4 @@
-/* The directory of members and our own certificate, as musterd tells them. Read by many threads. */
+/* The list of members and our own certificate, as musterd sends them. Read by many threads. */
 #include "members.h"
 
 #include <openssl/bio.h>
@@ -40,7 +40,7 @@ static BIO *decode_base64(const char *text)
 	return bio;
 }
 
-/* Chain and dates are not checked, because trust is by key: who calls compares presented_key(). */
+/* The chain and dates are not checked, because trust is by key: the caller compares presented_key(). */
 static int accept_any(int is_valid, X509_STORE_CTX *store)
 {
 	(void)is_valid;
@@ -122,7 +122,7 @@ SSL *members_new_session(bool is_server)
 	return ssl;
 }
 
-/* --- The others ----------------------------------------------------------------------------------- */
+/* --- Other members -------------------------------------------------------------------------------- */
 
 static bool copy_field(char *to, size_t size, const char *field)
 {
@@ -227,7 +227,7 @@ bool member_by_key(const char *key, struct member *found)
 	return is_known;
 }
 
-/* --- Who the other side is ------------------------------------------------------------------------ */
+/* --- The peer's identity -------------------------------------------------------------------------- */
 
 bool presented_key(SSL *ssl, char key[KEY_HEX_BYTES])
 {

@@ -1,4 +1,4 @@
-/* What musterd tells about the members: who we are, and whom we know. */
+/* The data that musterd sends about the members: our own identity, and the known peers. */
 #ifndef MUSTER_MEMBERS_H
 #define MUSTER_MEMBERS_H
 
@@ -23,7 +23,7 @@ size_t members_count(void);
 bool member_by_id(unsigned long long id, struct member *found);
 bool member_by_key(const char *key, struct member *found);
 
-/* A new TLS session with our certificate; NULL before musterd has told it. */
+/* Returns a new TLS session with our certificate, or NULL until musterd has sent that. */
 SSL *members_new_session(bool is_server);
 
 /* The key that the other side proved to hold; false when it showed no certificate. */

@@ -1,16 +1,16 @@
 /*
  * muster-dqlite: one dqlite node in a process of its own, supervised by musterd.
  *
- * Compiled by scripts/setup from all files of this folder, with libdqlite and libssl.
+ * Compiled by scripts/setup from all files of this directory, with libdqlite and libssl.
  *
- * Why a process of its own: inside Node, libdqlite would bind to Node's libuv and share its thread
+ * It is a separate process because inside Node, libdqlite would bind to Node's libuv and share its thread
  * pool, and an abort of the library would take the API down.
  *
  * dqlite has no authentication, so it listens on a Unix socket of mode 0600 (--listen), where the peer's
  * uid is checked. Connections to other nodes are ours (raft-streams.c): TLS, with both keys pinned.
  *
  * musterd holds our standard input open: when it ends, we stop the node and exit (orders.c).
- * Standard output carries JSON lines about our state, standard error one plain sentence per failure.
+ * Standard output carries JSON lines about our state, standard error one line per failure.
  * Exit codes: 0 stopped as asked, 1 failed, 2 wrong usage, 3 the stop took too long, 4 directory in use.
  */
 #define _GNU_SOURCE
@@ -49,12 +49,12 @@ enum { EXIT_USAGE = 2, EXIT_STOP_TIMEOUT = 3, EXIT_IN_USE = 4 };
 
 /* A node writes a snapshot while it stops; longer than this and the disk is the problem. */
 #define STOP_TIMEOUT_SECONDS 10
-/* Of libuv, which has 4 by itself: each dial to a dead member holds one, and disk writes share them. */
+/* For libuv, whose default is 4. Each dial to a dead member blocks one, and disk writes use the same pool. */
 #define WORKER_THREADS "16"
 #define METADATA_BYTES 32
 #define LOCK_POLL_MS 50
-/* A commit allocates and frees some blocks of this order; given back each time, each page of them costs a
- * fault and is cleared anew. */
+/* A commit allocates and frees blocks of about this size. Returned to the kernel each time, every page would cost a fault
+ * and be zeroed again. */
 #define KEPT_BLOCK_BYTES (4 * 1024 * 1024)
 #define KEPT_HEAP_BYTES (16 * 1024 * 1024)
 #define MAX_NODES 128
@@ -108,9 +108,9 @@ static int dial_node(void *arg, const char *address, int *out)
 
 /* --- The data directory ---------------------------------------------------------------------------- */
 
-/* dqlite 1.11 takes no lock of its own: two nodes on one directory would destroy each other's log.
- * The kernel gives the lock back when the process ends, however it ends. A helper whose musterd was
- * killed may still be stopping in order, and is worth waiting for. */
+/* dqlite 1.11 takes no lock of its own, and two nodes on one directory would destroy each other's log. The kernel releases
+ * the lock however the process ends. A helper whose musterd was killed may still be shutting down cleanly, so this waits
+ * for the lock. */
 static int lock_directory(const struct options *options)
 {
 	char path[4096];
@@ -139,9 +139,9 @@ static bool is_segment(const char *name)
 	return strlen(name) == 33 && name[16] == '-' && strspn(name, "0123456789-") == 33;
 }
 
-/* libdqlite starts without complaint on a directory that it cannot use and fails later; so look first
- * at what can be told from outside: the format number at the head of each file. Metadata that is cut off
- * is what a power failure leaves; Raft falls back to the other copy. */
+/* libdqlite starts without an error on a directory that it cannot use, and fails later. So check first what is visible
+ * from outside: the format number at the start of each file. Truncated metadata is accepted, because a power failure
+ * causes that and Raft falls back to the other copy. */
 static bool check_file(const char *dir, const char *name, bool may_be_short)
 {
 	char path[4096];
@@ -192,18 +192,18 @@ static bool check_directory(const char *dir)
 	return sound;
 }
 
-/* --- What the libraries ask of the system ----------------------------------------------------------- */
+/* --- Interposed system calls ------------------------------------------------------------------------ */
 
 /*
- * dqlite listens on an abstract socket, where it accepts its own process only. Its clients live in
- * musterd, and piping them through threads of ours cost each commit three more wake-ups in a row. So the
- * two calls that it makes for this are answered here: the program's functions are found before those of
- * libc. The socket is bound to the private path, and a client of our own user counts as our process.
+ * dqlite listens on an abstract socket, where it accepts only its own process. Its clients are in musterd, and relaying them
+ * through our threads cost each commit three more sequential wake-ups. So bind() and getsockopt() are interposed here, since
+ * the program's symbols take precedence over libc's. The socket is bound to the private path instead, and a client with our
+ * own UID is reported as our process.
  */
 static const char *listen_path;
 
-/* The permissions come from the umask and not from a chmod after the fact, so there is no moment at
- * which another user could connect. No other thread makes files yet. */
+/* The permissions come from the umask rather than a later chmod, so there is no moment at which another user could
+ * connect. No other thread creates files yet. */
 static int bind_privately(int fd)
 {
 	struct sockaddr_un address;
@@ -261,7 +261,7 @@ static bool configure_node(dqlite_node *node, struct options *options)
 {
 	char bind_address[64];
 	listen_path = options->listen_path;
-	/* Only its form counts, see bind(). */
+	/* Only the form of the address matters: see bind(). */
 	snprintf(bind_address, sizeof bind_address, "@muster-%d-%llx", getpid(), options->id);
 	return dqlite_node_set_bind_address(node, bind_address) == 0 &&
 	       dqlite_node_set_connect_func(node, dial_node, NULL) == 0 &&
@@ -285,7 +285,7 @@ static int run(struct options *options, const sigset_t *signals)
 
 	raft_streams_init(options->id, options->listen_path);
 	reserve_use(options->reserve_path, options->dir);
-	/* The node may dial at once, and would try a member that it does not know again only after a second. */
+	/* Wait for the members first: the node may dial at once, and would retry an unknown member only after a second. */
 	if (options->awaits_members && !orders_await_members())
 		return EXIT_SUCCESS;
 	node = create_node(options);
@@ -425,7 +425,7 @@ static bool parse_options(int argc, char **argv, struct options *options)
 	return optind == argc;
 }
 
-/* What the command needs; unknown commands need what nobody can give. */
+/* Whether all options that the command needs are given. False for an unknown command. */
 static bool is_complete(const char *command, const struct options *options)
 {
 	bool named = options->dir != NULL && options->id != 0 && options->address != NULL;
@@ -465,7 +465,7 @@ int main(int argc, char **argv)
 	sigaddset(&signals, SIGINT);
 	pthread_sigmask(SIG_BLOCK, &signals, NULL);
 	signal(SIGPIPE, SIG_IGN);
-	/* SIGTERM and not SIGKILL: when musterd dies the node still stops in order. */
+	/* SIGTERM rather than SIGKILL, so that the node still shuts down cleanly when musterd dies. */
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
 	set_cloexec(STDIN_FILENO);
 	setenv("UV_THREADPOOL_SIZE", WORKER_THREADS, 1);
@@ -474,7 +474,7 @@ int main(int argc, char **argv)
 
 	if (lock_directory(&options) < 0)
 		return EXIT_FAILURE;
-	/* Held for a moment: whoever used the directory has written its last. */
+	/* Getting the lock proves that the previous user of the directory has finished writing. */
 	if (strcmp(argv[1], "wait") == 0)
 		return EXIT_SUCCESS;
 	if (!check_directory(options.dir))

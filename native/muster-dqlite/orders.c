@@ -1,8 +1,8 @@
 /*
- * Lines on standard input say who the members are (members.c); its end says that musterd is gone or wants us to stop.
- * Connections of other members come over the channel that Node opens to a child process: one line of JSON each, with the
- * socket beside it, and the next only after an answer. This is how two Node processes hand over sockets; there is no
- * other way for Node to give one away.
+ * Lines on standard input list the members (members.c). Its end means that musterd is gone or wants us to stop. Connections
+ * from other members arrive over the IPC channel that Node opens to a child process: one line of JSON each, with the socket
+ * attached, and the next only after an acknowledgement. Two Node processes pass sockets this way, and Node has no other way
+ * to pass one.
  */
 #define _GNU_SOURCE
 #include "orders.h"
@@ -27,11 +27,11 @@
 
 #define READ_BYTES 4096
 #define TRIM_EVERY_SECONDS 30
-/* Four pulses of musterd. Waited in two halves, so that a pause of the whole host counts for no more than one. */
+/* Four pulses of musterd. It is awaited in two halves, so that a pause of the whole host counts as at most one half. */
 #define HUNG_MS 12000
 /* With fewer, there is no majority without the leader. */
 #define VOTERS_FOR_FAILOVER 3
-/* Thousands of members, or many times the largest hello. */
+/* Enough for thousands of members, or many times the largest hello. */
 #define MAX_LINE_BYTES (1024 * 1024)
 
 struct lines {
@@ -39,7 +39,7 @@ struct lines {
 	size_t used;
 };
 
-/* A line of it, without its end; NULL when there is no whole one. Valid until the next call with `taken`. */
+/* Returns the next line without its newline, or NULL if there is no complete one. Valid until the next call with `taken`. */
 static char *next_line(struct lines *lines, size_t *taken)
 {
 	char *begin = lines->bytes + *taken;
@@ -72,7 +72,7 @@ static struct lines told;
 static bool are_members_known;
 static bool has_pulse;
 
-/* False when it ended. */
+/* Returns false at the end of the input. */
 static bool read_orders(void)
 {
 	char *room = make_room(&told);
@@ -144,7 +144,7 @@ static void take_connection(char *line)
 	unsigned char *bytes = malloc(length + 4);
 	int n = bytes == NULL ? -1 : EVP_DecodeBlock(bytes, (unsigned char *)hello, (int)length);
 
-	/* The padding counts as bytes, and here it would be some of the stream's. */
+	/* EVP_DecodeBlock counts the padding as bytes, which must not become part of the stream. */
 	for (size_t i = length; n > 0 && i > 0 && hello[i - 1] == '='; i--)
 		n--;
 	if (n > 0 && handed_fd >= 0)
@@ -155,7 +155,7 @@ static void take_connection(char *line)
 	free(bytes);
 }
 
-/* False when it ended: musterd still lives as long as standard input does. */
+/* Returns false at the end of the channel. Only the end of standard input means that musterd is gone. */
 static bool read_channel(int fd)
 {
 	union {
@@ -182,7 +182,7 @@ static bool read_channel(int fd)
 	channel_lines.used += (size_t)n;
 	while ((line = next_line(&channel_lines, &taken)) != NULL) {
 		if (strstr(line, handover) == NULL)
-			continue; /* what Node's servers ask about sockets that they gave away */
+			continue; /* e.g. Node's queries about sockets that it has passed on */
 		take_connection(line);
 		if (!write_all(fd, handover_answer, sizeof handover_answer - 1))
 			return false;
@@ -198,7 +198,7 @@ static bool can_fail_over(const char *socket_path)
 	return (voters < 0 ? members_count() : (size_t)voters) >= VOTERS_FOR_FAILOVER;
 }
 
-/* malloc keeps what a busy moment has freed; see KEPT_HEAP_BYTES. */
+/* malloc keeps the memory that a burst of work has freed: see KEPT_HEAP_BYTES. */
 static void trim_heap_now_and_then(void)
 {
 	static time_t trimmed;

@@ -1,11 +1,11 @@
 /*
- * A stream carries data one way only: from the member that dialed. Each has a thread of its own, so that
- * none waits for another, and nothing of musterd is on its way.
+ * A stream carries data in one direction, from the member that dialed. Each has its own thread, so that
+ * streams do not block each other, and the data never passes through musterd.
  *
- * When the other member is cut off, TCP goes on trying for many minutes, and after the network is back it
- * waits up to two minutes before its next try; Raft itself only notices a failed write. So whoever accepts
- * a stream answers with a byte now and then, and whoever dialed gives up a stream that stays without an
- * answer: dqlite dials again.
+ * When the other member is cut off, TCP retransmits for many minutes, and after the network is back it
+ * waits up to two minutes before its next attempt; Raft itself only notices a failed write. So the accepting
+ * side periodically acknowledges with one byte, and the dialing side closes a stream that stays
+ * unacknowledged, which makes dqlite dial again.
  */
 #define _GNU_SOURCE
 #include "raft-streams.h"
@@ -29,20 +29,20 @@
 #include "members.h"
 #include "sockets.h"
 
-/* dqlite waits in a thread of its own. */
+/* dqlite waits for the dial on one of its own threads. */
 #define DIAL_LIMIT_MS 2000
 #define HANDSHAKE_LIMIT_MS 10000
 #define MAX_HANDSHAKES 64
 #define ACKNOWLEDGE_EVERY_MS 1000
-/* Three acknowledgements that did not come; longer than a pause of the other side. */
+/* Three missed acknowledgements, which is longer than a pause of the other side. */
 #define STALL_LIMIT_MS 3000
-/* A peer that stopped without a word is noticed by the kernel after this and ten probes a second apart. */
+/* The kernel detects a peer that vanished silently after this time plus ten probes, a second apart. */
 #define KEEP_ALIVE_SECONDS 5
 #define CHUNK_BYTES (64 * 1024)
 #define STACK_BYTES (256 * 1024)
 #define NAME_BYTES 80
 
-static const unsigned char acknowledgement = 6; /* ASCII "ACK"; only that something comes counts */
+static const unsigned char acknowledgement = 6; /* ASCII "ACK"; the value is ignored */
 
 enum phase { SHAKING_HANDS, ACCEPTED, DIALED };
 
@@ -52,9 +52,9 @@ struct stream {
 	int plain;
 	SSL *ssl;
 	char key[KEY_HEX_BYTES];
-	/* What was read of an accepted connection before it came to us. */
+	/* The bytes that were read from an accepted connection before it was passed to us. */
 	BIO *hello;
-	/* Of an accepted one: when we last acknowledged, and whether something came since. */
+	/* For an accepted stream: when we last acknowledged, and whether data has arrived since. */
 	long long answered_ms;
 	bool is_behind;
 	struct stream *next;
@@ -92,13 +92,13 @@ static struct stream *stream_create(int tcp, SSL *ssl)
 	return stream;
 }
 
-/* Its thread notices and cleans up; nobody else closes what it may be using. */
+/* The stream's thread notices and cleans up. No other thread may close descriptors that it may be using. */
 static void hang_up(const struct stream *stream)
 {
 	shutdown(stream->tcp, SHUT_RDWR);
 }
 
-/* A full waiting room lets the one go that waited longest: an honest member is through in milliseconds. */
+/* At the handshake limit, the oldest handshake is dropped: a real member completes one in milliseconds. */
 static void enter(struct stream *stream)
 {
 	struct stream *oldest = NULL;
@@ -118,7 +118,7 @@ static void enter(struct stream *stream)
 	pthread_mutex_unlock(&lock);
 }
 
-/* A member opens a stream only after it gave up the one before, of which we may not have heard. */
+/* Closes the member's earlier stream. It opens a new one only after abandoning that, which we may not have noticed. */
 static void establish(struct stream *stream, enum phase phase, const char *key)
 {
 	pthread_mutex_lock(&lock);
@@ -190,12 +190,12 @@ static bool wait_until(int fd, short events, long long deadline_ms)
 	}
 }
 
-/* After a call of OpenSSL that did not succeed: whether it is worth repeating. */
+/* After a failed OpenSSL call: waits for the socket, and returns whether to retry the call. */
 static bool wait_for_tls(struct stream *stream, int rv, long long deadline_ms)
 {
 	switch (SSL_get_error(stream->ssl, rv)) {
 	case SSL_ERROR_WANT_READ:
-		/* What came along is read; from here on the socket speaks. */
+		/* The pre-read bytes are consumed, so switch to reading from the socket. */
 		if (stream->hello != NULL && BIO_pending(stream->hello) == 0) {
 			BIO *wire = SSL_get_wbio(stream->ssl);
 			BIO_up_ref(wire);
@@ -295,8 +295,8 @@ static int connect_to_member(const struct member *member, long long deadline_ms)
 	return fd;
 }
 
-/* Both ids are in the name, because the key alone does not tell them: a member whose database began anew
- * has the same key and another id, and what an earlier one of either side still says must not reach the log. */
+/* The name contains both node IDs, because the key alone does not identify them. A member whose database was recreated has
+ * the same key and a new ID, and messages from or to an earlier incarnation must not reach the log. */
 static void format_name(char name[NAME_BYTES], unsigned long long from, unsigned long long to)
 {
 	snprintf(name, NAME_BYTES, "to-%llu.from-%llu.muster", to, from);
@@ -312,7 +312,7 @@ static bool is_member(struct stream *stream, const struct member *member)
 	return false;
 }
 
-/* Leads dqlite's bytes to the other member, for as long as that acknowledges. */
+/* Forwards dqlite's bytes to the other member for as long as that acknowledges them. */
 static void *carry(void *arg)
 {
 	struct stream *stream = arg;
@@ -425,7 +425,7 @@ static bool is_welcome(struct stream *stream)
 	return true;
 }
 
-/* The first bytes at once, then once an interval. Answers the time to wait; -1 when there is nothing to say. */
+/* Acknowledges the first bytes at once, then once per interval. Returns the time until the next is due, or -1 if none is. */
 static int acknowledge(struct stream *stream)
 {
 	long long left_ms = stream->answered_ms + ACKNOWLEDGE_EVERY_MS - now_ms();
@@ -434,14 +434,14 @@ static int acknowledge(struct stream *stream)
 		return -1;
 	if (left_ms > 0)
 		return (int)left_ms;
-	/* When this fails the stream has ended, and reading shows it. */
+	/* If this fails, the stream has ended, which the next read detects. */
 	send_all(stream, &acknowledgement, 1);
 	stream->answered_ms = now_ms();
 	stream->is_behind = false;
 	return -1;
 }
 
-/* Leads what has come to dqlite. False when either side ended. */
+/* Forwards the received bytes to dqlite. Returns false when either side has closed. */
 static bool deliver(struct stream *stream, unsigned char *chunk)
 {
 	enum reading reading;
@@ -467,7 +467,7 @@ static void deliver_until_end(struct stream *stream)
 			break;
 		if (rv <= 0)
 			continue;
-		/* dqlite never writes here: the node has closed it, and the other member has to hear of that. */
+		/* dqlite never writes here, so an event means that it has closed the socket. The other member must learn of that. */
 		if (watched[1].revents != 0 || !deliver(stream, chunk))
 			break;
 	}

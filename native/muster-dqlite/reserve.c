@@ -1,10 +1,10 @@
 /*
- * Room that is set aside while there is plenty, in a file of blocks that are never written.
+ * A reserve of disk space, allocated while there is plenty, in a file whose blocks are never written.
  *
- * dqlite stops for good when it cannot set aside its next log segment. So the reserve is given up here, within the call
- * that found the disk full, and not when somebody looks at the disk the next time: whatever else fills the disk has no
- * time to take that too. Old segments go with the next snapshot, for which room is left beside each segment; a snapshot
- * that finds none is tried again after the next entry. musterd fills the reserve up again when there is room.
+ * dqlite stops permanently if it cannot allocate its next log segment. So the reserve is released here, within the call
+ * that found the disk full, rather than at the next periodic check: whatever else fills the disk has no time to take
+ * that space too. Old segments are removed after the next snapshot, for which space is left with each new segment; a
+ * snapshot that finds none is retried after the next entry. musterd refills the reserve when there is space again.
  */
 #define _GNU_SOURCE
 #include "reserve.h"
@@ -24,9 +24,9 @@
 #include "complain.h"
 
 #define MEBIBYTE (1024 * 1024)
-/* A file system also needs some blocks to keep account of those that it gives away. */
+/* A file system also needs some blocks for the metadata of those that it allocates. */
 #define MARGIN_BYTES (64 * 1024)
-/* By which the next snapshot may be bigger than those before. */
+/* How much larger the next snapshot may be than the earlier ones. */
 #define SNAPSHOT_GROWTH_BYTES (4 * MEBIBYTE)
 
 static const char *database_dir;
@@ -66,7 +66,7 @@ bool reserve_give_up(off_t bytes)
 	close(fd);
 	if (!given)
 		return false;
-	/* Whoever lets writes in should look at the disk before the next one. */
+	/* Tells musterd to check the disk before it admits the next write. */
 	puts("{\"state\":\"full\"}");
 	fflush(stdout);
 	complain("the disk is full: using %lld KiB of the reserved space, with %lld MiB left",
@@ -74,7 +74,7 @@ bool reserve_give_up(off_t bytes)
 	return true;
 }
 
-/* Root may take the blocks that ext4 keeps for it; other file systems mean something else by the difference. */
+/* Root may use ext4's reserved blocks. On other file systems, the difference between the two counts means something else. */
 static off_t free_bytes(void)
 {
 	struct statfs status;
@@ -123,11 +123,11 @@ int reserve_grow(const char *path, unsigned long long bytes)
 		complain("opening %s failed: %s", path, strerror(errno));
 		return EXIT_FAILURE;
 	}
-	/* Not posix_fallocate, which writes zeros where this is not supported: compressed, they take no room. */
+	/* Not posix_fallocate, which falls back to writing zeros: on a compressing file system, those reserve no space. */
 	if ((off_t)bytes > size && fallocate(fd, 0, size, (off_t)bytes - size) != 0) {
 		failure = errno;
 		complain("setting %llu MiB aside failed: %s", bytes / MEBIBYTE, strerror(failure));
-		/* What was allocated before the disk was full lies behind the end. */
+		/* Free the blocks that were allocated beyond the end before the disk became full. */
 		if (ftruncate(fd, size) != 0)
 			complain("giving it back failed: %s", strerror(errno));
 	}

@@ -1,7 +1,4 @@
-/*
- * How dqlite's next log segment gets its room on the disk. dqlite asks libc for that, and finds the program's own
- * function first.
- */
+/* Allocates the disk space for dqlite's next log segment. dqlite calls libc's posix_fallocate, which is interposed here. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -23,7 +20,7 @@ static bool writes_in_place(int fd)
 	return fstatfs(fd, &status) == 0 && (status.f_type == EXT4_SUPER_MAGIC || status.f_type == XFS_SUPER_MAGIC);
 }
 
-/* The same file without the flag that makes each write wait for the disk, and past the page cache. */
+/* Reopens the file without the flag for synchronous writes, and with direct I/O. */
 static int reopen_directly(int fd)
 {
 	char path[32];
@@ -32,9 +29,9 @@ static int reopen_directly(int fd)
 }
 
 /*
- * The first write to a block that was only reserved also commits the file system's journal, and takes half as long
- * again. Written with zeros beforehand, on the threads that prepare segments, a commit is nothing but its data. The
- * segment is reserved all the same where this fails, and what is wrong with the disk shows in the next write.
+ * The first write to a block that was only reserved also commits the file system's journal, and takes 50% longer. Zeroing the
+ * blocks beforehand, on the threads that prepare segments, leaves only data to write in a commit. If this fails, the segment
+ * is still reserved, and a disk problem shows in the next write.
  */
 static void write_zeros(int fd, off_t offset, off_t length)
 {
@@ -50,7 +47,7 @@ static void write_zeros(int fd, off_t offset, off_t length)
 			if (pwrite(direct, zeros, size, offset) != (ssize_t)size)
 				break;
 		}
-		/* Now, and not with the first entry: until then the file system takes the blocks for unwritten ones. */
+		/* Sync now rather than with the first entry: until then, the file system treats the blocks as unwritten. */
 		fdatasync(direct);
 	}
 	close(direct);

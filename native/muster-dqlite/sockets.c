@@ -16,7 +16,7 @@ int unix_address(struct sockaddr_un *address, socklen_t *length, const char *pat
 	}
 	memcpy(address->sun_path, path, n);
 	*length = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + n + 1);
-	/* dqlite names its abstract socket "@name"; in the kernel that is a leading NUL and no end mark. */
+	/* dqlite names its abstract socket "@name". For the kernel, that is a leading NUL and no terminator. */
 	if (path[0] == '@') {
 		address->sun_path[0] = '\0';
 		*length -= 1;

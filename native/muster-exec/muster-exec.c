@@ -3,21 +3,21 @@
  *
  *   cc -O2 -Wall -Wextra -Werror -o build/muster-exec native/muster-exec/muster-exec.c
  *
- * Why a process of its own: a spawn stops the caller for as long as the caller is big, and musterd is.
- * Why in C: another Node would take 45 MB to wait for work.
+ * It is a separate process because a spawn blocks the caller for a time that grows with its memory, and musterd
+ * is large. It is written in C because another Node process would take 45 MB while idle.
  *
  * Requests come on standard input, answers go to standard output, both as frames: a length of four bytes,
  * then as many bytes. Numbers are little-endian. `src/hostagent/exec/command-broker.ts` is the other end.
  *
  *   run     'r' id:4 timeout-ms:4 output-limit:4 input-kind:1 input-length:4 input argument\0 argument\0 ...
- *   session 's' and the rest as 'r': a command that has others to end, and is asked to before it is killed
+ *   session 's' and the rest as 'r': gets SIGTERM before SIGKILL, so that it can end its own children
  *   kill    'k' id:4
  *   answer  id:4 ending:1 value:4 output-length:4 output end-of-stderr
  *
- * A timeout of 4294967295 is none.
+ * A timeout of 4294967295 means no timeout.
  *
- * A command that waits for a disk that does not answer cannot be killed before the disk does. It is answered all
- * the same, soon after the kill, with the value 1; a second answer, GONE, follows when it has ended.
+ * A command that is blocked on an unresponsive disk cannot be killed until the disk responds. It still gets an
+ * answer soon after the kill, with the value 1. A second answer, GONE, follows when it has ended.
  *
  * When standard input ends, musterd is gone: every command that still runs is killed, and we exit.
  */
@@ -40,7 +40,7 @@
 
 /* A daemon that a command left behind may hold the pipes open; its output is not the command's. */
 #define PIPES_GRACE_MS 200
-/* What is killed is gone after this time, or hangs in the kernel. */
+/* A killed process is gone after this time, unless it is stuck in the kernel. */
 #define KILL_GRACE_MS 1000
 #define STDERR_TAIL_BYTES 4096
 #define READ_BYTES 65536
@@ -63,10 +63,10 @@ struct command {
 	uint32_t id;
 	pid_t pid;
 	bool has_ended;
-	/* Why it was killed goes before how it then ended. */
+	/* We killed it. The reason for that is reported instead of its exit status. */
 	bool is_forced;
 	bool is_session;
-	/* Answered before its end, which could not be waited for. */
+	/* It did not die in time, so it was answered before it ended. */
 	bool is_stuck;
 	enum ending ending;
 	int32_t value;
@@ -77,7 +77,7 @@ struct command {
 	size_t input_sent;
 };
 
-/* Nothing of musterd's own environment reaches a command, and a locale would change what its parsers read. */
+/* A fixed environment: nothing of musterd's reaches a command, and a locale would change the output that musterd parses. */
 static char *environment[] = {
 	"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "LC_ALL=C", NULL,
 };
@@ -163,7 +163,7 @@ static void write_all(const char *bytes, size_t length)
 		ssize_t written = write(STDOUT_FILENO, bytes, length);
 		if (written < 0 && errno == EINTR)
 			continue;
-		/* musterd is gone; the end of standard input, which follows, ends us in order. */
+		/* musterd is gone. The end of standard input follows, and makes us exit cleanly. */
 		if (written < 0)
 			return;
 		bytes += written;
@@ -186,7 +186,7 @@ static void answer(const struct command *command)
 	release(&frame);
 }
 
-/* Answers, and keeps nothing but what its end has to be told with. */
+/* Sends the answer, and frees everything except what a later GONE answer needs. */
 static void answer_and_release(struct command *command)
 {
 	answer(command);
@@ -198,7 +198,7 @@ static void answer_and_release(struct command *command)
 	release(&command->tail);
 }
 
-/* Answers, and forgets the command. */
+/* Sends the answer, and frees the command. */
 static void finish(struct command *command)
 {
 	struct command **link = &commands;
@@ -238,7 +238,7 @@ static void force_end(struct command *command, enum ending ending)
 		kill(-command->pid, signal);
 }
 
-/* It was asked to end, and has not. */
+/* Kills a session that has not exited after SIGTERM. */
 static void insist(struct command *command)
 {
 	command->is_session = false;
@@ -253,7 +253,7 @@ static void not_started(struct command *command, enum ending ending, int error)
 	finish(command);
 }
 
-/* Our end of a pipe goes to `ours`, the command's end is the answer; -1 when there are no descriptors left. */
+/* Stores our end of a pipe in `ours`, and returns the command's end, or -1 if no descriptors are left. */
 static int open_pipe(int *ours, bool we_read)
 {
 	int ends[2];
@@ -292,7 +292,7 @@ static void start(struct command *command, enum input_kind kind, char **argument
 	if (kind == INPUT_TEXT)
 		descriptors[0] = open_pipe(&command->in, false);
 	else
-		/* The input of a file is its name, with the NUL at its end. */
+		/* For a file, the input holds its NUL-terminated name. */
 		descriptors[0] = open(kind == INPUT_FILE ? command->input.bytes : "/dev/null", O_RDONLY | O_CLOEXEC);
 	if (descriptors[0] < 0) {
 		not_started(command, NO_INPUT, errno);
@@ -310,7 +310,7 @@ static void start(struct command *command, enum input_kind kind, char **argument
 	}
 }
 
-/* False when the frame is not what the protocol says. */
+/* Returns false if the frame is malformed. */
 static bool handle_run(const char *frame, size_t length)
 {
 	struct command *command;
@@ -434,7 +434,7 @@ static void write_input(struct command *command)
 	ssize_t written = write(command->in, command->input.bytes + command->input_sent, left);
 	if (written < 0 && (errno == EINTR || errno == EAGAIN))
 		return;
-	/* A command that does not read its input to the end is its own business; its exit code tells. */
+	/* A command need not read all of its input. Only its exit code matters. */
 	if (written < 0 || (size_t)written == left)
 		close_once(&command->in);
 	else
@@ -508,13 +508,13 @@ static void serve(int signal_fd)
 		if (watched[1].revents != 0)
 			reap(signal_fd);
 		settle();
-		/* Last: new commands are not in the list that was waited for. */
+		/* Last, because new commands are not in the array that was polled. */
 		if (watched[0].revents != 0)
 			read_requests(&requests);
 	}
 }
 
-/* musterd is spared when memory runs out. What is started from here, containers among them, is not. */
+/* musterd is protected from the OOM killer. The processes started here, including containers, must not inherit that. */
 static void give_up_protection(void)
 {
 	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);

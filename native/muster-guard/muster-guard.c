@@ -3,19 +3,19 @@
  *
  *   muster-guard FOLDER CGROUP WATCHDOG-SECONDS LABEL
  *
- * Why a process of its own: the cluster starts these instances elsewhere when it hears nothing of musterd, and the reason
- * may be that musterd hangs or is dead. So this needs nothing of it, of the network or of a disk.
+ * It is a separate process because the cluster starts these instances elsewhere when musterd sends no heartbeats, and the
+ * cause may be that musterd is hung or dead. So the guard depends on neither musterd, the network nor a disk.
  *
  * `src/hostagent/lease/process-guard.ts` is the other end. In FOLDER:
  *
- *   NAME       the second since the boot from which on no process may be below CGROUP/NAME
- *   .watchdog  the path of a watchdog device, or an empty line; it goes with the last lease
+ *   NAME       the time, in seconds since boot, after which no process may run below CGROUP/NAME
+ *   .watchdog  the path of a watchdog device, or an empty line; removed with the last lease
  *   .report    written by us after each round: when it began, in milliseconds since the boot, then "armed" or why not
  *
- * The watchdog is fed in each round that finds nothing to kill. So the host is reset when we die or stand still, or when
- * something cannot be killed, and never for a network that is down.
+ * The watchdog is fed in each round that finds nothing to kill. So the host is reset if the guard dies or hangs, or if a
+ * process cannot be killed, but never because the network is down.
  *
- * We go into the background at once, and end when there is no lease left. LABEL tells who reads `ps` whose guard this is.
+ * The guard daemonizes at once, and exits when no lease is left. LABEL identifies it in the output of `ps`.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -39,7 +39,7 @@
 #define ROUND_MS 250
 /* A sweep reads a file of each process of the host. */
 #define SWEEP_MS 1000
-/* Of cgroups within an instance: each level keeps a folder open. */
+/* The limit for nested cgroups within an instance, because each level keeps a directory open. */
 #define DEPTH_MAX 512
 
 struct watchdog {
@@ -49,7 +49,7 @@ struct watchdog {
   char report[256];
 };
 
-/* Goes on while the host is suspended, as the leader's clock does. */
+/* Keeps counting while the host is suspended, as the leader's clock does. */
 static long long now_ms(void) {
   struct timespec now;
   clock_gettime(CLOCK_BOOTTIME, &now);
@@ -86,7 +86,7 @@ static void read_parents_cgroups(int process, char *text, size_t size) {
   read_text(AT_FDCWD, path, text, size);
 }
 
-/* With all below it, which an instance can freeze by itself. */
+/* Thaws the cgroup and all below it, which an instance can freeze itself. */
 static void thaw_tree(int parent, const char *name, int depth) {
   int fd = depth > DEPTH_MAX ? -1 : openat(parent, name, O_RDONLY | O_DIRECTORY);
   if (fd < 0) return;
@@ -102,7 +102,7 @@ static void thaw_tree(int parent, const char *name, int depth) {
   closedir(below);
 }
 
-/* What the freezer of cgroup v1 holds dies only when it is thawed. A mount may show just a part of the hierarchy. */
+/* A process frozen by the cgroup v1 freezer dies only once it is thawed. A mount may show only part of the hierarchy. */
 static void thaw(const char *freezer) {
   FILE *mounts = fopen("/proc/self/mountinfo", "r");
   if (mounts == NULL) return;
@@ -118,7 +118,7 @@ static void thaw(const char *freezer) {
   fclose(mounts);
 }
 
-/* Of the cgroups of a process: that of its whole instance in the freezer of cgroup v1, or an empty text. */
+/* From a process's cgroup list, finds the cgroup v1 freezer path of its whole instance, or an empty string. */
 static void find_freezer(const char *text, const char *cgroup, char freezer[PATH_MAX]) {
   freezer[0] = '\0';
   for (const char *line = text; line != NULL; line = strchr(line + 1, '\n'))
@@ -144,7 +144,7 @@ static bool is_doomed(int process, int folder, const char *cgroup, long long at_
   return has_ended(folder, name, at_ms);
 }
 
-/* Answers whether there was anything to kill. The folder of a process stays its own also when its id is used again. */
+/* Returns whether there was anything to kill. An open /proc directory stays with its process even if the PID is reused. */
 static bool sweep(DIR *processes, int folder, const char *cgroup, long long at_ms, bool thaws) {
   bool has_found = false;
   char freezer[PATH_MAX], thawed[PATH_MAX] = "";
@@ -163,7 +163,7 @@ static bool sweep(DIR *processes, int folder, const char *cgroup, long long at_m
   return has_found;
 }
 
-/* Without the "V", closing the device leaves it counting. */
+/* Without the magic "V", the watchdog keeps running after the device is closed. */
 static void disarm(struct watchdog *dog) {
   if (dog->fd >= 0) {
     if (write(dog->fd, "V", 1) != 1) perror("disarming the watchdog");
@@ -173,7 +173,7 @@ static void disarm(struct watchdog *dog) {
   dog->report[0] = '\0';
 }
 
-/* One that is slower than the leader waits is fed all the same, since it may not let itself be disarmed. */
+/* A watchdog whose timeout is longer than the leader waits is still fed, because it may be impossible to disarm. */
 static void follow_watchdog(struct watchdog *dog, int folder) {
   char path[sizeof dog->path];
   read_text(folder, ".watchdog", path, sizeof path);
@@ -209,10 +209,10 @@ static void guard(DIR *leases, DIR *processes, const char *cgroup, struct watchd
       has_leases |= entry->d_name[0] != '.';
       is_any_over |= has_ended(folder, entry->d_name, round_ms);
     }
-    /* A listing may miss a file that is being replaced, so it takes musterd's word as well. */
+    /* A listing may miss a file that is being replaced, so musterd must also have removed ".watchdog". */
     if (!has_leases && faccessat(folder, ".watchdog", F_OK, 0) != 0 && errno == ENOENT) return;
     if (has_survivors || (is_any_over && round_ms - swept_ms >= SWEEP_MS)) {
-      /* Not thawed before all have had the signal, so that none runs again. */
+      /* Thaw only after all processes have been signalled, so that none runs again. */
       has_survivors = sweep(processes, folder, cgroup, round_ms, has_survivors);
       swept_ms = round_ms;
     }
@@ -222,7 +222,7 @@ static void guard(DIR *leases, DIR *processes, const char *cgroup, struct watchd
   }
 }
 
-/* A host that is short of memory or time is just when we are needed. Where one of these is refused, we do without. */
+/* The guard is needed most when the host is short of memory or CPU time. Each of these measures is best effort. */
 static void harden(void) {
   const int ignored[] = {SIGHUP, SIGINT, SIGPIPE, SIGTERM};
   for (size_t i = 0; i < sizeof ignored / sizeof *ignored; i++) signal(ignored[i], SIG_IGN);

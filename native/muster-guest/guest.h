@@ -1,4 +1,4 @@
-/* What the files of muster-guest share; `main.c` says what it is. */
+/* Shared declarations of muster-guest, which `main.c` describes. */
 #ifndef MUSTER_GUEST_H
 #define MUSTER_GUEST_H
 
@@ -10,7 +10,7 @@
 /* line.c */
 extern int port;
 void say(char type, unsigned id, const void *bytes, size_t length);
-/* Calls `hear` for each whole message that has come. False when nobody is at the other end. */
+/* Calls `hear` for each complete message. Returns false if the host side is not connected. */
 bool read_port(void (*hear)(char type, unsigned id, char *bytes, size_t length));
 
 /* machine.c */
@@ -19,7 +19,7 @@ void tell_addresses(unsigned id);
 int watch_hardware(void);
 void use_new_hardware(int events);
 
-/* program.c: answers the exit code. */
+/* program.c: returns the exit code. */
 int run_program(char *fields, size_t length, const struct sockets *sockets);
 
 #endif

@@ -1,4 +1,4 @@
-/* Messages as lines; `main.c` has their form. */
+/* Encodes and decodes messages as lines, in the format that `main.c` describes. */
 #include "guest.h"
 #include "../muster-session/files.h"
 
@@ -16,7 +16,7 @@ int port;
 void say(char type, unsigned id, const void *bytes, size_t length)
 {
 	static char line[LINE_BYTES];
-	/* The first message ends whatever an earlier agent left unfinished. */
+	/* The first message starts with a newline, which ends any line that an earlier agent left unfinished. */
 	char *at = line + sprintf(line, "%s%c%u ", type == 'S' || type == 'H' ? "\n" : "", type, id);
 	unsigned bits = 0, count = 0;
 

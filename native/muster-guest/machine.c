@@ -1,4 +1,4 @@
-/* What the agent asks of the guest's kernel. It needs no udev and no other program. */
+/* The agent's interface to the guest's kernel. It needs neither udev nor any other program. */
 #include "guest.h"
 
 #include <arpa/inet.h>
@@ -18,7 +18,7 @@ void complain(const char *doing, int error)
 	fprintf(stderr, "%s: %s\n", doing, strerror(error));
 }
 
-/* "-" where there is none. */
+/* Returns "-" if the attribute does not exist. */
 static const char *read_attribute(const char *class, const char *device, const char *name)
 {
 	static char value[64];
@@ -32,7 +32,7 @@ static const char *read_attribute(const char *class, const char *device, const c
 	return is_read ? value : "-";
 }
 
-/* Waits for it: its driver may be loaded after we have started. */
+/* Waits for the port, whose driver may be loaded after the agent has started. */
 int open_port(void)
 {
 	char path[300] = "";
@@ -84,7 +84,7 @@ int watch_hardware(void)
 	return bind(events, (struct sockaddr *)&kernel, sizeof kernel) == 0 ? events : -1;
 }
 
-/* Linux leaves an added processor, and often added memory, unused until it is told otherwise. */
+/* Linux leaves a hotplugged CPU, and often hotplugged memory, offline until it is brought online. */
 void use_new_hardware(int events)
 {
 	char event[256] = "", path[300];

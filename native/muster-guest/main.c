@@ -2,19 +2,20 @@
  * muster-guest: runs inside a virtual machine, and does there what muster-session does in a container. It is linked statically.
  *
  * Everything goes over one virtio-serial port; `src/hostagent/instance/qemu/guest/guest-link.ts` is the other end. A message is a line: a letter, an
- * id, a space, its bytes in base64, and a full stop. Either side may be killed in the middle of one, and the next line is understood.
+ * id, a space, its bytes in base64, and a full stop. Either side may be killed in the middle of one, and the
+ * next line is still parsed.
  *
  *   to us                                              from us
  *                                                      S  we have started
  *   H  hello: all earlier sessions end                 H  the answer, with the same id
- *   N  which addresses are there?                      N  a line for each: hardware address, interface, address
+ *   N  lists the addresses                             N  a line for each: hardware address, interface, address
  *   O  opens a session: see program.c                  X  its exit code, after all its output
- *   0  input; without bytes, its end                   A  that input is taken
- *   A  output is taken: one byte, "1" or "2"           1, 2  output and errors
- *   R  an order, as muster-session takes them
+ *   0  input; without bytes, its end                   A  acknowledges that input
+ *   A  acknowledges output: one byte, "1" or "2"       1, 2  output and errors
+ *   R  a control message, as for muster-session
  *   K  ends the session
  *
- * Each stream has one message under way at a time, so a slow reader holds up no other session.
+ * Each stream has one message in flight at a time, so a slow reader blocks no other session.
  */
 #include "guest.h"
 
@@ -31,7 +32,7 @@
 enum { IN, OUT, ERR, ORDERS, STREAMS };
 
 static struct session {
-	/* 0: this place is free. */
+	/* 0 marks a free slot. */
 	unsigned id;
 	int sockets[STREAMS];
 	bool is_unanswered[STREAMS], has_ended[STREAMS];
@@ -39,7 +40,7 @@ static struct session {
 	char input[CHUNK_BYTES];
 } sessions[SESSIONS_MAX];
 
-/* What comes before a hello was meant for an earlier boot. */
+/* Messages before the first hello were meant for an earlier boot, and are ignored. */
 static bool is_greeted;
 
 static struct session *find(unsigned id)
@@ -51,7 +52,7 @@ static struct session *find(unsigned id)
 	return NULL;
 }
 
-/* The process of the session kills its program when it finds these closed. */
+/* The session's process kills its program when it sees these sockets closed. */
 static void close_session(struct session *session)
 {
 	for (int stream = 0; session->id != 0 && stream < STREAMS; stream++)
@@ -184,7 +185,7 @@ int main(void)
 		}
 		if (seen[HARDWARE].revents != 0)
 			use_new_hardware(seen[HARDWARE].fd);
-		/* A port has no way to wait for somebody to connect. */
+		/* A virtio port cannot block until the host connects, so poll it. */
 		if (seen[PORT].revents != 0 && !read_port(hear)) {
 			close_all();
 			usleep(200000);

@@ -41,7 +41,7 @@ int run_program(char *bytes, size_t length, const struct sockets *sockets)
 		.environment = fields + VARIABLES,
 		.arguments = fields + gap + 1,
 	};
-	/* A shell that starts us in the background has us ignore the latter two. */
+	/* A shell that starts the agent in the background sets SIGINT and SIGQUIT to be ignored. */
 	signal(SIGCHLD, SIG_DFL);
 	signal(SIGINT, SIG_DFL);
 	signal(SIGQUIT, SIG_DFL);

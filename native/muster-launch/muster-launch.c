@@ -1,8 +1,8 @@
 /*
- * muster-launch: the first process of an application container. It does what an init would have done, and then becomes the
- * application, which so has the process id 1. It is linked statically: the image may have no library at all.
+ * muster-launch: the first process of an application container. It does the setup of an init, and then execs the
+ * application, which therefore has PID 1. It is linked statically: the image may have no library at all.
  *
- * /dev/.muster/orders/launch has words that each end with a NUL. The first letter of one says what the rest is:
+ * /dev/.muster/orders/launch has words that each end with a NUL. The first letter of each gives its meaning:
  *
  *   u, g   user and group, by name or number      d   the working directory
  *   e      NAME=VALUE                             a   the next word of the command
@@ -11,7 +11,7 @@
  *   r      the root disk is read-only             p   no new privileges
  *   G      an additional group
  *
- * All of this happens inside the container, with no more rights than its root has. What goes wrong is said in its log.
+ * All of this happens inside the container, with no more privileges than its root has. Errors go to its log.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -60,7 +60,7 @@ static void read_orders(void)
 	fclose(file);
 }
 
-/* The words of one kind, closed by NULL, with `room` free places before them. */
+/* Returns the NULL-terminated list of the words of one kind, with `room` free slots before them. */
 static char **list_orders(char kind, size_t room)
 {
 	char **words = calloc(room + orders_bytes / 2 + 1, sizeof *words);
@@ -78,7 +78,7 @@ static bool read_number(const char *text, unsigned *number)
 	return *text != '\0' && text[strspn(text, "0123456789")] == '\0' && strlen(text) < 10;
 }
 
-/* The files are read and nothing else: getpwnam would load the modules that the image names. */
+/* Reads /etc/passwd directly, because getpwnam would load the NSS modules that the image names. */
 static struct account find_user(const char *wanted)
 {
 	struct account account = { .home = "/" };
@@ -92,7 +92,7 @@ static struct account find_user(const char *wanted)
 	return account;
 }
 
-/* Who names a group has that one alone. */
+/* If a group is given, the user gets none of its supplementary groups from /etc/group. */
 static void find_groups(struct account *account, const char *wanted)
 {
 	if (wanted != NULL && read_number(wanted, &account->group))
@@ -122,7 +122,7 @@ static void add_groups(struct account *account)
 	}
 }
 
-/* Its output is a log: lines end as they were written. */
+/* The console's output is a log, so turn off the translation of line endings. */
 static void calm_console(void)
 {
 	struct termios settings;
@@ -132,7 +132,7 @@ static void calm_console(void)
 	tcsetattr(STDOUT_FILENO, TCSANOW, &settings);
 }
 
-/* Without a network the application runs all the same, and says so itself if it minds. */
+/* A failure is not fatal: the application runs without a network, and reports that itself if it needs one. */
 static void set_up_network(void)
 {
 	char **words = list_orders('n', 4);
@@ -145,7 +145,7 @@ static void set_up_network(void)
 	waitpid(child, NULL, 0);
 }
 
-/* A new volume is root's, and nobody else could begin to use it. */
+/* Gives an empty volume to the application's user. A new volume belongs to root, so no other user could write to it. */
 static void hand_over_if_new(const char *volume, const struct account *account)
 {
 	struct stat found;
@@ -172,7 +172,7 @@ static void enter_folder(char *path)
 		fail("entering", path, NULL);
 }
 
-/* The kernel refuses a remount that would clear a flag which the host has set. These have the same values for both calls. */
+/* The kernel refuses a remount that would clear a flag which the host has set. These ST_ flags equal their MS_ flags. */
 static void make_root_read_only(void)
 {
 	struct statvfs root;
@@ -203,7 +203,7 @@ int main(void)
 	struct account account = find_user(user);
 	find_groups(&account, *list_orders('g', 0));
 	add_groups(&account);
-	/* Unless a device is there already. */
+	/* Skipped if /dev/shm exists, because a device is already there. */
 	if (mkdir("/dev/shm", 0755) == 0)
 		mount("shm", "/dev/shm", "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777,size=64m");
 	char *hostname = *list_orders('h', 0);
@@ -213,7 +213,7 @@ int main(void)
 	for (char **volume = list_orders('v', 0); account.user != 0 && *volume != NULL; volume++)
 		hand_over_if_new(*volume, &account);
 	enter_folder(*list_orders('d', 0));
-	/* Images have links from their log files to /dev/stdout, which is opened anew. */
+	/* Images link their log files to /dev/stdout, which the application's user must be able to reopen. */
 	if (fchown(STDOUT_FILENO, account.user, -1) < 0)
 		fprintf(stderr, "muster: giving the console to user %s: %m\n", user);
 	restrict_application();

@@ -9,8 +9,8 @@
  *   muster-lxc allow DIRECTORY NAME RULE   lets it use a device until its next boot
  *   muster-lxc check DIRECTORY NAME        reads lines of KEY = VALUE, and prints the key of the first that liblxc refuses
  *
- * A process for each call: liblxc forks, and waits without a deadline for a container whose disk hangs. What `start` forks stays
- * as the container's monitor, and is as small as this program.
+ * Each call gets its own process, because liblxc forks, and waits without a deadline for a container whose disk hangs. The
+ * process that `start` forks stays as the container's monitor, and is as small as this program.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -95,7 +95,7 @@ static bool add_variables(struct lxc_container *container)
 
 static bool start(struct lxc_container *container, const char *file, bool is_watched)
 {
-	/* No warnings: they are the same at each boot, and a container may boot for ever. */
+	/* Errors only: warnings repeat at each boot, and a container may reboot indefinitely. */
 	struct lxc_log log = {
 		.name = container->name,
 		.lxcpath = container->config_path,

@@ -1,4 +1,4 @@
-/* A sparse copy of a disk. Its writer preserves each range before it changes it, so the copy is of the moment when it began. */
+/* A sparse copy of a disk. The writer copies each range before it changes it, so the copy shows the disk as at its start. */
 #include "nfs.h"
 
 #include <errno.h>

@@ -88,7 +88,7 @@ static bool is_lock_lost(void)
 	return pread(file, block, sizeof block, 0) < 0 && (errno == EIO || errno == ESTALE);
 }
 
-/* A holder gets its answer without the server. */
+/* A holder returns at once, without contacting the server. */
 int hold_disk(int takeover_seconds)
 {
 	int error = 0;

@@ -1,6 +1,6 @@
 /*
- * Shows the disk as one FUSE file, for a loop device. A loop device directly on the NFS file would report a short write, which is
- * what a server that fills up produces, as complete. Here a write succeeds whole or fails.
+ * Exposes the disk as one FUSE file, for a loop device. A loop device directly on the NFS file would report a short write,
+ * which a full server causes, as complete. Here a write either succeeds completely or fails.
  */
 #include "nfs.h"
 
@@ -14,7 +14,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-/* The number of requests that are at the server at once. */
+/* The number of concurrent requests to the server. */
 #define WORKERS 16
 #define REQUEST_MAX (256 * 1024)
 #define PAGE 4096

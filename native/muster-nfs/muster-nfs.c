@@ -9,10 +9,10 @@
  *   muster-nfs GATE rename DISK TO
  *       Exits with 3 if a member has the disk, and with 5 if TO exists. With the same name twice, it only checks.
  *   muster-nfs GATE serve DISK PLACE holder|joiner SECONDS
- *       Locks the disk, shows it as the file PLACE, and stays in the background. SECONDS above 0 make it a takeover, which waits
+ *       Locks the disk, exposes it as the file PLACE, and stays in the background. SECONDS above 0 make it a takeover, which waits
  *       that long. Exits with 3 if another member has the role.
  *
- * These are orders to the process that serves PLACE.
+ * These are requests to the process that serves PLACE.
  *   muster-nfs PLACE hold SECONDS
  *       Makes a joiner the holder; otherwise like serve.
  *   muster-nfs PLACE resize BYTES
@@ -145,7 +145,7 @@ static bool is_bound(const char *device, const char *place)
 	return is_same;
 }
 
-/* The kernel only marks an open device, to detach it at its last close. That is taken back, so that its path stays valid. */
+/* For an open device, the kernel only sets a flag to detach it at its last close. That is undone, so its path stays valid. */
 static int detach_loop(const char *device, const char *place)
 {
 	struct loop_info64 status;
@@ -169,7 +169,7 @@ static int stop(const char *place, const char *device)
 	int error = *device == '\0' ? 0 : detach_loop(device, place);
 	if (error != 0)
 		return error;
-	/* It may have exited. */
+	/* The result is ignored, because the serving process may have exited. */
 	ask(place, "stop", "");
 	umount2(place, MNT_DETACH | UMOUNT_NOFOLLOW);
 	unlink(append(path, place, ".sock"));

@@ -1,4 +1,4 @@
-/* The process that has a disk open. It outlives musterd, as instances do, and takes orders on the socket PLACE.sock. */
+/* The process that has a disk open. It outlives musterd, as instances do, and takes requests on the socket PLACE.sock. */
 #include "nfs.h"
 
 #include <errno.h>
@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 #define WATCH_SECONDS 2
-/* Each order that waits for a hung server has a thread. */
+/* Limited because each request that waits for a hung server holds a thread. */
 #define ORDERS_MAX 8
 
 struct order {

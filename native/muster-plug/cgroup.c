@@ -1,4 +1,4 @@
-/* Where a process that serves a container has its place. */
+/* Chooses the cgroup of a helper process that serves a container. */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <mntent.h>
@@ -9,10 +9,10 @@
 
 #include "container.h"
 
-/* As the container's configuration calls the cgroup of its processes. */
+/* The name that the container's configuration gives to the cgroup of its processes. */
 static const char payload[] = "/payload";
 
-/* A whole step of the path: the cgroup of an instance in the namespace "payloads" begins with the same letters. */
+/* Matches a whole path component, because the cgroup of an instance in the namespace "payloads" has the same prefix. */
 static char *find_payload(char *place)
 {
 	for (char *found = place; (found = strstr(found, payload)) != NULL; found++)
@@ -21,7 +21,7 @@ static char *find_payload(char *place)
 	return NULL;
 }
 
-/* `place` is one of a hierarchy, such as "/muster/1f/web"; the mounts say where that is. */
+/* `place` is a path within a hierarchy, such as "/muster/1f/web". The mount table gives the hierarchy's location. */
 static void join(char *controllers, const char *place)
 {
 	char line[4096], root[4096], point[4096], path[8300];
@@ -42,7 +42,7 @@ static void join(char *controllers, const char *place)
 		strncat(path, "/cgroup.procs", sizeof path - strlen(path) - 1);
 		int processes = open(path, O_WRONLY | O_CLOEXEC);
 		if (processes >= 0) {
-			/* Where this fails it stays where it is, and serves as well. */
+			/* If this fails, the process stays in its cgroup and still works. */
 			if (write(processes, "0", 1) < 0)
 				fprintf(stderr, "entering %s: %m\n", path);
 			close(processes);

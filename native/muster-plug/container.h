@@ -1,16 +1,16 @@
-/* A container as seen from the host, and how to become part of it. */
+/* A container as seen from the host, and the functions to enter it. */
 #ifndef CONTAINER_H
 #define CONTAINER_H
 
 #include <sys/types.h>
 
 struct container {
-	/* -1 where it has the host's own users. */
+	/* The user namespace, or -1 if it shares the host's. */
 	int users;
 	int mounts;
-	/* Whom root inside is on the host. */
+	/* The host UID of the container's root. */
 	uid_t root;
-	/* Of its first process. */
+	/* The PID of its init process. */
 	const char *pid;
 };
 
@@ -23,8 +23,8 @@ void become_its_root(struct container container);
 void enter(struct container container);
 
 /*
- * cgroup.c: moves this process into a cgroup beside that of the container's own processes. So it goes neither with the service
- * that has started it, nor is it in the way of liblxc, which makes that of its monitor anew at each boot.
+ * cgroup.c: moves this process into a sibling of the cgroup of the container's processes. There it is not killed with the
+ * service that started it, and does not obstruct liblxc, which recreates its monitor's cgroup at each boot.
  */
 void move_beside(const char *pid);
 
@@ -38,7 +38,7 @@ void plug_nic(const char *pid, char **args);
 void run_proxy(struct container container, const char *pid, char **args);
 void end_proxy(const char *lock);
 void remove_proxy_socket(char *listen);
-/* Kills whoever holds it. */
+/* Kills the current holder of the lock. */
 int take_lock(const char *path);
 
 /* muster-plug.c; both leave this process inside the container. */

@@ -1,10 +1,10 @@
 /*
- * Makes two kinds of system call for an unprivileged container, until its first process ends:
+ * Performs two kinds of system call for an unprivileged container, until its first process ends:
  *
  *   muster-plug intercept PID SOCKET
  *
  * liblxc's monitor forwards each call that the container's seccomp profile marks (lxc.seccomp.notify.proxy), and waits for
- * the answer. We make mknod of a harmless device, and setxattr of trusted.overlay.opaque. Every other call is handed back to
+ * the answer. We perform mknod of a harmless device, and setxattr of trusted.overlay.opaque. Every other call is handed back to
  * the kernel, which checks it as if we were not here.
  *
  * The arguments are copied once, and only the copy is used. A process with exactly the caller's root, IDs and capabilities
@@ -55,10 +55,10 @@
 #define OWN_ARCH 0
 #endif
 
-/* A file system that the container serves itself may never answer, and the monitor waits for us. */
+/* The timeout of a call. A file system that the container serves itself may never respond, and the monitor waits for us. */
 #define CALL_MS 5000
 #define MAX_GROUPS 1024
-/* In place of an errno: the kernel makes the call. */
+/* Returned in place of an errno: the kernel performs the call itself. */
 #define HAND_BACK (-1)
 
 static const char opaque[] = "trusted.overlay.opaque";
@@ -85,7 +85,7 @@ struct call {
 	int flags;
 };
 
-/* With the IDs that it has on the host. */
+/* The calling process, with its IDs as the host sees them. */
 struct caller {
 	unsigned user, group, umask, group_count;
 	gid_t groups[MAX_GROUPS];
@@ -100,7 +100,7 @@ struct lookup {
 	int users, start, found;
 };
 
-/* --- What is asked for ----------------------------------------------------------------------------- */
+/* --- Parsing the call ------------------------------------------------------------------------------ */
 
 static bool read_text(int memory, uint64_t address, char *text, size_t size)
 {
@@ -117,7 +117,7 @@ static bool parse_mknod(const __u64 *args, int start, int memory, struct call *c
 	*call = (struct call){ .is_mknod = true, .follows_link = true, .start = start, .mode = args[1], .device = (uint32_t)args[2] };
 	for (unsigned index = 0; index < sizeof harmless / sizeof *harmless; index++)
 		is_harmless |= call->device == harmless[index];
-	/* Those numbers open the console of the host. These open the terminal of whoever uses the node. */
+	/* 5:1 would open the host's console. 5:0 opens the controlling terminal of the process that uses the node. */
 	if (call->device == makedev(5, 1))
 		call->device = makedev(5, 0);
 	return is_harmless && S_ISCHR(call->mode) && read_text(memory, args[0], call->path, sizeof call->path);
@@ -131,7 +131,7 @@ static bool parse_setxattr(const __u64 *args, bool follows_link, int memory, str
 	       pread(memory, &value, 1, args[2]) == 1 && value == 'y' && read_text(memory, args[0], call->path, sizeof call->path);
 }
 
-/* False for a call that is not ours to make. */
+/* Returns false for a call that we do not perform. */
 static bool parse_call(const struct seccomp_data *data, int memory, struct call *call)
 {
 	if (data->arch != OWN_ARCH)
@@ -256,7 +256,7 @@ static int make_call(struct call *call, const int *descriptors, uint64_t id)
 	return result < 0 ? errno : 0;
 }
 
-/* Whether the process of an earlier call still hangs. No more are added to it. */
+/* Whether the worker of an earlier call still hangs. No new worker is started then. */
 static bool is_stuck(void)
 {
 	pid_t ended;
@@ -287,7 +287,7 @@ static int answer_call(const struct seccomp_notif *request, const int *descripto
 
 /* --- Talking to the monitor ------------------------------------------------------------------------ */
 
-/* False when the connection is of no more use. The monitor then refuses the call, and connects again. */
+/* Returns false if the connection is unusable. The monitor then refuses the call, and reconnects. */
 static bool serve_message(int connection)
 {
 	struct message message;
@@ -342,7 +342,7 @@ void intercept(struct container container, char **args)
 	move_beside(container.pid);
 	if (must(fork(), "intercepting", "system calls") > 0)
 		return;
-	/* liblxc waits until nobody holds the output of its hook. */
+	/* liblxc waits until every process has closed the output of its hook. */
 	int nothing = open("/dev/null", O_RDWR);
 	for (int stream = 0; stream <= STDERR_FILENO; stream++)
 		dup2(nothing, stream);

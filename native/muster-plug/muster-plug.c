@@ -1,5 +1,5 @@
 /*
- * muster-plug: gives something of the host to a container that runs or is just about to.
+ * muster-plug: attaches a resource of the host to a container that is running or about to start.
  *
  *   muster-plug directory PID FLAGS BASE PATH TARGET   PATH below BASE, in which no link is followed
  *   muster-plug served    PID FLAGS TARGET PIDFILE PROGRAM...   a file system that the program serves: see serve-fuse.c
@@ -14,14 +14,14 @@
  *   muster-plug proxy, unproxy                         see proxy.c
  *   muster-plug tpm, untpm                             see tpm.c
  *
- * FLAGS is a word of letters: r read-only, i files belong inside to the same ids as on disk, b with the mounts below it,
- * s with those that the host makes there later, o nothing happens where PATH is missing; "-" for none.
+ * FLAGS is a word of letters: r read-only, i idmapped, so files have the same IDs inside as on disk, b with submounts,
+ * s also with those that the host mounts later, o optional: does nothing if PATH is missing; "-" for none.
  *
- * Why not by a mount that liblxc makes: that is possible at a start only. Why in C: it takes system calls that no tool of
- * Debian 12 has, and a process that is in two namespaces one after the other.
+ * liblxc's own mounts are not used because they are possible only at a start. This is written in C because it needs system
+ * calls that no tool in Debian 12 offers, and a process that enters two namespaces in turn.
  *
- * What is given is opened as root of the host. Before TARGET is looked up we become root of the container, in its namespaces:
- * wherever its links lead, we reach no more than it does.
+ * The source is opened as the host's root. TARGET is looked up as the container's root, in its namespaces, so wherever
+ * its links lead, we can reach no more than the container can.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -48,7 +48,7 @@
 #include "../shared/serve-fuse.h"
 #include "container.h"
 
-/* <sys/mount.h> and <linux/mount.h> do not get along in every release of glibc. */
+/* <sys/mount.h> and <linux/mount.h> conflict in some releases of glibc. */
 #define MNT_DETACH 2
 #define UMOUNT_NOFOLLOW 8
 int mount(const char *source, const char *target, const char *type, unsigned long flags, const void *data);
@@ -106,7 +106,7 @@ static unsigned map_id(const char *pid, const char *name, unsigned id)
 struct container find_container(const char *pid)
 {
 	struct container found = { open_namespace(pid, "user"), open_namespace(pid, "mnt"), map_id(pid, "uid_map", 0), pid };
-	/* Its process has ended, and another of the host has the number. */
+	/* The container's process has exited, and a host process has reused its PID. */
 	if (is_own(found.mounts, "mnt")) {
 		errno = ESRCH;
 		fail("entering container", pid);
@@ -131,7 +131,7 @@ void enter(struct container container)
 	must(setns(container.mounts, CLONE_NEWNS), "entering", "the container");
 }
 
-/* --- What is given --------------------------------------------------------------------------------- */
+/* --- The source ------------------------------------------------------------------------------------ */
 
 static int clone_tree(int directory, const char *path, unsigned depth, const char *what)
 {
@@ -168,14 +168,15 @@ static int open_below(const char *base, const char *path, bool is_optional)
 }
 
 /*
- * Whoever owns a mount namespace may make a mount writable again that is read-only, unless the kernel has locked it. It
- * does so where a namespace with fewer rights gets a copy of one with more: the mount passes through such a copy.
+ * The owner of a mount namespace can make a read-only mount writable again, unless the kernel has locked its flags. The
+ * kernel locks them when a less privileged namespace copies a more privileged one, so the mount is passed through such a
+ * copy.
  */
 static int lock_attributes(int tree, bool is_directory, struct container container, const char *what)
 {
 	must(unshare(CLONE_NEWNS), "locking", what);
 	must(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), "locking", what);
-	/* Any place does; this copy of the host's mounts is gone in a moment. */
+	/* Any mount point will do, because this copy of the host's mounts is discarded at once. */
 	const char *place = is_directory ? "/proc" : "/proc/version";
 	unsigned from_here = MOVE_MOUNT_F_EMPTY_PATH;
 	must(syscall(SYS_move_mount, tree, "", AT_FDCWD, place, from_here), "locking", what);
@@ -198,9 +199,9 @@ static int make_tmpfs(const char *size, uid_t owner, gid_t group, const char *mo
 	return must(syscall(SYS_fsmount, made, FSMOUNT_CLOEXEC, 0), "making", "a tmpfs");
 }
 
-/* --- Where it goes --------------------------------------------------------------------------------- */
+/* --- The target ------------------------------------------------------------------------------------ */
 
-/* As the container's own root would: what is there already stays as it is, and stays when the device goes. */
+/* Creates the mount point as the container's root. An existing one is left unchanged, and stays after the device is removed. */
 static void make_target(const char *target, bool is_directory)
 {
 	char path[4097];
@@ -223,7 +224,7 @@ static void make_target(const char *target, bool is_directory)
 		close(file);
 }
 
-/* Each is another file system: it is the same when it is as large, and mounted just here. */
+/* Each tmpfs is a new file system, so one counts as the same if it has the same size and is mounted exactly here. */
 static bool is_same_tmpfs(int tree, const struct stat *found, const char *target)
 {
 	struct statfs given, there;
@@ -235,7 +236,7 @@ static bool is_same_tmpfs(int tree, const struct stat *found, const char *target
 	       above.st_dev != found->st_dev;
 }
 
-/* A step that was cut off before anybody wrote it down is done again. */
+/* Makes plugging idempotent: a step that was interrupted before it was recorded is repeated. */
 static bool is_there(int tree, const char *target)
 {
 	struct stat given, found;
@@ -263,13 +264,13 @@ static void plug_directory(struct container container, char **args)
 {
 	const char *flags = args[0], *path = args[2], *target = args[3];
 	bool is_mapped = strchr(flags, 'i') != NULL && container.users >= 0;
-	/* A device or a program with the rights of root that lies there is for the host alone. */
+	/* Device nodes and setuid-root programs in the directory must work only on the host. */
 	uint64_t attributes = MOUNT_ATTR_NODEV | (is_mapped ? MOUNT_ATTR_IDMAP : MOUNT_ATTR_NOSUID);
 	if (strchr(flags, 'r') != NULL)
 		attributes |= MOUNT_ATTR_RDONLY;
 	unsigned depth = strchr(flags, 'b') != NULL ? AT_RECURSIVE : 0;
 	int tree = clone_tree(open_below(args[1], path, strchr(flags, 'o') != NULL), "", depth, path);
-	/* Left alone, the copy of a shared mount is its peer: mounts would pass both ways. */
+	/* By default, the copy of a shared mount is its peer, and mounts would propagate in both directions. */
 	uint64_t propagation = strchr(flags, 's') != NULL ? MS_SLAVE : MS_PRIVATE;
 	set_attributes(tree, attributes, propagation, is_mapped ? container.users : -1, path);
 	struct stat root;
@@ -292,7 +293,7 @@ static void plug_served(struct container container, const char *pid, char **args
 	if (container.users >= 0)
 		tree = clone_tree(lock_attributes(tree, true, container, target), "", 0, target);
 	enter(container);
-	/* That of a step that was cut off, or of a server that has ended, makes way. */
+	/* Unmount a FUSE mount that an interrupted step or an exited server has left. */
 	if (statfs(target, &there) == 0 ? there.f_type == FUSE_SUPER_MAGIC : errno == ENOTCONN)
 		umount2(target, MNT_DETACH);
 	give(tree, target);
@@ -309,7 +310,7 @@ static void plug_tmpfs(struct container container, char **args)
 	give(tree, args[1]);
 }
 
-/* In a tmpfs of which only the node itself is given: nothing is left anywhere when the container ends. */
+/* The node is created in a private tmpfs, and only the node is mounted, so nothing is left behind when the container ends. */
 void plug_node(struct container container, char **args)
 {
 	mode_t type = args[0][0] == 'b' ? S_IFBLK : S_IFCHR;
@@ -321,7 +322,7 @@ void plug_node(struct container container, char **args)
 	uid_t user = map_id(container.pid, "uid_map", strtoul(args[4], NULL, 10));
 	gid_t group = map_id(container.pid, "gid_map", strtoul(args[5], NULL, 10));
 	must(fchownat(folder, "node", user, group, 0), "making", "a device node");
-	/* Before Linux 6.15 nothing can be taken from a mount that is attached nowhere. */
+	/* Before Linux 6.15, nothing can be cloned from a detached mount. */
 	must(unshare(CLONE_NEWNS), "making", "a device node");
 	must(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), "making", "a device node");
 	must(syscall(SYS_move_mount, folder, "", AT_FDCWD, "/proc", MOVE_MOUNT_F_EMPTY_PATH), "making", "a device node");
@@ -335,7 +336,7 @@ void unplug(struct container container, char **args)
 {
 	become_its_root(container);
 	enter(container);
-	/* Who uses it keeps it until it is closed. EINVAL: it is no mount any more. */
+	/* Current users keep it until they close it. EINVAL: it is no longer a mount point. */
 	if (umount2(args[0], MNT_DETACH) < 0 && errno != EINVAL && errno != ENOENT)
 		fail("unmounting", args[0]);
 	/* Programs that look through /dev would take the empty file under a node for a device. */
@@ -385,7 +386,7 @@ static int wait_for_parent(void *unused)
 	return sleep(60);
 }
 
-/* A mount takes its map from a user namespace, and only a process can have created one. */
+/* An idmapped mount takes its map from a user namespace, which needs a process to create it. */
 static void remap(char **args)
 {
 	static char stack[64 * 1024] __attribute__((aligned(16)));

@@ -1,9 +1,9 @@
 /*
  *   muster-plug nic PID HOST-END BRIDGE NAME HWADDR MTU RULES [FLAGS QUEUE-LENGTH [ALTERNATIVE-NAME]]
  *
- * A pair of interfaces: one end on the bridge, the other one in the container. An MTU of 0 is the kernel's own. RULES is a file for
- * nft: what the container may send is settled before anybody hears it, and without rules it is not attached. FLAGS is i for
- * an isolated port, or "-". Where BRIDGE is empty, the script RULES.up connects the host's end and brings it up.
+ * Creates a veth pair with one end on the bridge and the other in the container. An MTU of 0 is the kernel's default. RULES
+ * is a file for nft, loaded first so that no frame passes unfiltered; if that fails, the NIC is not attached. FLAGS is i for
+ * an isolated port, or "-". If BRIDGE is empty, the script RULES.up connects the host's end and brings it up.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -44,7 +44,7 @@ static struct nlmsghdr *begin_request(int type, const char *name, unsigned flags
 	return request;
 }
 
-/* To the network namespace that we are in at this moment. */
+/* Sends the request to the current network namespace. */
 static int send_request(const struct nlmsghdr *request)
 {
 	struct mnl_socket *kernel = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
@@ -108,7 +108,7 @@ static void run_for(const char *host_end, char **words)
 	exit(EXIT_FAILURE);
 }
 
-/* While it is still down. */
+/* Call it while the interface is still down. */
 static void isolate(const char *host_end, unsigned master)
 {
 	struct nlmsghdr *request = begin_request(RTM_SETLINK, host_end, 0);
@@ -154,7 +154,7 @@ void plug_nic(const char *pid, char **args)
 	unsigned master = if_nametoindex(bridge);
 	if (master == 0 && *bridge != '\0')
 		fail("looking for bridge", bridge);
-	/* Of a boot before: the kernel takes its time to remove it. */
+	/* Remove the interface of an earlier boot, which the kernel deletes only after a delay. */
 	if (send_request(begin_request(RTM_DELLINK, host_end, 0)) < 0 && errno != ENODEV)
 		fail("removing interface", host_end);
 	make_pair(host_end, network, name, args[3], strtoul(args[4], NULL, 10));

@@ -1,16 +1,16 @@
 /*
- * Passes connections on between the host and a container, for as long as the container runs:
+ * Relays connections between the host and a container, for as long as the container runs:
  *
- *   muster-plug proxy   PID host|instance LISTEN CONNECT LOCK [FLAGS MODE [RULES]]   where it listens; it connects on the other side
+ *   muster-plug proxy   PID host|instance LISTEN CONNECT LOCK [FLAGS MODE [RULES]]   the side that listens; it connects on the other
  *   muster-plug unproxy LOCK [LISTEN [PID]]   also removes the socket file of LISTEN: on the host, or in the container of PID
  *
  * An address is tcp:HOST:PORT, udp:HOST:PORT (an IPv6 one in brackets), unix:PATH or unix:@NAME. Between udp and a stream, each
- * sender has a connection of its own, and what is read at once is one datagram. FLAGS is p for the PROXY protocol, or "-".
- * PORT may be FIRST-LAST. RULES are for nftables, and are loaded once all ports are ours.
+ * sender has a connection of its own, and each read becomes one datagram. FLAGS is p for the PROXY protocol, or "-".
+ * PORT may be FIRST-LAST. RULES are for nftables, and are loaded once all ports are bound.
  *
- * Whoever plugs it learns whether it listens; after that it is a daemon that holds LOCK, which has its process id in it. Another one
- * for the same lock takes its place.
- * What connects may be hostile, so everything has a bound: connections, what is held for each, and the peers of udp.
+ * The command exits once the proxy listens, or with an error. The proxy continues as a daemon that holds LOCK, which contains its
+ * process ID. A new proxy for the same lock replaces it.
+ * Clients may be hostile, so everything is bounded: the connections, the buffers of each, and the UDP peers.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -150,7 +150,7 @@ static void remove_stale_socket(const struct address *address)
 static int start_listening(const struct address *address, const char *text)
 {
 	int on = 1, listener = must(open_socket(address), "listening at", text);
-	/* With udp it would let us take the datagrams of whoever has the port already. */
+	/* Not for UDP, where it would let us take datagrams from a process that already has the port. */
 	if (address->type == SOCK_STREAM)
 		setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
 	remove_stale_socket(address);
@@ -160,7 +160,7 @@ static int start_listening(const struct address *address, const char *text)
 	return listener;
 }
 
-/* --- Where it runs --------------------------------------------------------------------------------- */
+/* --- Namespaces and locks -------------------------------------------------------------------------- */
 
 static void send_descriptor(int channel, int descriptor)
 {
@@ -183,7 +183,7 @@ static int receive_descriptor(int channel)
 	struct iovec data = { &byte, 1 };
 	struct msghdr message = { .msg_iov = &data, .msg_iovlen = 1, .msg_control = control,
 				  .msg_controllen = sizeof control };
-	/* The child has said what was wrong. */
+	/* The child has printed the error. */
 	if (recvmsg(channel, &message, MSG_CMSG_CLOEXEC) <= 0 || CMSG_FIRSTHDR(&message) == NULL)
 		exit(EXIT_FAILURE);
 	memcpy(&descriptor, CMSG_DATA(CMSG_FIRSTHDR(&message)), sizeof descriptor);
@@ -197,7 +197,7 @@ static void enter_with_network(struct container container, int network)
 	enter(container);
 }
 
-/* As root of the container, whose links may lead anywhere inside; we ourselves stay outside to connect there. */
+/* A child binds as the container's root, whose links may lead anywhere inside. We stay on the host, to connect there. */
 static int listen_inside(struct container container, int network, const struct address *address, const char *text)
 {
 	int channel[2];
@@ -214,7 +214,7 @@ static int listen_inside(struct container container, int network, const struct a
 	return listener;
 }
 
-/* The lock tells who holds it, also when its process id has changed hands: then nobody does. */
+/* Kills the holder that the kernel reports for the lock, so that a reused PID is never killed by mistake. */
 int take_lock(const char *path)
 {
 	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
@@ -269,7 +269,7 @@ static int listeners[PORTS_MAX];
 static int queue;
 static bool names_client, connects_to_udp;
 
-/* Which socket of what: the index, and in the lowest bits whose it is. */
+/* The tag of an epoll event: an index, with the kind of socket in the lowest bits. */
 enum { LISTENER, CONTAINER, PEER, PAIR_FIRST, PAIR_SECOND };
 #define TAG(kind, index) ((uint64_t)(index) << 3 | (kind))
 
@@ -287,7 +287,7 @@ static void close_pair(unsigned index)
 	pairs[index] = NULL;
 }
 
-/* Moves what can be moved. False when the connection is of no use any more. */
+/* Relays until it would block. Returns false if the connection has failed. */
 static bool pump(struct flow *flow, int from, int to)
 {
 	for (;;) {
@@ -325,7 +325,7 @@ static void serve_pair(unsigned index, int side)
 	}
 	bool works = problem == 0 && pump(&pair->flows[0], pair->sockets[0], pair->sockets[1]) &&
 		     pump(&pair->flows[1], pair->sockets[1], pair->sockets[0]);
-	/* udp has no end of its own to wait for. */
+	/* UDP has no end of stream to wait for. */
 	if (!works || (pair->flows[0].has_ended && (pair->flows[1].has_ended || connects_to_udp)))
 		close_pair(index);
 }
@@ -421,7 +421,7 @@ static void pass_datagram(int listener, const struct address *target)
 		return;
 	peer->last_s = time(NULL);
 	ssize_t sent = send(peer->socket, bytes, size, MSG_NOSIGNAL);
-	/* A datagram may be lost, but a stream must not go on after half of one. */
+	/* A datagram may be lost, but a stream must not continue after a partial one. */
 	if (sent >= 0 && sent < size)
 		forget_peer(peer);
 }
@@ -469,12 +469,12 @@ static void serve(unsigned port_count, int type, int process, const struct addre
 				answer_datagram(&peers[index]);
 				break;
 			default:
-				/* Both sockets of a pair may be told of at once, and the first may have ended it. */
+				/* Both sockets of a pair may have events in one batch, and the first may have closed the pair. */
 				if (pairs[index] != NULL)
 					serve_pair(index, kind - PAIR_FIRST);
 			}
 		}
-		/* After all others: what is told of a pair that has ended must not be taken for a new one's. */
+		/* Accept last, so that a stale event of a closed pair is not applied to a new pair in the same slot. */
 		for (unsigned at = 0; at < called_count; at++) {
 			struct address one = pick_port(*target, called[at]);
 			if (type == SOCK_STREAM)
@@ -500,7 +500,7 @@ void run_proxy(struct container container, const char *pid, char **args)
 		umask(~strtoul(args[5], NULL, 8) & 0777);
 	}
 	move_beside(pid);
-	/* Opened while it is the host's: what is called so inside may be anything. */
+	/* Opened before entering the container, where /dev/null could be any file. */
 	int nothing = must(open("/dev/null", O_RDWR | O_CLOEXEC), "opening", "/dev/null");
 	for (unsigned index = 0; index < place.port_count; index++) {
 		struct address one = pick_port(place, index);
@@ -510,7 +510,7 @@ void run_proxy(struct container container, const char *pid, char **args)
 		hold_rules(args[6]);
 	if (is_host)
 		enter_with_network(container, network);
-	/* Whoever has asked waits for this process alone, and with it goes its lock. */
+	/* The caller waits only for the parent. The parent's exit releases the lock, which the child then takes. */
 	pid_t server = must(fork(), "serving", args[1]);
 	if (server != 0) {
 		must(ftruncate(lock, 0), "writing", args[3]);

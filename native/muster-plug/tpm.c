@@ -1,11 +1,11 @@
 /*
  * A TPM for a container, for as long as the container runs:
  *
- *   muster-plug tpm   PID VOLUME STATE LOCK TARGET MANAGER   STATE is a file in the folder VOLUME
+ *   muster-plug tpm   PID VOLUME STATE LOCK TARGET MANAGER   STATE is a file in the directory VOLUME
  *   muster-plug untpm PID LOCK TARGET MANAGER
  *
- * The kernel makes a device whose commands go to swtpm. A process of ours holds LOCK as a proxy does, and ends with either
- * swtpm or the container.
+ * The kernel creates a device whose commands go to swtpm. A supervisor process holds LOCK as a proxy does, and exits
+ * when swtpm or the container does.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -36,7 +36,7 @@ static void refuse(const char *why)
 	exit(EXIT_FAILURE);
 }
 
-/* It has the owner of the files beside it, so that it is copied with them. The volume's folder keeps everybody else out. */
+/* The state file gets the owner of rootfs, so that it is copied with it. The volume's directory keeps other users out. */
 static int open_state(const char *volume, const char *name)
 {
 	struct stat rootfs;
@@ -79,7 +79,7 @@ static void supervise(struct container container, const char *pid, const char *l
 	_exit(EXIT_SUCCESS);
 }
 
-/* In a process of its own, since there is no way back out of the container. */
+/* Runs in a child process, because a process cannot leave the container again. */
 static void do_inside(void (*work)(struct container, char **), struct container container, char **args)
 {
 	int status;
@@ -92,7 +92,7 @@ static void do_inside(void (*work)(struct container, char **), struct container 
 		exit(EXIT_FAILURE);
 }
 
-/* The kernel shows the device once swtpm has answered its first questions. */
+/* The kernel creates the device once swtpm has answered its first commands. */
 static void give_node(struct container container, pid_t supervisor, const char *class, unsigned number, char *target)
 {
 	char path[64], major[16], minor[16];

@@ -1,4 +1,4 @@
-/* Files of a container, from inside: no link that somebody has put there leads anywhere else. */
+/* File operations that run inside the container, so that no symlink there can lead outside. */
 #include "session.h"
 #include "files.h"
 
@@ -16,7 +16,7 @@
 
 #define CHUNK_BYTES 65536
 
-/* What a file is written as until it is whole. Removed also by the signal that ends us. */
+/* The temporary name of a file until it is complete. The SIGTERM handler removes it too. */
 static char unfinished[PATH_MAX];
 
 bool write_all(int fd, const void *bytes, size_t length)
@@ -94,7 +94,7 @@ static int list(int fd)
 	while ((entry = readdir(directory)) != NULL) {
 		if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
 			continue;
-		/* One that has just gone is not there. */
+		/* An entry that has just been removed is skipped. */
 		if (fstatat(fd, entry->d_name, &found, AT_SYMLINK_NOFOLLOW) == 0 && !describe(&found, entry->d_name))
 			return errno;
 	}
@@ -105,7 +105,7 @@ static int get(const char *path)
 {
 	struct stat found;
 	int fd;
-	/* Opening a device can do something by itself, and whoever opens a pipe waits for its other end. */
+	/* Check the type first: opening a device can have side effects, and opening a FIFO blocks until its other end is opened. */
 	if (stat(path, &found) < 0)
 		return errno;
 	if (!S_ISREG(found.st_mode) && !S_ISDIR(found.st_mode))
@@ -113,7 +113,7 @@ static int get(const char *path)
 	fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 	if (fd < 0 || fstat(fd, &found) < 0)
 		return errno;
-	/* It may be another one by now. */
+	/* Check again, because the file may have been replaced since. */
 	if (!S_ISREG(found.st_mode) && !S_ISDIR(found.st_mode))
 		return EINVAL;
 	if (!describe(&found, path))
@@ -170,7 +170,7 @@ static bool own(int fd, const char *user, const char *group)
 	       (fchown(fd, (uid_t)-1, read_id(group)) == 0 || if_required(group) == NULL);
 }
 
-/* `path` is where it really is: a link to a file goes on to be one. */
+/* `path` is already resolved, so a symlink to the file stays a symlink. */
 static int put(const char *path, const char *mode, const char *user, const char *group)
 {
 	const char *slash = strrchr(path, '/');
@@ -195,7 +195,7 @@ static int put(const char *path, const char *mode, const char *user, const char 
 
 static int put_where_it_is(char *path, char **words)
 {
-	/* NULL also where there is nothing yet. */
+	/* NULL also if the file does not exist yet. */
 	char *real = realpath(path, NULL), *slash = strrchr(path, '/');
 	if (real == NULL && words[3] != NULL && slash != NULL && slash != path) {
 		*slash = '\0';

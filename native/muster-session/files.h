@@ -4,11 +4,11 @@
 #include <stdbool.h>
 
 /*
- * Does what the words say with the files of the place that it is called in, and answers an error number, or 0:
+ * Runs one file operation in the file system of the calling process, and returns an errno, or 0:
  *
  *   get PATH                      a line that describes it; then its bytes or, of a directory, such a line for each entry
  *   put PATH MODE USER GROUP [parents]
- *                                 makes or replaces a file with what comes on standard input, as a whole or not at all;
+ *                                 atomically creates or replaces a file with the content of standard input;
  *                                 `parents`: with the directories above it. A `+` before USER or GROUP makes that ID required
  *   look PATH                     like `get`, but a symlink is described itself, followed by its target
  *   update PATH MODE USER GROUP   like `put`, but an existing file keeps its mode and owner
@@ -37,11 +37,11 @@ int freeze_file_systems(int most_ms);
 int pack(const char *path);
 int unpack(const char *directory, const char *user, const char *group, const char *mode);
 
-/* All of it, or false with `errno`. */
+/* Writes everything, or returns false with `errno` set. */
 bool write_all(int fd, const void *bytes, size_t length);
-/* Answers less only at the end of the input; -1 with `errno`. */
+/* Returns less than `length` only at the end of the input, or -1 with `errno` set. */
 ssize_t read_full(int fd, void *bytes, size_t length);
-/* Makes the directory, and those above it that are missing. */
+/* Creates the directory and its missing parents. */
 bool make_directories(char *path);
 
 #endif

@@ -1,23 +1,23 @@
 /*
- * muster-session: runs one program with streams, on the host or in a container, for as long as somebody wants it.
+ * muster-session: runs one program with streams, on the host or in a container, for as long as musterd stays connected.
  *
  *   muster-session [options] SOCKET ID [-- PROGRAM [ARGUMENT]...]
  *
- * musterd has it started by muster-exec and listens on SOCKET. Once the program runs we connect four times, and say each time who
- * we are, four bytes of ID, little-endian, and in one more what the connection carries:
+ * musterd has it started by muster-exec and listens on SOCKET. Once the program runs we connect four times. Each connection
+ * begins with the ID in four bytes, little-endian, and one more byte for what it carries:
  *
  *   0  standard input of the program          1  its standard output, or what its terminal shows
  *   2  its standard error                     3  orders, five bytes each: 'r' columns:2 rows:2, or 's' signal:1 and three zeros
  *
- * Each carries one thing in one direction: what is still unread when one is closed would take the other direction along.
- * So no byte passes through muster-exec, and a slow reader holds up nobody but the program that it reads. The program
- * itself gets pipes or a terminal, never a socket of ours: nothing that it does to them reaches further than here.
+ * Each carries one stream in one direction, because closing a socket with unread data would also discard the other direction.
+ * No byte passes through muster-exec, and a slow reader blocks only the program that it reads from. The program itself
+ * gets pipes or a terminal, never one of our sockets, so nothing that it does to them reaches musterd.
  *
- * With --console it is no program, but the console of the container, for one at a time; with --port, a connection to that TCP
- * port at its loopback, and there is no standard error; with --files, the words are what
- * `files.h` says, and the exit code is an error number.
+ * With --console, the streams are the container's console, for one session at a time. With --port, they are a connection to
+ * that TCP port on its loopback, without standard error. With --files, the arguments are an operation of `files.h`, and the
+ * exit code is an errno.
  *
- * When the program has ended, its exit code is written to standard output (128 and the number where a signal ended it).
+ * When the program has ended, its exit code is written to standard output (128 plus the signal's number if one killed it).
  * When musterd closes connection 3, or is gone, the program is killed with its process group.
  */
 #include "session.h"
@@ -227,7 +227,7 @@ int main(int count, char **words)
 		load_sftp_server(words);
 
 	signal(SIGPIPE, SIG_IGN);
-	/* From now on it is `relay` that hears of it: the program has to end with us. */
+	/* From here on `relay` handles SIGTERM, so that the program is ended with us. */
 	sigemptyset(&ending);
 	sigaddset(&ending, SIGTERM);
 	sigprocmask(SIG_BLOCK, &ending, NULL);

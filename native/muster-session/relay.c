@@ -1,4 +1,4 @@
-/* Between musterd's sockets and the program's pipes or terminal. */
+/* Relays between musterd's sockets and the program's pipes or terminal. */
 #include "session.h"
 
 #include <errno.h>
@@ -16,9 +16,9 @@
 #include <time.h>
 #include <unistd.h>
 
-/* What still comes so long after the end is that of others, to whom the program has left its streams. */
+/* Output later than this after the program's exit comes from other processes that inherited its streams. */
 #define GRACE_MS 100
-/* More than a pipe or a terminal holds: whoever writes on and on must not keep the session open. */
+/* More than a pipe or a terminal buffers. A process that keeps writing after the exit must not keep the session open. */
 #define MOST_AFTER_END (1024 * 1024)
 /* How often a terminal whose input has ended is checked for a reader that needs EOF. */
 #define EOF_EVERY_MS 100
@@ -42,13 +42,13 @@ static bool is_later(int error)
 	return error == EINTR || error == EAGAIN;
 }
 
-/* Answers how many bytes came; -1 for "none now". */
+/* Returns the number of bytes read, or -1 if none are available now. */
 static ssize_t fill(struct flow *flow)
 {
 	ssize_t length = read(flow->from, flow->bytes, sizeof flow->bytes);
 	if (length < 0 && is_later(errno))
 		return -1;
-	/* A terminal that nobody holds open any more answers EIO. */
+	/* A terminal whose other side has been closed by all processes returns EIO. */
 	if (length <= 0) {
 		flow->from = -1;
 		return 0;
@@ -63,7 +63,7 @@ static void drain(struct flow *flow)
 	ssize_t written = write(flow->to, flow->bytes + flow->start, flow->end - flow->start);
 	if (written < 0 && is_later(errno))
 		return;
-	/* Nobody reads it: what still comes is read and forgotten, so that the writer is not held up. */
+	/* The reader is gone. Further data is read and discarded, so that the writer does not block. */
 	if (written < 0)
 		flow->to = -1;
 	flow->start = written < 0 ? flow->end : flow->start + (size_t)written;
@@ -92,7 +92,7 @@ static void obey(const struct program *program, const unsigned char *order)
 		kill(program->pid, order[1]);
 }
 
-/* False when musterd wants no more of it. */
+/* Returns false when musterd has closed the connection. */
 static bool read_orders(const struct program *program, int orders)
 {
 	static unsigned char order[5];
@@ -108,7 +108,7 @@ static bool read_orders(const struct program *program, int orders)
 	return length > 0;
 }
 
-/* Whoever ends only the input still listens. Who is gone has not said all: what came is no whole file. */
+/* A client that only ends its input stays connected. One that hung up was cut off, so its data is not a complete file. */
 static bool is_gone(int in)
 {
 	struct pollfd watched = {.fd = in};
@@ -118,7 +118,10 @@ static bool is_gone(int in)
 /* The mode of the terminal when EOF was last written to it. */
 static enum { EOF_NONE, EOF_CANONICAL, EOF_RAW } last_eof;
 
-/* The end of the input: a program with pipes finds it there; a connection has it in one direction; at a terminal it is a character. */
+/*
+ * Signals the end of the input: by closing a pipe, by shutting down a connection's write side, or by a terminal's EOF
+ * character.
+ */
 static void end_input(const struct program *program, struct flow *in)
 {
 	struct termios settings;
@@ -249,7 +252,7 @@ int relay(const struct program *program, const struct sockets *sockets)
 		if (watched[4].revents != 0 && waitpid(program->pid, &status, __WALL | WNOHANG) == program->pid) {
 			has_ended = true;
 			until_ms = now_ms() + GRACE_MS;
-			/* Nobody is there to read it. */
+			/* The program has exited, so pending input is discarded. */
 			in.from = in.to = -1;
 			in.start = in.end;
 			/* Usually its streams have ended before it, and there is nothing to wait for. */

@@ -1,4 +1,4 @@
-/* What the files of muster-session share; `main.c` says what it is. */
+/* Shared declarations of muster-session, which `main.c` describes. */
 #ifndef MUSTER_SESSION_H
 #define MUSTER_SESSION_H
 
@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-/* The most that is passed on at once. */
+/* The most bytes that are relayed at once. */
 #define RELAY_BYTES (256 * 1024)
 
 struct request {
@@ -20,42 +20,42 @@ struct request {
 	gid_t group;
 	/* NULL: the user's home. */
 	char *directory;
-	/* NAME=VALUE, closed by NULL. The program has no other environment. */
+	/* NAME=VALUE, NULL-terminated. The program has no other environment. */
 	char **environment;
-	/* Closed by NULL. Nothing: the user's login shell. */
+	/* NULL-terminated. If empty, the user's login shell is run. */
 	char **arguments;
-	/* No program, but the console of the container. */
+	/* Attach to the container's console instead of running a program. */
 	bool is_console;
-	/* No program, but a connection to this port at the loopback of the place. */
+	/* Connect to this port on the target's loopback instead of running a program. */
 	unsigned short port;
-	/* No program, but ourselves, with what `files.h` says. */
+	/* Run a file operation of `files.h` instead of a program. */
 	bool is_files;
-	/* For the files of a container that does not run: where they are, and which ids of the host are its own. */
+	/* For the files of a stopped container: its root directory, and its range of host IDs. */
 	const char *rootfs;
 	unsigned first_id, id_count;
 };
 
-/* A program that runs, and our ends of its streams. A terminal is `in` and `out` in one, and `err` is -1; so is a
- * connection. That and a console have no `pid`. */
+/* A running program, and our ends of its streams. For a terminal or a connection, `in` and `out` are the same and `err` is
+ * -1. A connection and a console have no `pid`. */
 struct program {
 	pid_t pid;
 	int in, out, err;
-	/* It removes what it has half made when it is asked to end. */
+	/* It gets SIGTERM rather than SIGKILL, so that it can remove a partial file. */
 	bool is_files;
 };
 
-/* To musterd. */
+/* The connections to musterd. */
 struct sockets {
 	int in, out, err, orders;
 };
 
-/* False when it has said on standard error what is wrong. */
+/* Returns false after printing the error to standard error. */
 bool start_program(const struct request *request, struct program *program);
 
-/* Moves bytes until the program has ended and what it wrote has been taken. Answers its status, as waitpid has it. */
+/* Relays until the program has ended and its output has been delivered. Returns its status in the format of waitpid. */
 int relay(const struct program *program, const struct sockets *sockets);
 
-/* Kills it, if it still runs, and answers its status. */
+/* Kills the program if it still runs, and returns its status. */
 int end_program(const struct program *program);
 
 void complain(const char *doing, int error);

@@ -1,4 +1,4 @@
-/* Starts the program, with pipes or a terminal of the place that it runs in, and nothing else of ours. */
+/* Starts the program with pipes or a terminal that are created where it runs. It inherits no other descriptor of ours. */
 #include "session.h"
 #include "files.h"
 
@@ -22,7 +22,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-/* The numbers that shells have for it. */
+/* The exit codes that shells use for these cases. */
 #define NOT_RUNNABLE 126
 #define NOT_FOUND 127
 #define MOST_PASSWD_BYTES (1024 * 1024)
@@ -30,7 +30,10 @@
 
 struct start {
 	const struct request *request;
-	/* By this one our ends of its streams come to us. It makes them itself: only so they are of its own place and user. */
+	/*
+	 * The child sends us our ends of its streams over this. It creates them itself, so that they belong to its container and
+	 * user.
+	 */
 	int socket;
 };
 
@@ -105,7 +108,7 @@ static int connect_to_loopback(int family, const struct sockaddr *address, sockl
 	return -1;
 }
 
-/* A socket of the place's own network goes to musterd, and nobody stays behind. */
+/* Connects from the target's network namespace and passes the socket back. No process remains inside. */
 static int send_connection(unsigned short port, int socket)
 {
 	struct sockaddr_in near = {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
@@ -117,14 +120,14 @@ static int send_connection(unsigned short port, int socket)
 	return fd < 0 ? NOT_FOUND : 0;
 }
 
-/* What /etc/passwd says there. Read by ourselves: libc would load modules that are named there, too. */
+/* Looks the user up in the target's /etc/passwd. Parsed here, because libc would load the NSS modules that the target names. */
 static bool find_account(uid_t user, char *fields[7])
 {
 	static char line[4096];
 	struct stat found;
 	size_t read_bytes = 0;
 	bool is_found = false;
-	/* It may be anything. */
+	/* The file is untrusted, and need not be a regular file. */
 	int fd = open("/etc/passwd", O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 	FILE *file = fd < 0 || fstat(fd, &found) < 0 || !S_ISREG(found.st_mode) ? NULL : fdopen(fd, "r");
 	while (file != NULL && !is_found && read_bytes < MOST_PASSWD_BYTES && fgets(line, sizeof line, file) != NULL) {
@@ -159,14 +162,14 @@ static int run_login_shell(const char *shell)
 	return errno;
 }
 
-/* Becomes the program. Answers its exit code where it cannot. liblxc calls it inside the container. */
+/* Execs the program, or returns an exit code if it cannot. liblxc calls this inside the container. */
 static int become(void *payload)
 {
 	const struct start *start = payload;
 	const struct request *request = start->request;
 	char *account[7];
 	sigset_t none;
-	/* It ends with us, also when nobody can tell it. */
+	/* The program dies with us, even if we cannot signal it. */
 	prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
 	setsid();
 	signal(SIGPIPE, SIG_DFL);
@@ -202,9 +205,9 @@ static int become(void *payload)
 	return give_up(request->arguments[0], errno);
 }
 
-/* --- In ours ----------------------------------------------------------------------------------------- */
+/* --- In our own process ------------------------------------------------------------------------------ */
 
-/* Whoever is inside may have anything at /dev/ptmx: only a terminal counts. */
+/* The container controls what is at /dev/ptmx, so verify that the descriptor is a terminal. */
 static bool is_terminal(int fd)
 {
 	struct stat found;
@@ -274,7 +277,7 @@ static bool write_map(pid_t pid, const char *name, const struct request *request
 	return true;
 }
 
-/* Root of the container's own ids, and of nothing else: for files of one that does not run. */
+/* For the files of a stopped container: becomes root of only the container's IDs, and chroots into its rootfs. */
 static int enter_rootfs(int rootfs, int mapped)
 {
 	char is_mapped;
@@ -294,7 +297,7 @@ static pid_t fork_in_rootfs(const struct request *request, struct start *start)
 		return -1;
 	pid = fork();
 	if (pid == 0) {
-		/* Whose folders lead there is not for these ids to pass. */
+		/* Opened first, because the container's IDs may not traverse the directories that lead to it. */
 		int error = 0, rootfs = open(request->rootfs, O_PATH | O_DIRECTORY | O_CLOEXEC);
 		close(mapped[1]);
 		if (rootfs < 0 || unshare(CLONE_NEWUSER) < 0 || write(ready[1], "", 1) != 1)
@@ -323,7 +326,7 @@ static pid_t fork_in_container(const struct request *request, struct start *star
 	lxc_attach_options_t options = LXC_ATTACH_OPTIONS_DEFAULT;
 	pid_t pid = -1;
 	struct lxc_container *container = lxc_container_new(request->container, request->containers);
-	/* Whoever enters one that is frozen freezes as well. */
+	/* A process that attaches to a frozen container would freeze too. */
 	if (container == NULL || strcmp(container->state(container), "RUNNING") != 0) {
 		fprintf(stderr, "container %s does not run\n", request->container);
 		return -1;
@@ -332,7 +335,7 @@ static pid_t fork_in_container(const struct request *request, struct start *star
 	options.initial_cwd = "/";
 	options.uid = request->user;
 	options.gid = request->group;
-	/* Ours are not for it, and not for liblxc to hand over to the user. */
+	/* Our own standard streams must not reach the program, and liblxc must not hand them over to the user. */
 	options.stdin_fd = options.stdout_fd = options.stderr_fd = open("/dev/null", O_RDWR | O_CLOEXEC);
 	if (container->attach(container, become, start, &options, &pid) < 0) {
 		fprintf(stderr, "entering container %s failed\n", request->container);
@@ -341,7 +344,7 @@ static pid_t fork_in_container(const struct request *request, struct start *star
 	return pid;
 }
 
-/* The connection to liblxc's own process that this makes stays open: it is what keeps the console ours. */
+/* This opens a connection to liblxc's monitor, which must stay open because it holds the console for us. */
 static bool take_console(const struct request *request, struct program *program)
 {
 	int number = 0;
@@ -370,7 +373,7 @@ bool start_program(const struct request *request, struct program *program)
 	program->pid = request->rootfs != NULL      ? fork_in_rootfs(request, &start)
 		       : request->container != NULL ? fork_in_container(request, &start)
 						    : fork_on_host(&start);
-	/* So that the end of the program before it has sent them is one here. */
+	/* Closed so that we read EOF if the child exits before it has sent its streams. */
 	close(pair[0]);
 	if (program->pid <= 0 || !receive_streams(request, pair[1], program))
 		return false;

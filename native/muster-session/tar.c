@@ -1,4 +1,4 @@
-/* Archives as POSIX has them. What is neither a file, a directory nor a link is left out. */
+/* Packs and unpacks POSIX tar archives. Anything but files, directories and links is skipped. */
 #include "session.h"
 #include "files.h"
 
@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #define BLOCK_BYTES 512
-/* Of a name with its neighbours in a header of its own; paths are shorter. */
+/* The size limit of an extended header, which holds a name and other records. Paths are shorter. */
 #define MOST_RECORD_BYTES 65536
 
 struct header {
@@ -59,7 +59,7 @@ static bool write_header(char type, const char *name, const char *link, const st
 	char field[32];
 	memcpy(header.name, name, strnlen(name, sizeof header.name));
 	memcpy(header.link, link, strnlen(link, sizeof header.link));
-	/* Numbers that are too large for a field stand in a record before it. */
+	/* Numbers that are too large for their field are in a preceding pax record. */
 	snprintf(header.mode, sizeof header.mode, "%07o", found->st_mode & 07777);
 	snprintf(field, sizeof field, "%07o", found->st_uid & 07777777);
 	memcpy(header.user, field, sizeof header.user);
@@ -107,7 +107,7 @@ static bool write_entry(char type, const char *name, const char *link, const str
 	return write_header(type, name, link, found, size);
 }
 
-/* As many bytes as were announced, whatever becomes of the file meanwhile. */
+/* Writes exactly the announced number of bytes, even if the file changes meanwhile. */
 static bool write_content(int fd, int64_t size)
 {
 	static char chunk[BLOCK_BYTES * 128];
@@ -169,7 +169,7 @@ static int pack_entry(int parent, const char *file, char *name)
 	if (!S_ISREG(found.st_mode) && !S_ISDIR(found.st_mode))
 		return 0;
 	fd = openat(parent, file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-	/* It may be another one by now. */
+	/* Stat again, because the file may have been replaced since. */
 	if (fd < 0 || fstat(fd, &found) < 0)
 		return errno;
 	if (S_ISDIR(found.st_mode)) {
@@ -198,7 +198,10 @@ int pack(const char *path)
 		real = strdup(path);
 	if (real == NULL)
 		return errno;
-	/* As it was asked for: by a link, root inside would choose what it is called where it is unpacked. */
+	/*
+	 * Use the requested name. With a symlink, the container's root could otherwise choose the name under which it is
+	 * unpacked.
+	 */
 	last = basename(strdupa(path));
 	snprintf(name, PATH_MAX, "%s", strcmp(last, "/") == 0 || strcmp(last, "..") == 0 ? "." : last);
 	error = pack_entry(AT_FDCWD, real, name);
@@ -211,7 +214,7 @@ int pack(const char *path)
 static int64_t read_number(const char *field, size_t length)
 {
 	char text[16] = {0};
-	/* GNU's form for large ones: the first bit is set, and the rest is the number. */
+	/* GNU's base-256 form for large numbers: the first bit is set, and the rest is the number. */
 	if ((field[0] & 0x80) != 0) {
 		int64_t number = field[0] & 0x3f;
 		for (size_t i = 1; i < length; i++)
@@ -243,7 +246,7 @@ static bool take_text(char *field, const char *text)
 	return true;
 }
 
-/* What stands before an entry that does not fit into its header. */
+/* Reads an extended header, which precedes an entry whose fields do not fit into its own header. */
 static bool read_records(char type, int64_t size, struct entry *entry)
 {
 	static char records[MOST_RECORD_BYTES + 1];
@@ -275,7 +278,7 @@ static bool read_records(char type, int64_t size, struct entry *entry)
 	return true;
 }
 
-/* Relative, and never upwards. */
+/* Whether the name is relative and has no ".." component. */
 static bool is_below(const char *name)
 {
 	for (const char *part = name; part != NULL; part = strchr(part, '/') == NULL ? NULL : strchr(part, '/') + 1)
@@ -359,7 +362,7 @@ static int own_entry(const struct header *header, const struct entry *entry, con
 		if ((lchown(name, uid, (gid_t)-1) < 0 && user != NULL) || (lchown(name, (uid_t)-1, gid) < 0 && group != NULL))
 			return errno;
 	}
-	/* A change of owner takes the marks of set-user-ID away. */
+	/* A change of owner clears the setuid bits, so set the mode again. */
 	if (lstat(name, &found) == 0 && S_ISREG(found.st_mode))
 		chmod(name, (mode_t)read_number(header->mode, sizeof header->mode) & 07777);
 	return 0;
@@ -430,7 +433,7 @@ int unpack(const char *directory, const char *user, const char *group, const cha
 			return error;
 		memset(&entry, 0, sizeof entry);
 	}
-	/* What follows the end is padding, and whoever sends it waits until it is taken. */
+	/* Drain the padding after the end marker, because the sender blocks until it is read. */
 	while (read_full(0, &header, sizeof header) > 0)
 		;
 	return 0;

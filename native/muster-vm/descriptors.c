@@ -1,4 +1,4 @@
-/* What root opens on behalf of QEMU. Sockets are in the current folder. */
+/* The descriptors that root opens on behalf of QEMU. Sockets are in the current directory. */
 #include "vm.h"
 
 #include <errno.h>
@@ -37,8 +37,8 @@ int connect_to(const char *name)
 }
 
 /*
- * It is down and on no bridge until musterd has entered its rules. Stores a descriptor for each queue, then with --vhost one of
- * vhost-net for each queue, and returns their number.
+ * The tap stays down and on no bridge until musterd has loaded its rules. Stores a descriptor for each queue, then with
+ * --vhost one of vhost-net for each queue, and returns their number.
  */
 unsigned open_tap(const struct options *options, const char *name, int *descriptors)
 {
@@ -58,7 +58,7 @@ unsigned open_tap(const struct options *options, const char *name, int *descript
 	return count;
 }
 
-/* Node cannot send a descriptor. A negative one is none. */
+/* Sends a line with a descriptor, which Node cannot do. A negative descriptor sends only the line. */
 static void send_with(int connection, char *line, int descriptor)
 {
 	char control[CMSG_SPACE(sizeof descriptor)] = { 0 };
@@ -73,7 +73,10 @@ static void send_with(int connection, char *line, int descriptor)
 	must(sendmsg(connection, &message, MSG_NOSIGNAL), "writing to", "QEMU");
 }
 
-/* The command is a JSON object. It gets an id, since the answer to one that was given up comes to whoever is connected then. */
+/*
+ * The command is a JSON object. It gets an ID, because the response to an abandoned command goes to the next connected
+ * client.
+ */
 static bool ask(FILE *monitor, const char *command, int descriptor)
 {
 	static int count;
@@ -105,7 +108,7 @@ static FILE *open_monitor(void)
 	return monitor;
 }
 
-/* QEMU keeps it for the command that musterd sends next. */
+/* QEMU keeps the descriptor for the command that musterd sends next. */
 static void give(FILE *monitor, int descriptor, const char *name)
 {
 	char command[256];
@@ -135,7 +138,7 @@ void hand_over_tap(const struct options *options, const char *name)
 	}
 }
 
-/* In one connection: QEMU 7.2 drops a set that nothing uses when its monitor is left. */
+/* Uses one connection, because QEMU 7.2 drops an unused fd set when its monitor client disconnects. */
 void lend(int descriptor, const char *set, const char *command)
 {
 	char adding[256], removing[256];
@@ -151,15 +154,15 @@ void lend(int descriptor, const char *set, const char *command)
 }
 
 /*
- * Flags: b a block device, c a character device, and else a plain file, in whose place a tenant's backup may have anything;
- * d direct I/O; n no exclusive open of a block device; r read-only; s others may write too.
- * The lock goes with the descriptor, so it lasts exactly as long as QEMU has the disk.
+ * Flags: b a block device, c a character device, and otherwise a regular file, which is verified because a tenant's backup
+ * may have put anything there; d direct I/O; n no exclusive open of a block device; r read-only; s others may write too. The
+ * lock belongs to the descriptor, so it lasts exactly as long as QEMU has the disk.
  */
 int open_device(const struct options *options)
 {
 	mode_t type = has_flag(options, 'b') ? S_IFBLK : has_flag(options, 'c') ? S_IFCHR : S_IFREG;
 	bool is_alone = !has_flag(options, 'r') && !has_flag(options, 's');
-	/* O_EXCL: not while the host has it mounted. */
+	/* O_EXCL makes the open fail while the host has the device mounted. */
 	int care = type == S_IFREG ? O_NOFOLLOW | O_NONBLOCK : type == S_IFBLK && is_alone && !has_flag(options, 'n') ? O_EXCL : 0;
 	int file = must(open(options->file, (has_flag(options, 'r') ? O_RDONLY : O_RDWR) | O_NOCTTY | care), "opening", options->file);
 	struct stat found;

@@ -1,10 +1,10 @@
 /*
- * virtiofsd in a jail whose /disk is PATH below BASE, on the way to which no link is followed. It has to make files for every user
- * of the guest, so it is root of a user namespace with the machine's ids: it can do there what a container could.
+ * Runs virtiofsd in a jail whose /disk is PATH below BASE, resolved without following links. It has to create files for every
+ * user of the guest, so it is root of a user namespace with the VM's IDs, and has the privileges there that a container would.
  * It listens at NAME, as descriptor 100.
  *
- * Flags: r read-only; i files belong inside to the same ids as on disk; b with the mounts below it; o where PATH is not there,
- * "missing" is printed and nothing started.
+ * Flags: r read-only; i idmapped, so files have the same IDs inside as on disk; b with submounts; o if PATH is missing,
+ * "missing" is printed and nothing is started.
  *
  * With --fuse, /disk is what that program serves: see serve-fuse.c.
  */
@@ -86,7 +86,7 @@ static int make_tree(const struct options *options, int users)
 	return tree;
 }
 
-/* A descriptor of its process; -1 where the folder needs none. */
+/* Returns a pidfd of the FUSE server, or -1 if the directory has none. */
 int open_fuse_server(const struct options *options)
 {
 	char pid[16] = "";
@@ -118,12 +118,12 @@ pid_t serve_folder(const struct options *options, char **words, int complaints)
 	for (int standard = 0; standard < 3; standard++)
 		dup2(complaints, standard);
 	must(dup2(listener, FIRST_DESCRIPTOR), "starting", words[0]);
-	/* It has a descriptor for each file that the guest remembers. */
+	/* virtiofsd holds a descriptor for each file that the guest has cached. */
 	getrlimit(RLIMIT_NOFILE, &files);
 	setrlimit(RLIMIT_NOFILE, &(struct rlimit){ files.rlim_max, files.rlim_max });
 	enter_jail(options);
 	must(move_mount(tree, "", AT_FDCWD, "/disk", MOVE_MOUNT_F_EMPTY_PATH), "mounting", "/disk");
-	/* It opens files by way of /proc/self/fd, and is the only process there. */
+	/* virtiofsd opens files through /proc/self/fd. It is the only process in this PID namespace. */
 	must(mkdir("/proc", 0755), "making", "/proc");
 	must(mount("proc", "/proc", "proc", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL), "mounting", "/proc");
 	must(setns(users, CLONE_NEWUSER), "giving up", "root");

@@ -1,11 +1,11 @@
 /*
  * A process that serves one device beside QEMU, also while musterd does not run, and ends with QEMU. WHAT is one of
  *
- *   --rules=TEXT                                                         keeps a table of nft that has an owner
+ *   --rules=TEXT                                                         holds an nftables table with the owner flag
  *   --user=ID --file=BASE --below=PATH --flags=LETTERS -- VIRTIOFSD...   see folder.c
  *   --user=ID --file=PIDFILE --fuse=WORD... --flags=LETTERS -- VIRTIOFSD...
  *
- * It holds NAME.lock, and keeps the first complaints in NAME.log.
+ * It holds NAME.lock, and keeps the first error output in NAME.log.
  */
 #include "vm.h"
 #include "../shared/hold-rules.h"
@@ -39,7 +39,7 @@ void end_helper(const char *name)
 	unlink(name);
 }
 
-/* True when the program that complains has ended, or the one that brings it its files. */
+/* Copies the server's error output to the log. Returns true when the server, or the FUSE server behind it, has exited. */
 static bool watch(int signals, int qemu, int complaints, int fuse, int log)
 {
 	char bytes[LOG_BYTES];
@@ -82,10 +82,10 @@ static void help(const struct options *options, char **words, int report)
 		return;
 	kill(server, SIGKILL);
 	waitpid(server, &status, 0);
-	/* No other can take over the files that the guest has open: it would wait for them for ever. */
+	/* Kill QEMU: no new virtiofsd can take over the guest's open files, so the guest would wait for them forever. */
 	if (has_ended && WIFSIGNALED(status))
 		syscall(SYS_pidfd_send_signal, qemu, SIGKILL, NULL, 0);
-	/* It ends by itself, when it has passed on what the guest wrote. */
+	/* The FUSE server exits by itself once it has flushed the guest's writes. */
 	if (fuse >= 0)
 		poll(&(struct pollfd){ fuse, POLLIN, 0 }, 1, FLUSH_MS);
 }
@@ -101,7 +101,7 @@ void start_helper(const struct options *options, char **words)
 		return;
 	}
 	close(report);
-	/* The child has said what was wrong. */
+	/* The child has printed the error. */
 	if (read(heard, &sign, 1) != 1)
 		exit(wait(&status) < 0 || status != 0);
 }

@@ -1,7 +1,7 @@
 /*
- * A root file system that has the host's programs and libraries, read-only; a few harmless devices; each shown file or directory under its own
- * name, read-only; and one folder to write in, /disk. There is no network, no /proc, and no way to gain a right.
- * Where it is asked for, there is a folder as /etc, a program that lies elsewhere as /program, and the network of the host.
+ * A root file system with the host's programs and libraries, read-only; a few harmless devices; each shown file or directory
+ * under its own name, read-only; and one writable directory, /disk. It has no network, no /proc, and no way to gain
+ * privileges. Options add a directory as /etc, a program from elsewhere as /program, and the host's network.
  */
 #include "vm.h"
 
@@ -60,7 +60,7 @@ void enter_jail(const struct options *options)
 
 	must(unshare(CLONE_NEWNS), "making", "a jail");
 	must(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), "making", "a jail");
-	/* Any folder does that has nothing below it which is needed here. */
+	/* Any directory will do as the mount point if nothing below it is needed here. */
 	must(mount("jail", "/proc", "tmpfs", MS_NOSUID, "mode=755,size=64k"), "making", "a jail");
 	must(chdir("/proc"), "entering", "the jail");
 	for (unsigned index = 0; index < sizeof system / sizeof *system; index++) {
@@ -99,7 +99,7 @@ void enter_jail(const struct options *options)
 		must(mkdir("var", 0755) | mkdir("var/lib", 0755) | mkdir(TPM_STATE + 1, 0755), "making", TPM_STATE);
 		bind_at(options->disk, TPM_STATE + 1, MS_NOEXEC);
 	}
-	/* With the host's mounts gone, a machine keeps no other pool busy. */
+	/* With the host's mounts detached, a VM keeps no other pool busy. */
 	must(syscall(SYS_pivot_root, ".", "."), "entering", "the jail");
 	must(umount2(".", MNT_DETACH), "leaving", "the mounts of the host");
 	must(chdir("/disk"), "entering", "/disk");
@@ -133,7 +133,7 @@ void become_user(uid_t user)
 	must(setgid(user), "giving up", "root");
 	must(setuid(user), "giving up", "root");
 	must(prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), "giving up", "root");
-	/* After the change of user, which would undo it. */
+	/* Set after the change of user, which would clear it. */
 	must(prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0), "giving up", "root");
 }
 

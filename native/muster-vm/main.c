@@ -1,17 +1,17 @@
 /*
- * muster-vm: runs QEMU and its tools, git, kustomize, skopeo and restic, which read what tenants wrote, without any right on this host.
+ * muster-vm: runs QEMU and its tools, git, kustomize, skopeo and restic, which read tenants' data, without privileges on this host.
  *
  *   muster-vm jail  JAIL [--etc=FOLDER] [--program=FILE] [--network | --door=PORT...] -- PROGRAM...
- *                                          becomes the program; for --door, see relays.c
+ *                                          executes the program; for --door, see relays.c
  *   muster-vm start JAIL --home=FOLDER [--cgroup=FOLDER]... [--socket=NAME]... [--tap=NAME]... TAPS [--tpm] [--file=DEVICE --flags=LETTERS] -- QEMU...
- *                                          prints the process id of QEMU, which runs on: see supervise.c
- *   muster-vm end   --home=FOLDER          kills what runs for that folder, and waits until it is gone
+ *                                          prints the process id of QEMU, which keeps running: see supervise.c
+ *   muster-vm end   --home=FOLDER          kills the processes of that directory, and waits until they are gone
  *   muster-vm hand  --home=FOLDER --tap=NAME TAPS | --socket=NAME | --connect=NAME
- *                                          makes it or connects to it, and gives it to the running QEMU under that name
+ *                                          creates it or connects to it, and passes it to the running QEMU under that name
  *   muster-vm lend  --home=FOLDER --file=PATH --flags=LETTERS --name=NUMBER -- COMMAND
- *                                          has QEMU do a command that opens the file as /dev/fdset/NUMBER: see descriptors.c
+ *                                          makes QEMU run a command that opens the file as /dev/fdset/NUMBER: see descriptors.c
  *   muster-vm tpm   --disk=FOLDER --qemu=PID
- *                                          has the TPM of that QEMU keep its state in this folder from now on
+ *                                          switches the TPM of that QEMU to keep its state in this directory
  *   muster-vm help  --home=FOLDER --name=NAME --qemu=PID [--cgroup=FOLDER]... WHAT
  *                                          serves a device of that QEMU until "end" with the same --name: see helper.c
  *
@@ -138,7 +138,7 @@ int main(int count, char **words)
 	}
 	if (options.home == NULL)
 		refuse();
-	/* The path of a socket has room for about a hundred bytes. */
+	/* Work in that directory, because a socket's path is limited to about 100 bytes. */
 	must(chdir(options.home), "entering", options.home);
 	if (strcmp(words[1], "start") == 0 && can_run)
 		start_machine(&options, words + optind);

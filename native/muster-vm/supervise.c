@@ -1,7 +1,7 @@
 /*
- * The process that stays beside QEMU, also while musterd does not run. It holds the file "lock", keeps the serial line in
- * "console.log" and what QEMU complains of in "qemu.log", both bounded, and joins the line with whoever connects to "console".
- * It, QEMU and swtpm end together.
+ * The supervisor of QEMU, which also runs while musterd does not. It holds the file "lock", logs the serial line to
+ * "console.log" and QEMU's error output to "qemu.log", both bounded, and connects the serial line to the client of the socket
+ * "console". The supervisor, QEMU and swtpm exit together.
  */
 #include "vm.h"
 
@@ -29,7 +29,7 @@ int open_own(const char *name, int flags)
 	return must(open(name, O_RDWR | O_CREAT | O_CLOEXEC | flags, 0600), "opening", name);
 }
 
-/* Leaves the lock with this process. It tells who holds it, whatever has become of process ids since. */
+/* Terminates the lock's holders and keeps the lock. The kernel reports the holder, so a reused PID is never signalled. */
 int end_holders(const char *name)
 {
 	const struct flock wanted = { .l_type = F_WRLCK };
@@ -72,7 +72,7 @@ static pid_t spawn(uid_t user, char **words, const int *given, unsigned count)
 	return pid;
 }
 
-/* A log that is full begins anew; a client that does not read misses something. Neither holds up the guest. */
+/* A full log is truncated, and a client that does not read loses output. Neither blocks the guest. */
 static bool keep(int from, int log, int client)
 {
 	char bytes[65536];
@@ -117,7 +117,7 @@ static void serve(const struct watched *own)
 			client = seen[3].revents == 0 ? -1 : accept(own->console, NULL, NULL);
 			setsockopt(client, SOL_SOCKET, SO_SNDBUFFORCE, &(int){ SLOW_READER_BYTES }, sizeof(int));
 		}
-		/* A serial line sends byte by byte: let some gather. */
+		/* A serial line sends one byte at a time, so wait for several to accumulate. */
 		usleep(2000);
 	}
 }
@@ -198,7 +198,7 @@ void start_machine(const struct options *options, char **words)
 		return;
 	}
 	close(report);
-	/* The child has said what was wrong. */
+	/* The child has printed the error. */
 	if (read(heard, &qemu, sizeof qemu) != sizeof qemu)
 		exit(EXIT_FAILURE);
 	printf("%d\n", qemu);

@@ -1,6 +1,6 @@
 /*
- * Linux lets whoever holds a tap change it, without any right. With a neighbour's hardware address on its port, the bridge would
- * keep that neighbour's frames for the host; and a tap that persists outlives its machine.
+ * Linux lets any holder of a tap descriptor reconfigure it, without privileges. With a neighbour's MAC address on its port,
+ * the bridge would deliver that neighbour's frames to the host; and a persistent tap would outlive its VM.
  */
 #include "vm.h"
 
@@ -20,7 +20,7 @@
 #define ANSWER_UNLESS(value, answer) BPF_JUMP(BPF_JMP | BPF_JEQ, value, 1, 0), BPF_STMT(BPF_RET, answer)
 #define REFUSE (SECCOMP_RET_ERRNO | EPERM)
 
-/* For this process and all that it starts. Machines run on x86_64 alone. */
+/* Installs a seccomp filter for this process and its descendants. VMs run only on x86_64. */
 void protect_taps(void)
 {
 	struct sock_filter rules[] = {
@@ -29,7 +29,7 @@ void protect_taps(void)
 		LOAD(nr),
 		ANSWER_IF(BPF_JGE, X32_CALLS, REFUSE),
 		ANSWER_UNLESS(SYS_ioctl, SECCOMP_RET_ALLOW),
-		/* Its lower half, which is all that the kernel reads. */
+		/* The lower half of the argument, which is all that the kernel reads. */
 		LOAD(args[1]),
 		ANSWER_IF(BPF_JEQ, SIOCSIFHWADDR, REFUSE),
 		ANSWER_IF(BPF_JEQ, TUNSETPERSIST, REFUSE),

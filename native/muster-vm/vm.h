@@ -1,4 +1,4 @@
-/* What the files of muster-vm share; `main.c` says what it is. */
+/* Shared declarations of muster-vm, which `main.c` describes. */
 #ifndef MUSTER_VM_H
 #define MUSTER_VM_H
 
@@ -17,7 +17,7 @@
 
 struct list {
 	unsigned count;
-	/* NULL follows the last. */
+	/* NULL-terminated. */
 	char *items[LIST_MAX + 1];
 };
 
@@ -30,7 +30,7 @@ struct options {
 	struct list shown, cgroups, sockets, taps, pci_devices, fuse, relays;
 };
 
-/* Ends this process with a sentence where the result is negative. */
+/* Exits with an error message if the result is negative. */
 int must(int result, const char *doing, const char *what);
 bool has_flag(const struct options *options, char letter);
 

@@ -1,7 +1,9 @@
 /*
- * muster-watch: tells musterd what the kernel knows of processes that are not its children. Node has neither pidfds nor netlink.
+ * muster-watch: reports to musterd the exit and the addresses of processes that are not its children.
+ * Node has neither pidfds nor netlink.
  *
- * Lines on standard input, and what they bring on standard output; `src/hostagent/exec/process-watch.ts` is the other end.
+ * Requests are lines on standard input, with their responses on standard output;
+ * `src/hostagent/exec/process-watch.ts` is the other end.
  *
  *   end PID         "ended PID" when it has ended, at once if there is none
  *   network PID     the same, and "changed PID" when its network namespace gets an address
@@ -25,7 +27,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* Root of a container can make any number of addresses, at any rate. Later changes are found by musterd's regular look. */
+/* A container's root can add any number of addresses, at any rate. Further changes are found by musterd's periodic check. */
 #define CHANGES_MAX 16
 #define ADDRESSES_MAX 4096
 #define MESSAGE_BYTES 32768
@@ -33,7 +35,7 @@
 struct watch {
 	pid_t pid;
 	int process;
-	/* Keeps the namespace and its interfaces alive, so it is closed with the end of the process. */
+	/* This keeps the namespace and its interfaces alive, so it is closed when the process exits. */
 	struct mnl_socket *network;
 	int changes;
 };
@@ -53,7 +55,7 @@ static int must(int result, const char *doing)
 	exit(EXIT_FAILURE);
 }
 
-/* -1 when it is gone; by then a thread may have its number. */
+/* Returns -1 if the process is gone. A thread may have reused its ID by then. */
 static int open_process(pid_t pid)
 {
 	int process = syscall(SYS_pidfd_open, pid, 0);
@@ -62,7 +64,7 @@ static int open_process(pid_t pid)
 	return must(process, "opening a process");
 }
 
-/* A socket stays in the namespace that it was made in. NULL when the process is gone. */
+/* A socket stays in the namespace in which it was created. Returns NULL if the process is gone. */
 static struct mnl_socket *open_network(int process, unsigned groups)
 {
 	if (setns(process, CLONE_NEWNET) < 0)
@@ -101,7 +103,7 @@ static int print_address(const struct nlmsghdr *message, void *data)
 	return MNL_CB_OK;
 }
 
-/* Only the kernel's word counts: root of the container can write to this socket as well. */
+/* Accepts only messages from the kernel, because the container's root can also send to this socket. */
 static ssize_t receive(struct mnl_socket *network, char *buffer)
 {
 	struct sockaddr_nl sender;
@@ -122,7 +124,7 @@ static void print_addresses(pid_t pid)
 		request->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
 		mnl_nlmsg_put_extra_header(request, sizeof(struct ifaddrmsg));
 		ssize_t length = mnl_socket_sendto(listing.network, request, request->nlmsg_len);
-		/* The kernel writes each part while the one before is read: there is nothing to wait for. */
+		/* The kernel produces each part of the dump during the read of the previous one, so no read has to wait. */
 		while (length > 0 && (length = receive(listing.network, buffer)) > 0 &&
 		       mnl_cb_run(buffer, length, 0, 0, print_address, &listing) == MNL_CB_OK)
 			;
@@ -201,14 +203,14 @@ static void read_request(void)
 
 int main(void)
 {
-	/* A line that waited in a buffer would wake nobody. */
+	/* Unbuffered, because a line that waited in a stdio buffer would not wake epoll. */
 	setvbuf(stdin, NULL, _IONBF, 0);
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	own_network = must(open("/proc/self/ns/net", O_RDONLY), "opening the own network namespace");
 	events = must(epoll_create1(0), "making an epoll");
 	wait_for(STDIN_FILENO, NULL);
 	for (;;) {
-		/* One at a time: a second one could be about a watch that the first has ended. */
+		/* One event at a time, because a second one could refer to a watch that the first has freed. */
 		struct epoll_event event;
 		if (epoll_wait(events, &event, 1, -1) < 1)
 			continue;

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 
 /*
- * By the library of nft, because the rules last as long as the socket that they came through, which stays open. It is loaded only
- * here: every start of an instance runs one of these programs.
+ * Uses libnftables, because the rules last as long as the netlink socket that loaded them, which stays open. The library is
+ * loaded only on demand, because every start of an instance runs one of these programs.
  */
 void hold_rules(const char *rules)
 {
@@ -19,7 +19,7 @@ void hold_rules(const char *rules)
 	}
 	void *(*open_context)(uint32_t) = dlsym(library, "nft_ctx_new");
 	int (*run)(void *, const char *) = dlsym(library, "nft_run_cmd_from_buffer");
-	/* It has said why. */
+	/* The library has printed the error. */
 	if (run(open_context(0), rules) != 0)
 		exit(EXIT_FAILURE);
 }

@@ -1,7 +1,7 @@
 #ifndef HOLD_RULES_H
 #define HOLD_RULES_H
 
-/* Loads rules for nftables, or says why not and exits. A table that has an owner lasts as long as this process. */
+/* Loads nftables rules, or prints the error and exits. A table with the owner flag lasts as long as this process. */
 void hold_rules(const char *rules);
 
 #endif

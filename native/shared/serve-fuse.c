@@ -1,10 +1,10 @@
 /*
- * A FUSE file system of an instance's own. It is made in a user namespace with its ids, so the kernel shows the ids that the
- * server speaks of as those inside: a mapped mount would need the help of the server, which ceph-fuse does not give.
+ * A FUSE file system for one instance. It is created in a user namespace with the instance's IDs, so the server's IDs appear
+ * unchanged inside. An idmapped mount would need support from the server, which ceph-fuse lacks.
  *
- * The server is a process of the host, with its network and keys. It goes into the background once it serves, and ends with
- * the mount. libfuse 2, which Debian's ceph-fuse has, takes a connection only from fusermount, and asks that only when it may not
- * mount. So the server may not, and to it this program is fusermount.
+ * The server is a process of the host, with its network and keys. It daemonizes once it serves, and exits with the mount.
+ * libfuse 2, which Debian's ceph-fuse uses, accepts a connection only from fusermount, and calls that only if it is not allowed
+ * to mount. So the server runs without that capability, and this program stands in for fusermount.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -27,7 +27,7 @@
 #define START_SECONDS 25
 
 static const char what[] = "a FUSE file system";
-/* Where the server believes that it is mounted. Any folder does that it has no use for. */
+/* The mount point that the server is given. Any directory that it does not use will do. */
 static char pretended_place[] = "/sys/fs/fuse";
 
 static void await(pid_t child)
@@ -42,7 +42,7 @@ static void await(pid_t child)
 	exit(EXIT_FAILURE);
 }
 
-/* Puts the connection and the mount in the place of those two descriptors. */
+/* Replaces the descriptors `connection` and `tree` with the FUSE connection and the mount. */
 static void make_mount(int users, unsigned attributes, int connection, int tree)
 {
 	char number[16];
@@ -75,14 +75,14 @@ static void run_server(int connection, const char *pid_file, char *const *words)
 	must(prctl(PR_CAPBSET_DROP, CAP_SYS_ADMIN, 0, 0, 0), "starting", words[0]);
 	must(dup2(open("/dev/null", O_WRONLY), STDOUT_FILENO), "starting", words[0]);
 	must(dup2(connection, SERVER_DESCRIPTOR), "starting", words[0]);
-	/* With a descriptor of the mount, or of a namespace, it would keep itself alive. */
+	/* A descriptor of the mount or of a namespace would keep the mount, and so the server, alive. */
 	closefrom(SERVER_DESCRIPTOR + 1);
 	alarm(START_SECONDS);
 	size_t count = 0;
 	while (words[count] != NULL)
 		count++;
 	char **all = memcpy(calloc(count + 3, sizeof *words), words, count * sizeof *words);
-	/* An earlier server may still be writing its last, and has that file locked. */
+	/* An earlier server may still be flushing, and has that file locked. */
 	unlink(pid_file);
 	must(asprintf(&all[count], "--pid_file=%s", pid_file), "starting", words[0]);
 	all[count + 1] = pretended_place;
@@ -100,7 +100,7 @@ void act_as_fusermount(const char *program)
 	struct cmsghdr *header = CMSG_FIRSTHDR(&message);
 	*header = (struct cmsghdr){ .cmsg_len = CMSG_LEN(sizeof(int)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS };
 	memcpy(CMSG_DATA(header), &(int){ SERVER_DESCRIPTOR }, sizeof(int));
-	/* Otherwise it asks to unmount, which is the instance's business. */
+	/* Without that variable the server is asking to unmount, which is left to the instance. */
 	if (asker != NULL)
 		must(sendmsg(atoi(asker), &message, 0), "handing over", what);
 	exit(EXIT_SUCCESS);
@@ -109,7 +109,7 @@ void act_as_fusermount(const char *program)
 int serve_fuse(int users, unsigned attributes, const char *pid_file, char *const *words)
 {
 	int connection = must(dup(STDERR_FILENO), "making", what), tree = must(dup(STDERR_FILENO), "making", what);
-	/* There is no way back out of a user namespace, so a process goes there that shares our descriptors. */
+	/* A process cannot leave a user namespace, so a child that shares our descriptors enters it. */
 	pid_t child = must(syscall(SYS_clone, CLONE_FILES | SIGCHLD, NULL, NULL, NULL, NULL), "making", what);
 	if (child == 0) {
 		make_mount(users, attributes, connection, tree);
