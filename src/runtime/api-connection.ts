@@ -223,7 +223,7 @@ class PinningAgent extends Agent {
 }
 
 export function requestHeaders({ token, extraHeaders }: ApiEndpoint): Record<string, string> {
-  // The server uses this name for a client that does not identify itself further.
+  // The server uses this as the field manager of a write that names none.
   return {
     'user-agent': 'muster',
     ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),

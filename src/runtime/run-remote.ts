@@ -29,7 +29,7 @@ export interface RemoteStreams {
 
 const handshakeMs = 20_000;
 
-/** Resolves when the program runs; rejects with the API's refusal. `path` carries the query that says what is run. */
+/** Resolves when the program runs, or rejects with the API's refusal. The query in `path` specifies what is run. */
 export async function runRemote(
   endpoint: ApiEndpoint,
   path: string,
