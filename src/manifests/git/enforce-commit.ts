@@ -25,7 +25,7 @@ interface EnforceDeps extends ApplyDeps {
 }
 
 const mostNamed = 5;
-// Leaves the repository's Event budget room for the commit's own Event.
+// Leaves enough of the repository's Event budget for the commit's own Event.
 const mostWarnings = 10;
 
 /** Applies the commit or checks for drift from it, and then prunes. Returns the problems. */
