@@ -123,8 +123,7 @@ export async function forwardRequest(
     stopLooking = cutWhenSilent(socket ?? answer.socket, clock, () => !isWhole() && isOffline(member));
     const upgrade = asUpgrade(response);
     if (socket !== undefined && upgrade !== undefined) {
-      // The other member notices a revoked permission, but not a sign-out. `destroySoon` still delivers the client's last
-      // bytes.
+      // The other member notices a revoked permission, but not a sign-out. `destroySoon` first flushes the client's bytes.
       signal.addEventListener('abort', () => socket.destroySoon(), { once: true });
       await joinConnections(upgrade, { answer, socket, head });
     } else await passAnswer(answer, asked);
