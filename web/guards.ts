@@ -1,4 +1,4 @@
-// Two rules that hold for all that is drawn, so that no view has to remember them.
+// Two global rules for everything that is rendered, so that no view has to apply them.
 import { options, type ComponentChildren } from 'preact';
 
 import { toVisibleText } from './model/visible-text.ts';
@@ -8,7 +8,7 @@ function showAll(children: ComponentChildren): ComponentChildren {
   return Array.isArray(children) ? children.map(showAll) : children;
 }
 
-/** Any text may be a guest's or a tenant's. */
+/** Sanitizes all rendered text, because any of it may come from a guest or a tenant. */
 export function guardTexts(): void {
   const next = options.vnode?.bind(options);
   options.vnode = (vnode) => {
@@ -18,7 +18,7 @@ export function guardTexts(): void {
   };
 }
 
-/** xterm.js and CodeMirror make style elements, which the content policy refuses without the page's nonce. */
+/** xterm.js and CodeMirror create style elements, which the Content Security Policy blocks without the page's nonce. */
 export function allowOwnStyles(): void {
   const nonce = document.querySelector<HTMLElement>('meta[name=style-nonce]')?.nonce ?? '';
   const page: { createElement: (tag: string, settings?: ElementCreationOptions) => HTMLElement } = document;

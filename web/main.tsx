@@ -25,7 +25,7 @@ import { report } from './widgets/toasts.tsx';
 const loginError = signal<string | undefined>(undefined);
 const isLeaving = signal(false);
 
-/** A code stands behind the #, which no server sees. It leaves the address before anything else happens. */
+/** A sign-in code is in the URL fragment, which no server sees. It is removed from the URL before anything else happens. */
 async function takeFragment(): Promise<void> {
   const given = new URLSearchParams(location.hash.slice(1));
   const code = given.get('code');
@@ -37,13 +37,13 @@ async function takeFragment(): Promise<void> {
     const own = given.get('namespace');
     if (own !== null) rememberNamespace(own);
   } catch (error) {
-    // Whoever is signed in sees no page for signing in.
+    // A user who is already signed in sees no sign-in page, so the error is shown as a toast.
     if (isApiError(error, 'Conflict')) report({ text: capitalize(error.message), isError: true });
     else loginError.value = describeError(error);
   }
 }
 
-/** What the page holds was fetched with one person's rights, and is not for the next one. */
+/** Reloads when the user changes: the page's data was fetched with the previous user's permissions. */
 function followUser(): void {
   const key = 'user';
   let known = sessionStorage.getItem(key);
@@ -59,7 +59,7 @@ function followUser(): void {
   });
 }
 
-/** A reload takes its time, in which the dock would open the last person's shells for this one. */
+/** `isLeaving` is set because the dock would otherwise open the previous user's shells for this one until the reload. */
 function leave(): void {
   isLeaving.value = true;
   location.reload();

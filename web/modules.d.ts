@@ -1,7 +1,7 @@
-// What esbuild can import, and the compiler does not know.
+// Modules that esbuild can import, but that the compiler does not know.
 declare module '*.css';
 
-// noVNC comes without types; this is what we use of it.
+// noVNC has no types. This declares the part that the page uses.
 declare module '@novnc/novnc' {
   // oxlint-disable-next-line muster/no-default-export -- the package's own form
   export default class Rfb extends EventTarget {

@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 import { referTo, type AnyResource } from '../model/kinds.ts';
 import { linkToPage, root, linkTo, type Query } from '../model/links.ts';
 
-/** All state of a view is here, so a view is a link. */
+/** The URL holds all state of a view, so that every view can be linked to. */
 const address = signal(new URL(location.href));
 
 export const pathname = computed(() => address.value.pathname);
@@ -20,7 +20,7 @@ export function readQuery(name: string): string {
   return address.value.searchParams.get(name) ?? '';
 }
 
-/** The namespace comes along, unless the link says another or, by `ns=`, all. */
+/** Keeps the current namespace, unless the link names another one, or all with an empty `ns=`. */
 export function navigate(link: string, { replaces = false } = {}): void {
   const next = new URL(link, location.href);
   const chosen = next.searchParams.get('ns') ?? address.peek().searchParams.get('ns');
@@ -32,7 +32,7 @@ export function navigate(link: string, { replaces = false } = {}): void {
   address.value = new URL(location.href);
 }
 
-/** Changes the view, without a step in the history. An empty value is none. */
+/** Changes the view without adding a history entry. An empty value removes the parameter. */
 export function setQuery(query: Query): void {
   const { pathname: path, searchParams } = address.peek();
   const merged = Object.entries({ ...Object.fromEntries(searchParams), ...query });
@@ -40,7 +40,7 @@ export function setQuery(query: Query): void {
   navigate(linkToPage(path.slice(root.length), Object.fromEntries(kept)), { replaces: true });
 }
 
-/** Plain links to other views change the view, and load nothing. */
+/** Makes plain links to other views navigate without reloading the page. */
 export function followLinks(): void {
   addEventListener('popstate', () => {
     hasNavigated.value = false;

@@ -3,7 +3,7 @@ import type { ReadonlySignal } from '@preact/signals';
 import { onDemand, share } from './on-demand.ts';
 import { request, rest, type RequestOptions } from './request.ts';
 
-/** The last answer stays beside an error. Neither is there while the first one is on its way. */
+/** The last value is kept after an error. Both are absent while the first request is pending. */
 export interface Answer<T> {
   readonly value?: T | undefined;
   readonly error?: unknown;
@@ -11,14 +11,14 @@ export interface Answer<T> {
 
 const known = new Map<string, ReadonlySignal<Answer<unknown>>>();
 const retryMs = 5_000;
-// After nothing shows it any more. A page is open for weeks, and each object that is looked at has answers of its own.
+// How long an unused answer is kept. A page may be open for weeks, and each viewed object has its own answers.
 const keptMs = 300_000;
 
-/** What cannot be watched: it is asked for again and again, while the page shows it and somebody looks at the page. */
+/** Polls a path that cannot be watched, while a component shows it and the page is visible. */
 export function asked<T>(path: string, everyMs: number, options: RequestOptions = {}): Answer<T> {
   const key = JSON.stringify([path, options]);
   const answer = share(known, key, () => poll(key, everyMs, () => request(path, options)));
-  return answer.value as Answer<T>; // the caller knows what the path answers
+  return answer.value as Answer<T>; // the caller knows the response type of the path
 }
 
 function poll(key: string, everyMs: number, load: () => Promise<unknown>): ReadonlySignal<Answer<unknown>> {

@@ -36,7 +36,7 @@ const readResources = memoize(({ items }: Discovery): readonly AnyResource[] =>
   ),
 );
 
-/** Every kind that can be watched; undefined until the member has said. */
+/** Returns every kind that can be watched, or undefined until discovery has loaded. */
 export function listServed(): readonly AnyResource[] | undefined {
   const [core, groups] = ['/api', '/apis'].map((path) => asked<Discovery>(path, everyMs, { accept }).value);
   return core && groups && [...readResources(core), ...readResources(groups)];

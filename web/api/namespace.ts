@@ -11,12 +11,12 @@ export const seesAllNamespaces = computed(() => may({ verb: 'list', resource: in
 
 const memoryOf = (user = ''): string => `namespace of ${user}`;
 
-/** Where the person who is signed in begins, unless they see all. */
+/** Stores the signed-in user's initial namespace. It is not used for a user who may see all namespaces. */
 export function rememberNamespace(name: string): void {
   localStorage.setItem(memoryOf(session.value?.user?.name), name);
 }
 
-/** The one that lists show; undefined for all. The API cannot tell tenants which are theirs, so theirs is the last that they chose. */
+/** The namespace that lists show; undefined for all. A tenant, who cannot list namespaces, gets the one chosen last. */
 export const namespace = computed((): string | undefined => {
   const chosen = readQuery('ns');
   const { name = '' } = session.value?.user ?? {};
@@ -29,12 +29,12 @@ export const namespace = computed((): string | undefined => {
   );
 });
 
-/** Where what is made goes, unless the person says otherwise. */
+/** Returns the default namespace for new objects. */
 export function namespaceForNew(): string {
   return namespace.value ?? defaultNamespace;
 }
 
-/** With its namespace unless that is the one at hand: any tenant can make a namesake. */
+/** Adds the namespace unless it is the current one, because any tenant can create an object of the same name. */
 export function nameClearly({ name, namespace: own }: ObjectName): string {
   return own === undefined || own === namespaceForNew() ? name : `${own}/${name}`;
 }

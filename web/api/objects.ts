@@ -1,4 +1,4 @@
-// Whatever is drawn asks here. The first question about a kind starts its watch, and the drawing follows it from then on.
+// The source of all rendered objects. The first query for a kind starts its watch, and components then update with it.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import { secrets } from '../../src/api/builtin.ts';
@@ -15,21 +15,21 @@ import { openWatch } from './watch.ts';
 export interface Objects<T> {
   readonly items: readonly T[];
   readonly isLoaded: boolean;
-  /** Why there is nothing to be had. */
+  /** Why the user may not list these objects. */
   readonly refusal?: string;
   readonly error?: unknown;
   get(key: string): T | undefined;
 }
 
-// What comes sooner after the last drawing waits for the next: the first change of a burst is on the screen at once.
+// The minimum time between renders. The first change of a burst is shown at once, and later ones wait for the next render.
 const leastPauseMs = 80;
 const nothing: Objects<never> = { items: [], isLoaded: false, get: () => undefined };
 const known = new Map<string, ReadonlySignal<Objects<KubernetesObject>>>();
 
-/** For each watch that is cut off, since when. */
+/** For each disconnected watch, the time when it was lost. */
 export const staleSinceMs = signal<ReadonlyMap<string, number>>(new Map());
 
-/** All that the person may see where that is every namespace, else those of the one that is named. */
+/** Watches all namespaces if the user may list them all, and otherwise only `namespace`. */
 function watchObjects<T extends KubernetesObject>(
   resource: Resource<T>,
   namespace: string | undefined,
@@ -57,7 +57,7 @@ export function listObjects<T extends KubernetesObject>(
 
 export interface Found<T> {
   readonly object: T | undefined;
-  /** Known not to be there, which is more than not being seen. */
+  /** The object is known not to exist, as opposed to not being loaded or visible. */
   readonly isMissing: boolean;
   readonly refusal: string | undefined;
 }
@@ -96,7 +96,7 @@ async function follow(
   const draw = (): void => {
     [isDue, drawnMs] = [false, performance.now()];
     const { isLoaded, error } = live;
-    // Until a list is whole again, what an earlier watch has left is more.
+    // Keep showing an earlier watch's objects until the new list is complete.
     const isBeginning = !isLoaded && error === undefined && known.get(path)?.peek().isLoaded === true;
     if (!isBeginning) set({ items: live.list(), isLoaded, error, get: (key) => live.get(key) });
     markStale(path, error !== undefined && !stopped.aborted);
@@ -116,7 +116,7 @@ async function follow(
 
 function openSource(resource: Resource<KubernetesObject>, path: string) {
   const { apiVersion, kind } = resource;
-  // The values of Secrets stay on the member until somebody asks for one.
+  // Secrets are listed without their values, which stay on the member until the user requests one.
   const acceptOf = (as: string): string | undefined =>
     isSameResource(resource, secrets) ? `application/json;as=${as};g=meta.k8s.io;v=v1` : undefined;
   const drop = 'metadata.managedFields';
@@ -127,7 +127,7 @@ function openSource(resource: Resource<KubernetesObject>, path: string) {
   };
   return {
     async list(token: string | undefined) {
-      // Version 0 is the member's own copy, which it has without a quorum too. A small first page is drawn soon.
+      // resourceVersion 0 reads the member's cache, which works without a quorum. A small first page renders quickly.
       const query =
         token === undefined ? { resourceVersion: '0', limit: '200' } : { continue: token, limit: '2500' };
       const accept = acceptOf('PartialObjectMetadataList') ?? 'application/json';

@@ -1,6 +1,6 @@
 import { signal, type ReadonlySignal } from '@preact/signals';
 
-// Somebody who comes back to a page finds it filled.
+// Updates continue for this long, so that a user who returns to a view finds it filled.
 const lingerMs = 60_000;
 
 /** A value that is kept up to date for as long as something on the page shows it. */
@@ -24,7 +24,7 @@ export function onDemand<T>(
       const set = (next: T): void => {
         if (!stopped.aborted) value.value = next;
       };
-      // Not within the drawing that has asked for it.
+      // Not during the render that subscribed to the value.
       queueMicrotask(() => void keep(set, stopped));
     },
     unwatched() {
@@ -34,7 +34,7 @@ export function onDemand<T>(
   return value;
 }
 
-/** The one of this key, which is made when it is first asked for. */
+/** Returns the value for a key, and creates it on first use. */
 export function share<T>(known: Map<string, T>, key: string, make: () => T): T {
   const found = known.get(key) ?? make();
   known.set(key, found);

@@ -32,7 +32,7 @@ export interface Cause {
 
 const mostCauses = 4;
 
-/** Why it is not ready: of what it needs the first that is not well, then the same of that one, and so on. */
+/** Returns the chain of causes for an object that is not ready: its first unhealthy dependency, then that one's, and so on. */
 export function findCauses(object: KubernetesObject, seen: readonly string[] = []): readonly Cause[] {
   if (standingOf(object).reason === undefined || seen.length === mostCauses) return [];
   const cause = needsOf(object)
@@ -45,7 +45,7 @@ export function findCauses(object: KubernetesObject, seen: readonly string[] = [
 }
 
 const { instances, profiles, storageVolumes } = kinds;
-/** By kind: the kinds that may need one of it. */
+/** For each kind, the kinds that may depend on it. */
 const userKinds = new Map<string, readonly AnyResource[]>([
   ['ClusterGroup', [instances]],
   ['ClusterLink', [kinds.replicators]],
@@ -62,13 +62,13 @@ const userKinds = new Map<string, readonly AnyResource[]>([
   ['StorageVolume', [profiles, instances, kinds.snapshots]],
 ]);
 
-// Working it out for ten thousand instances takes long, and holds until one of them or a profile changes.
+// Memoized, because it is slow for ten thousand instances. A result is valid until its instance or a profile changes.
 const needIds = computed(() => {
   listObjects(profiles, chosenNamespace.value);
   return memoize((object: KubernetesObject) => needsOf(object).map(identify));
 });
 
-/** What would feel it if this one changed or went: of a pool or a member, in every namespace that the person may see. */
+/** Returns the objects that depend on this one. For a cluster-scoped object, searches every namespace that the user may see. */
 export function listUsers(reference: Reference): readonly Reference[] {
   const [id, idsOf] = [identify(reference), needIds.value];
   const widestFor = (resource: AnyResource): string | undefined =>
@@ -107,7 +107,7 @@ export const problems = computed((): readonly Problem[] =>
   ),
 );
 
-/** Before that, no problem is not the same as none. */
+/** Until these lists are loaded, an empty problem list does not mean that there are no problems. */
 export const areProblemsKnown = computed(() =>
   watchedForProblems.every((resource) => listObjects(resource, chosenNamespace.value).isLoaded),
 );

@@ -10,14 +10,14 @@ export interface RequestOptions {
   readonly body?: unknown;
   readonly contentType?: string;
   readonly accept?: string;
-  /** Takes the place of the deadline, for an answer that may go on for long. */
+  /** Replaces the deadline, for a long-running response. */
   readonly signal?: AbortSignal;
 }
 
 const deadlineMs = 30_000;
 const mostSilenceMs = 120_000;
 
-/** Counts the answers that said that nobody is signed in. */
+/** Counts the 401 responses. */
 export const unauthorizedCount = signal(0);
 
 export function withQuery(path: string, query: Query = {}): string {
@@ -25,7 +25,7 @@ export function withQuery(path: string, query: Query = {}): string {
   return search === '' ? path : `${path}?${search}`;
 }
 
-/** Rejects with an ApiError where the member refuses, and with another error where it does not answer. */
+/** Rejects with an ApiError if the member refuses, and with another error if it does not answer. */
 export async function send(path: string, options: RequestOptions = {}): Promise<Response> {
   const {
     method = 'GET',
@@ -39,7 +39,7 @@ export async function send(path: string, options: RequestOptions = {}): Promise<
     headers: { accept, ...(body === undefined ? {} : { 'content-type': contentType }) },
     body: body === undefined ? null : JSON.stringify(body),
     signal: options.signal ?? AbortSignal.timeout(deadlineMs),
-    // Else Chromium lets a request wait for an earlier one of the same address.
+    // Otherwise Chromium queues a request behind an earlier one for the same URL.
     cache: 'no-store',
   }).catch((cause: unknown) => {
     const doubt = method === 'GET' ? '' : ' The request may still have been applied.';
@@ -53,7 +53,7 @@ export async function request<T>(path: string, options?: RequestOptions): Promis
   return (await (await send(path, options)).json()) as T; // the API's schema vouches for it
 }
 
-/** Returns the response's text. Only XMLHttpRequest tells how far a body is. It fails when nothing has moved for a while. */
+/** Returns the response's text. Uses XMLHttpRequest, because only that reports upload progress. Fails if the upload stalls. */
 export function upload(path: string, content: Blob, onProgress: (share: number) => void): Promise<string> {
   const sending = new XMLHttpRequest();
   const silence = watchSilence(mostSilenceMs);
@@ -76,7 +76,7 @@ export function upload(path: string, content: Blob, onProgress: (share: number) 
   });
 }
 
-/** A signal that aborts when `reset` has not been called for so long, or at `end`. */
+/** Returns a signal that aborts when `reset` has not been called for `mostMs`, or when `end` is called. */
 export function watchSilence(mostMs: number) {
   const silent = new AbortController();
   let timer: number | undefined;
@@ -106,7 +106,7 @@ export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-/** Between two questions: so long, and then until somebody looks at the page. */
+/** The pause between two polls: waits `ms`, and then until the page is visible. */
 export async function rest(ms: number): Promise<void> {
   await sleep(ms);
   while (document.hidden) await sleep(500);
@@ -114,9 +114,9 @@ export async function rest(ms: number): Promise<void> {
 
 function readRefusal(code: number, text: string): ApiError {
   if (code === 401) unauthorizedCount.value += 1;
-  // A proxy in between answers in its own way.
+  // A proxy may respond with something other than a Status.
   const status = parseJson(text);
-  if (isJsonObject(status) && status['kind'] === 'Status') return new ApiError(status as unknown as Status); // it says so
+  if (isJsonObject(status) && status['kind'] === 'Status') return new ApiError(status as unknown as Status); // `kind` was checked
 
   return apiError(
     reasonsByCode.get(code) ?? 'ServiceUnavailable',

@@ -14,7 +14,7 @@ function rulesIn(namespace: string): readonly Rule[] | undefined {
   ).value?.status.resourceRules;
 }
 
-/** Undefined until it is known. */
+/** Whether the user has the permission. Undefined until the rules are loaded. */
 export function may(right: Right): boolean | undefined {
   const everywhere = rulesIn('');
   if (everywhere === undefined) return undefined;
@@ -24,7 +24,7 @@ export function may(right: Right): boolean | undefined {
   return there === undefined ? undefined : allows(there, right);
 }
 
-/** Why a button that needs this right would fail now. */
+/** Returns why an action that needs this permission would fail now. */
 export function findObstacle(right: Right): string | undefined {
   if (may(right) === false) return describeLack(right);
   if (silentSinceMs.value !== undefined) return 'The member is not responding.';

@@ -7,12 +7,12 @@ const path = webPaths.session;
 const everyMs = 2_000;
 const deadlineMs = 8_000;
 
-/** What the member has last said of itself and of the person. */
+/** The member's last report about itself and the signed-in user. */
 export const session = signal<SessionState | undefined>(undefined);
-/** Since when it has not answered. */
+/** The time since which the member has not answered. */
 export const silentSinceMs = signal<number | undefined>(undefined);
 
-/** Asks for as long as the page is open. This is also what keeps a session from expiring while it is used. */
+/** Polls for as long as the page is open. This also keeps the session from expiring while it is in use. */
 export async function followSession(): Promise<void> {
   effect(() => {
     if (unauthorizedCount.value > 0 && session.peek()?.user !== undefined) void ask();
@@ -28,10 +28,10 @@ async function ask(): Promise<void> {
   try {
     const state = await request<SessionState>(path, { signal: AbortSignal.timeout(deadlineMs) });
     silentSinceMs.value = undefined;
-    // A log-in meanwhile is newer than this answer.
+    // A sign-in during the request is newer than this response.
     if (session.peek() === before && JSON.stringify(state) !== JSON.stringify(before)) session.value = state;
   } catch {
-    silentSinceMs.value = silentSinceMs.peek() ?? askedMs; // the header says so
+    silentSinceMs.value = silentSinceMs.peek() ?? askedMs; // shown in the page header
   }
 }
 

@@ -19,14 +19,14 @@ const usages = computed(() => {
   return asked<{ instances: Samples; members?: Samples }>(path, 10_000).value;
 });
 
-/** What a running instance or a member uses now. */
+/** Returns the current usage of a running instance or a member. */
 export function usageOf({ kind, metadata }: KubernetesObject): UsageSample | undefined {
   return kind === members.kind
     ? usages.value?.members?.[metadata.name]
     : usages.value?.instances[metadata.uid ?? ''];
 }
 
-/** Its last hour, where the person may see that. */
+/** Returns the last hour of usage, if the user may read it. */
 export function historyOf({ kind, metadata }: KubernetesObject): Answer<{ history: readonly UsageSample[] }> {
   const of = kind === members.kind ? members : instances;
   const { name, namespace: own } = metadata;

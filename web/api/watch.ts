@@ -6,9 +6,9 @@ type Batches<T> = AsyncIterable<readonly WatchEvent<T>[]>;
 // A member sends a bookmark after 24 s of silence.
 const mostSilenceMs = 35_000;
 
-/** Over HTTP/1.1 a browser has six connections to a host, and a watch by `fetch` holds one of them. */
+/** Whether the page uses HTTP/2. Over HTTP/1.1 a browser has six connections per host, and a `fetch` watch holds one. */
 function sharesConnection(): boolean {
-  const [loaded] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]; // of that type
+  const [loaded] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]; // entries of the type 'navigation'
   return loaded?.nextHopProtocol === 'h2';
 }
 
@@ -18,7 +18,7 @@ export async function openWatch<T>(
   accept: string | undefined,
   stopped: AbortSignal,
 ): Promise<Batches<T>> {
-  // A socket would never hear of an abort that is past, and stay open for as long as the page.
+  // A socket would miss an abort that has already happened, and stay open as long as the page.
   stopped.throwIfAborted();
   const silence = watchSilence(mostSilenceMs);
   const signal = AbortSignal.any([stopped, silence.signal]);
@@ -65,7 +65,7 @@ function receiveTexts(path: string, signal: AbortSignal): Promise<ReadableStream
           if (error === undefined) stream.close();
           else stream.error(error);
         };
-        // A peer that is gone never answers the closing.
+        // A dead peer never answers the close handshake.
         const giveUp = (): void => {
           end(new Error('The connection to the member timed out.'));
           socket.close();

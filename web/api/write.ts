@@ -39,7 +39,7 @@ export function create<T extends KubernetesObject>(
   return request(path, { method: 'POST', query: queryFor(trial), body: { apiVersion, kind, ...object } });
 }
 
-/** Of this very object: a namesake that was made meanwhile is left alone. */
+/** Patches only this object, by its uid. An object recreated under the same name is left alone. */
 export function mergePatch<T extends KubernetesObject>(
   resource: Resource<T>,
   { metadata }: T,
@@ -80,7 +80,7 @@ export async function remove<T extends KubernetesObject>(
 
 const mostAttempts = 8;
 
-/** Only if each of these fields is still as it was. What else has changed, its status for one, does not matter. */
+/** Writes only if each changed field still has its old value. Changes to other fields, such as the status, do not conflict. */
 export async function writeChanges<T extends KubernetesObject>(
   resource: Resource<T>,
   object: T,
@@ -106,7 +106,7 @@ export async function writeChanges<T extends KubernetesObject>(
   }
 }
 
-/** Looks again and again until `judge` has an answer; that may throw as well. */
+/** Polls until `evaluate` returns a value or throws. */
 export async function waitFor<T extends KubernetesObject, R>(
   resource: Resource<T>,
   { metadata }: T,
@@ -117,7 +117,7 @@ export async function waitFor<T extends KubernetesObject, R>(
   for (let pauseMs = 50; performance.now() < endMs; pauseMs = Math.min(2 * pauseMs, 1_000)) {
     await sleep(pauseMs);
     const current = await readObject(resource, metadata).catch((error: unknown) => {
-      // The cluster goes on with it while a member fails or the leader changes.
+      // Keep polling: the cluster continues the work through a member failure or a leader change.
       if (isApiError(error) && error.code < 500) throw error;
     });
     const answer = current && evaluate(current);

@@ -9,7 +9,7 @@ import type { Pane } from './panes.ts';
 export interface ChannelEnd {
   readonly code: number;
   readonly hasOpened: boolean;
-  /** Where the program has ended. */
+  /** Set if the program has exited. */
   readonly status: Status | undefined;
 }
 
@@ -21,14 +21,14 @@ interface Listeners {
 
 export interface Channel {
   send(channel: number, bytes: Uint8Array): void;
-  /** Nothing is heard of it afterwards. Only an end for good ends a shell that its member keeps. */
+  /** No listener is called afterwards. Only 'for good' ends a shell that its member keeps. */
   close(how: 'for good' | 'for now'): void;
 }
 
 const mostMessageBytes = 32_768;
 const openMs = 20_000;
 
-/** Kubernetes' streams over one WebSocket, as kubectl has them. A log has one stream only, and no byte before it. */
+/** Opens Kubernetes' multiplexed streams over one WebSocket, as kubectl does. A log has one stream, without a channel byte. */
 export function openChannel(
   pane: Pane,
   subresource: string,
@@ -52,7 +52,7 @@ export function openChannel(
     if (isLog) onOutput(bytes);
     else if (bytes[0] === channels.stdout || bytes[0] === channels.stderr) onOutput(bytes.slice(1));
     else if (bytes[0] === channels.outcome)
-      status = JSON.parse(new TextDecoder().decode(bytes.subarray(1))) as Status; // the protocol says so
+      status = JSON.parse(new TextDecoder().decode(bytes.subarray(1))) as Status; // defined by the protocol
   };
   socket.onclose = ({ code }) => onEnd({ code, hasOpened, status });
   return {

@@ -8,7 +8,7 @@ import { closePane, dock, dockSize, type Pane } from './panes.ts';
 const TerminalPane = lazy(async () => (await import('./terminal-pane.tsx')).TerminalPane);
 const ScreenPane = lazy(async () => (await import('./screen-pane.tsx')).ScreenPane);
 
-/** Below every view, so that what runs in it goes on whatever people look at meanwhile. */
+/** Rendered below every view, so that its sessions continue while the user navigates. */
 export function Dock() {
   const { panes, currentId } = dock.value;
   if (panes.length === 0) return null;

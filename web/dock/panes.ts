@@ -5,7 +5,7 @@ import type { KubernetesObject } from '../../src/api/meta.ts';
 export type PaneKind = 'console' | 'log' | 'screen' | 'shell';
 
 export interface Pane {
-  /** Also what its member keeps a shell under. */
+  /** Also the ID under which the member keeps a shell. */
   readonly id: string;
   readonly kind: PaneKind;
   readonly namespace: string;
@@ -19,13 +19,13 @@ interface DockState {
 
 const key = 'dock';
 
-/** It outlives a reload of this tab, and so do its shells. */
+/** The dock's state survives a reload of this tab, and so do its shells. */
 export const dock = signal(JSON.parse(sessionStorage.getItem(key) ?? '{"panes":[]}') as DockState); // as written below
 effect(() => sessionStorage.setItem(key, JSON.stringify(dock.value)));
 
 export const dockSize = signal<'folded' | 'full' | 'usual'>('usual');
 
-/** Each shell is a new one; of the others an instance has one. */
+/** Every shell gets a new pane. Other kinds have one pane per instance. */
 export function openPane(kind: PaneKind, { metadata: { name, namespace = '' } }: KubernetesObject): void {
   const { panes } = dock.peek();
   const known = panes.find(

@@ -10,7 +10,7 @@ import { openChannel } from './channel.ts';
 import type { Pane } from './panes.ts';
 import type { PaneProps } from './terminal-pane.tsx';
 
-/** What noVNC takes for a WebSocket. The screen's protocol travels as input and output of a console. */
+/** Returns a WebSocket-like object for noVNC. The VNC protocol is carried on a console's stdin and stdout. */
 function openScreen(pane: Pane): object {
   type Handler = ((event: object) => void) | null;
   const socket = {
@@ -46,7 +46,7 @@ function openScreen(pane: Pane): object {
 
 const keysyms = { shift: 0xffe1, enter: 0xff0d, tab: 0xff09 };
 
-/** Key by key, as on an American keyboard: a machine without an agent has no clipboard. */
+/** Types the text key by key with the US layout, because a VM without an agent has no clipboard. */
 async function type(screen: Rfb, text: string): Promise<void> {
   if (/[^\t\n -~]/.test(text)) throw new Error('only characters of the US keyboard layout can be sent');
   for (const character of text) {
@@ -54,7 +54,7 @@ async function type(screen: Rfb, text: string): Promise<void> {
     if (isShifted) screen.sendKey(keysyms.shift, null, true);
     screen.sendKey({ '\n': keysyms.enter, '\t': keysyms.tab }[character] ?? character.charCodeAt(0), null);
     if (isShifted) screen.sendKey(keysyms.shift, null, false);
-    await sleep(15); // an emulated keyboard holds few keys
+    await sleep(15); // an emulated keyboard has a small buffer
   }
 }
 

@@ -1,13 +1,14 @@
 import type { Terminal } from '@xterm/xterm';
 
-// Repeat a character, go by tabs, insert, delete or scroll lines: xterm.js counts these off one by one, up to two billion.
+// CSI sequences that repeat a character, move by tabs, or insert, delete or scroll lines. xterm.js loops over their count, up
+// to two billion.
 const countedFinals = ['b', 'I', 'Z', 'L', 'M', 'S', 'T'];
 const mostCount = 1_000;
 const mostRepeatedLength = 16;
-// xterm.js lets the page go on only between two writes.
+// xterm.js yields to the page only between writes.
 const pieceBytes = 256;
 
-/** Drops what no program means, and what would stall the page: at each reload again, for the last output comes again. */
+/** Drops sequences that no real program sends and that would freeze the page, even after a reload, which replays the output. */
 export function tameTerminal(terminal: Terminal): void {
   for (const final of countedFinals)
     terminal.parser.registerCsiHandler(
@@ -16,7 +17,7 @@ export function tameTerminal(terminal: Terminal): void {
     );
 }
 
-/** Any number of accents can be piled on one letter. */
+/** Any number of combining characters can be stacked on one letter. */
 function isAtLongCharacter({ buffer: { active } }: Terminal): boolean {
   const line = active.getLine(active.baseY + active.cursorY);
   return [0, 1, 2].some(

@@ -14,7 +14,7 @@ export interface PaneProps {
   readonly isShown: boolean;
 }
 
-/** What a guest prints is hostile: without add-ons xterm.js neither writes to the clipboard nor obeys window commands. */
+/** Guest output is untrusted. Without add-ons, xterm.js neither writes to the clipboard nor obeys window commands. */
 function createTerminal({ kind }: Pane): Terminal {
   return new Terminal({
     fontFamily: getComputedStyle(document.body).getPropertyValue('--mono'),
@@ -51,7 +51,7 @@ export function TerminalPane({ pane, isShown }: PaneProps) {
     session.connect();
     parts.value = { terminal, session };
     return () => {
-      // It is also taken off the page when the person's session has expired, and then has to be there afterwards.
+      // The pane is also unmounted when the user's session expires, and its shell must still exist after the next sign-in.
       session.close(isOpen(pane) ? 'for now' : 'for good');
       observer.disconnect();
       terminal.dispose();

@@ -10,7 +10,7 @@ import { tameTerminal, writeInPieces } from './tame-terminal.ts';
 const streams = { stdin: 'true', stdout: 'true', tty: 'true' };
 const takenOverCode = 4_000;
 const mostAttempts = 30;
-// A browser cannot stop reading a WebSocket. So a terminal that is this far behind lets go of it until it has caught up.
+// A browser cannot pause a WebSocket, so a terminal that is this far behind disconnects until it has caught up.
 const mostBehindBytes = 4 * 2 ** 20;
 
 function sourceOf({ kind, id }: Pane): readonly [subresource: string, query: Query] {
@@ -18,7 +18,7 @@ function sourceOf({ kind, id }: Pane): readonly [subresource: string, query: Que
   return kind === 'log' ? ['log', { follow: 'true', tailLines: '2000' }] : ['console', streams];
 }
 
-/** Joins a terminal with a shell, a console or a log, and again when the connection breaks. */
+/** Connects a terminal to a shell, a console or a log, and reconnects when the connection breaks. */
 export class TerminalSession {
   /** Absent while it is connected. */
   readonly trouble = signal<{ readonly text: string; readonly isFinal: boolean } | undefined>(undefined);
@@ -42,7 +42,7 @@ export class TerminalSession {
     const [subresource, query] = sourceOf(this.#pane);
     this.#channel = openChannel(this.#pane, subresource, query, {
       onOpen: () => {
-        // The last output comes again.
+        // The member replays the recent output.
         if (kind !== 'console') this.#terminal.reset();
         this.#attempts = 0;
         this.trouble.value = undefined;
@@ -79,7 +79,7 @@ export class TerminalSession {
     if (last === undefined) this.#connectLater();
   }
 
-  /** Undefined where another try may help. */
+  /** Returns the message for a final end, or undefined if reconnecting may help. */
   #describeFinal({ code, status }: ChannelEnd): string | undefined {
     const { kind, name } = this.#pane;
     if (code === takenOverCode) return 'This shell was taken over by another tab.';

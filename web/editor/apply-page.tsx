@@ -30,7 +30,7 @@ interface Step extends Standing {
 }
 
 interface Preview {
-  /** It holds only for these two. */
+  /** The preview is valid only for this text and namespace. */
   readonly text: string;
   readonly namespace: string;
   readonly steps: readonly Step[];
@@ -49,7 +49,7 @@ function whyNotApply(steps: readonly Step[]): string | undefined {
   return steps.some(({ tone }) => tone === 'busy' || tone === 'warn') ? undefined : 'No changes to apply.';
 }
 
-/** Any number of documents: first the plan for all of them, then one button. */
+/** Applies any number of documents: shows the plan for all of them first, then one Apply button. */
 export function ApplyPage() {
   const text = useSignal('');
   const isBusy = useSignal(false);
@@ -153,7 +153,7 @@ function StepItem({ step }: { readonly step: Step }) {
   );
 }
 
-/** Documents are applied in their order, so only an `earlier` one can bring its namespace. */
+/** Documents are applied in order, so only an `earlier` one can create this document's namespace. */
 async function planStep(
   document: JsonObject,
   served: readonly AnyResource[],
@@ -174,7 +174,7 @@ async function planStep(
   const target = { resource, object };
   try {
     const before = await readObject(resource, object.metadata).catch(ignoreReasons('NotFound'));
-    // Forced, for the plan shows whose fields it takes.
+    // Forced, because the plan shows which managers' fields it takes over.
     const after = await serverSideApply(resource, object, { force: true, isDryRun: true });
     if (before === undefined) return { title, target, tone: 'busy', word: 'Create' };
     const changes = listFineChanges(editablePart(before), editablePart(after));

@@ -53,7 +53,7 @@ export function EditObject({ resource, object }: EditProps) {
   return <Editing resource={resource} object={object} schema={schema} />;
 }
 
-/** Lists have no values. They are fetched when somebody asks, and go with this view. */
+/** Lists omit a Secret's values. They are fetched when the user asks, and discarded with this view. */
 function SecretEditor({ resource, object, schema }: EditProps & { readonly schema: Schema }) {
   const whole = useSignal<KubernetesObject | undefined>(undefined);
   const reveal = async (): Promise<void> => void (whole.value = await readObject(resource, object.metadata));
@@ -81,7 +81,7 @@ function Editor({ resource, object, schema }: EditProps & { readonly schema: Sch
   const save = async (): Promise<void> => {
     const saved = await writeChanges(resource, object, changes);
     takeSaved(saved, edited);
-    // What the API has made of them is what an undo has to find.
+    // An undo has to compare against the values as the API stored them.
     const made = changes.map((change) => ({ ...change, after: valueAt(saved, change.path) }));
     report({
       text: `Saved ${name}.`,
@@ -90,7 +90,7 @@ function Editor({ resource, object, schema }: EditProps & { readonly schema: Sch
   };
   const { plan, updatePlan } = usePlan(object, changes, edited);
   const confirmAndSave = async (): Promise<void> => {
-    // The one on the screen may be older than the last keystroke.
+    // The displayed plan may be older than the last keystroke.
     const latest = await updatePlan();
     if (latest.counts.Erase === undefined) return save();
     ask({
@@ -162,10 +162,10 @@ function usePlan(object: KubernetesObject, changes: readonly Change[], edited: K
   return { plan: isSame(known.value?.edited, edited) ? known.value?.plan : undefined, updatePlan };
 }
 
-/** Follows the stored object, and outlives a reload with the questions that are still open. */
+/** The draft follows the stored object, and survives a reload with its unresolved conflicts. */
 function useDraft(resource: AnyResource, object: KubernetesObject) {
   const { uid = '', resourceVersion } = object.metadata;
-  const unsaved = readUnsaved(resource, uid) as Draft | undefined; // as `update` has kept it
+  const unsaved = readUnsaved(resource, uid) as Draft | undefined; // stored by `update`
   const draft = useSignal(unsaved ?? beginDraft(editablePart(object)));
   const savedVersion = useSignal(0);
   const update = (change: (now: Draft) => Draft): void => {
@@ -174,7 +174,7 @@ function useDraft(resource: AnyResource, object: KubernetesObject) {
     keepUnsaved(resource, uid, listWrites(next).length > 0 ? { ...next, theirs: [] } : undefined);
   };
   useLayoutEffect(() => {
-    // The watch may still bring what was there before the person's own write.
+    // The watch may still deliver a version from before the user's own write.
     if (Number(resourceVersion) >= savedVersion.value) update((now) => rebase(now, editablePart(object)));
   }, [object, savedVersion.value]);
   const takeSaved = (saved: KubernetesObject, sent: KubernetesObject): void => {

@@ -13,7 +13,7 @@ import { parseFieldPath } from '../model/schema.ts';
 import { formatValue } from '../model/words.ts';
 import type { FormHelp } from './schema-form.tsx';
 
-/** By the name of a field: whose names fit there. */
+/** For each field name, the kind whose object names are suggested. */
 const named = new Map<string, AnyResource>([
   ['acls', kinds.networkACLs],
   ['cluster', kinds.clusterLinks],

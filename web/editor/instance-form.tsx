@@ -202,7 +202,7 @@ function DeviceField({
   const { type, name, own } = device;
   const path = ['spec', 'devices', name];
   const value = valueAt(own, [type, field]);
-  // An own device inherits nothing.
+  // An instance's own device inherits nothing from the profile's.
   const inherits = own === undefined || value !== undefined;
   return (
     <Field

@@ -14,7 +14,7 @@ import { withValue } from '../model/changes.ts';
 import { standingOf } from '../model/standing.ts';
 import { defaultRemoteImage } from './instance-form.tsx';
 
-/** One that can be made as it stands: `?image=` says of what, `?from=` like which other. Undefined until that is known. */
+/** Returns a valid new instance, from `?image=` or like the instance in `?from=`. Undefined until the lists are loaded. */
 export function proposeInstance(): Instance | undefined {
   const namespace = namespaceForNew();
   const [known, taken] = [listObjects(images, namespace), listObjects(instances, namespace)];
@@ -41,7 +41,7 @@ export function proposeInstance(): Instance | undefined {
   };
 }
 
-/** For `images:debian/13` the Image is made first, as `muster launch` does it. */
+/** For a remote image such as `images:debian/13`, creates the Image first, as `muster launch` does. */
 export async function createInstance(edited: KubernetesObject, isDryRun: boolean): Promise<KubernetesObject> {
   const [given, type] = ['image', 'type'].map((key) => valueAt(edited, ['spec', key]));
   const source = typeof given === 'string' ? parseRemoteWord(given) : undefined;

@@ -40,7 +40,7 @@ export function NewObject({ resource }: { readonly resource: AnyResource }) {
 
 function proposeBlank({ apiVersion, kind, namespaced }: AnyResource, schema: Schema): KubernetesObject {
   const metadata = { name: '', ...(namespaced ? { namespace: namespaceForNew() } : {}) };
-  const { metadata: _metadata, ...required } = buildBlank(schema) as Record<string, unknown>; // of an object
+  const { metadata: _metadata, ...required } = buildBlank(schema) as Record<string, unknown>; // the schema is that of an object
   return Object.assign({ apiVersion, kind, metadata }, required, { apiVersion, kind });
 }
 
@@ -52,9 +52,9 @@ interface MakerProps {
 
 function Maker({ resource, schema, proposed }: MakerProps) {
   const first = useRef(proposed).current;
-  // What was left half typed of another image or instance is not what this link has asked for.
+  // A separate draft per image and source instance, so that this link does not restore an unrelated draft.
   const id = useRef([first.metadata.namespace, readQuery('image'), readQuery('from')].join('/')).current;
-  const state = useSignal((readUnsaved(resource, id) as KubernetesObject | undefined) ?? first); // as `onEdit` has kept it
+  const state = useSignal((readUnsaved(resource, id) as KubernetesObject | undefined) ?? first); // stored by `onEdit`
   const edited = state.value;
   const onEdit = (next: KubernetesObject): void => {
     state.value = next;

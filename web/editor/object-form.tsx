@@ -14,7 +14,7 @@ export interface FormProps {
   readonly onEdit: (edited: KubernetesObject) => void;
 }
 
-/** One field of the object, wherever it lies. */
+/** One field of the object, at any path. */
 export function FieldAt({ path, edited, schema, help, onEdit }: FormProps & { readonly path: Path }) {
   return (
     <Field
@@ -28,7 +28,7 @@ export function FieldAt({ path, edited, schema, help, onEdit }: FormProps & { re
   );
 }
 
-/** All that people write of an object, but for its name. */
+/** All user-editable fields of an object, except its name. */
 export function AllFields(form: FormProps) {
   const { edited, schema, help, onEdit } = form;
   const spec = schema.properties?.['spec'];

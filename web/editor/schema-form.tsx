@@ -11,14 +11,14 @@ import { formatValue, spellOut } from '../model/words.ts';
 import { TextInput } from '../widgets/ask.tsx';
 import { Button } from '../widgets/button.tsx';
 
-/** What a form knows beside the schema. */
+/** The information that a form needs besides the schema. */
 export interface FormHelp {
   /** Why the API refuses this field. */
   readonly errorAt: (path: Path) => string | undefined;
   readonly hasErrorWithin: (path: Path) => boolean;
-  /** What somebody else has just made of it. */
+  /** Describes a concurrent change to this field by another client. */
   readonly newsAt: (path: Path) => string | undefined;
-  /** What holds while it is empty, and from where. */
+  /** The value that applies while the field is empty, and its source. */
   readonly inheritedAt: (path: Path) => { readonly value: unknown; readonly from: string } | undefined;
   readonly suggest: (path: Path) => readonly string[] | undefined;
 }
@@ -29,13 +29,13 @@ export interface FieldProps {
   readonly schema: Schema;
   readonly value: unknown;
   readonly help: FormHelp;
-  /** Of a fold: it has just been added, or is what the fields beside it ask for. */
+  /** For a collapsible section: it was just added, is required, or holds a device's settings. */
   readonly startsOpen?: boolean;
   /** Undefined leaves the field out. */
   readonly onChange: (value: unknown) => void;
 }
 
-/** The control for any field of any kind. What has no shape in its schema is left to the YAML. */
+/** The control for any field of any kind. An object without a structure in its schema can be edited only in the YAML. */
 export function Field(props: FieldProps) {
   const { schema } = props;
   if (schema.type !== 'array' && schema.type !== 'object') return <Scalar {...props} />;
@@ -49,7 +49,7 @@ export function Field(props: FieldProps) {
   );
 }
 
-/** Closed, it says what is set. Its fields exist only while it is open: an Instance has hundreds. */
+/** When collapsed, summarizes the values that are set. Its fields are rendered only while open: an Instance has hundreds. */
 export function Fold({
   label,
   path,
@@ -92,13 +92,13 @@ export function Fold({
   );
 }
 
-/** What has become empty goes, so that clearing a field leaves the object as it was. */
+/** Removes an object that becomes empty, so that clearing a field restores the original. */
 function withField(object: unknown, key: string, value: unknown): JsonObject | undefined {
   const changed = withValue(asObject(object), [key], value);
   return Object.keys(changed).length === 0 ? undefined : changed;
 }
 
-/** What people change most, in whichever kind it stands. */
+/** The most frequently edited fields, of any kind. */
 const leading = [
   'description',
   'cpus',
@@ -119,7 +119,7 @@ export function Properties({
   onChange,
   without = [],
 }: Omit<FieldProps, 'label'> & { readonly without?: readonly string[] }) {
-  // What is required, what people change most, the other plain fields, the folded ones.
+  // Order: required fields, frequently edited ones, other scalars, then collapsible sections.
   const rankOf = ([key, { type }]: readonly [string, Schema]): number => {
     if (schema.required?.includes(key) === true) return -1;
     if (leading.includes(key)) return leading.indexOf(key);
@@ -196,7 +196,7 @@ function Entries({ label, path, schema, value, help, onChange }: FieldProps) {
   const inherited = help.inheritedAt(path)?.value;
   const add = (): void => {
     added.value = name.value;
-    // One that a profile has begins as it is there: an own device takes the place of its namesake as a whole.
+    // Start from the profile's entry, if any, because an instance's device replaces the profile's of that name entirely.
     onChange(
       withField(value, name.value, help.inheritedAt([...path, name.value])?.value ?? buildBlank(inner)),
     );
@@ -304,7 +304,7 @@ function Scalar({ label, path, schema, value, help, onChange }: FieldProps) {
   );
 }
 
-/** What is no number stays a text, of which the API then says what is wrong. */
+/** Text that is not a number stays a string, so that the API reports the error. */
 function readInput(schema: Schema, choices: readonly unknown[] | undefined, text: string): unknown {
   if (text === '') return undefined;
   if (choices !== undefined) return choices.find((choice) => formatValue(choice) === text);

@@ -28,7 +28,7 @@ interface WorkbenchProps {
   readonly drawForm: (help: FormHelp) => ComponentChildren;
   /** Below the YAML. */
   readonly children?: ComponentChildren;
-  /** Has the API check it; absent while there is nothing to check. */
+  /** Validates the object with the API. Absent while there is nothing to validate. */
   readonly dryRun: (() => Promise<unknown>) | undefined;
   readonly submit: {
     readonly label: string;
@@ -38,7 +38,7 @@ interface WorkbenchProps {
   readonly onDiscard?: (() => void) | undefined;
 }
 
-/** A form and the YAML of the same object, each following the other, and what the API says to it. */
+/** A form and the YAML of the same object, kept in sync, with the API's validation errors. */
 export function Workbench({
   edited,
   schema,
@@ -64,7 +64,7 @@ export function Workbench({
     yaml.fault?.error ?? (refusal.value === undefined ? undefined : capitalize(describeError(refusal.value)));
   const send = async (): Promise<void> => {
     isSending.value = true;
-    // One that came after the write would be refused because of it.
+    // A dry run that arrived after the write would be rejected because of that write.
     await endDryRun();
     await submit.run().catch((error: unknown) => (refusal.value = error));
     isSending.value = false;
@@ -118,14 +118,14 @@ function Causes({ causes }: { readonly causes: readonly StatusCause[] }) {
 
 interface Typed {
   readonly text: string;
-  /** What the last text that parsed has said. */
+  /** The value of the last text that parsed. */
   readonly read: unknown;
   readonly fault?: { readonly error: string; readonly line: number };
 }
 
 /**
- * What is typed changes the object by what differs from the text before. So the text of somebody who is in the middle of a
- * line can lag behind the object, and still takes back nothing that has come meanwhile.
+ * Applies only the difference from the previous text to the object. The text can then lag behind the object while the user
+ * is in the middle of a line, without reverting changes that arrived meanwhile.
  */
 function useYaml(edited: KubernetesObject, onEdit: (edited: KubernetesObject) => void) {
   const typed = useSignal<Typed | undefined>(undefined);
@@ -152,13 +152,13 @@ function useYaml(edited: KubernetesObject, onEdit: (edited: KubernetesObject) =>
 
 const restMs = 400;
 
-/** Asks when the typing rests. */
+/** Sends a dry run when the user pauses typing. */
 function useDryRun(edited: KubernetesObject, dryRun: WorkbenchProps['dryRun']) {
   const refusal = useSignal<unknown>(undefined);
   const latest = useRef(edited);
   latest.current = edited;
   const due = useRef<{ timer?: number; asked?: Promise<unknown> }>({}).current;
-  // Not after the next paint: Enter may come before that, and has to find the timer.
+  // A layout effect, because Enter may be pressed before the next paint and has to find the timer.
   useLayoutEffect(() => {
     const describeResult = (error: unknown): void => {
       if (latest.current === edited) refusal.value = error;

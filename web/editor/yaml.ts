@@ -11,13 +11,13 @@ export type Parsed =
 
 export function parseYaml(text: string): Parsed {
   try {
-    // Aliases of aliases can stand for gigabytes.
+    // Nested aliases can expand to gigabytes.
     const all = loadAll(text, { maxAliases: 20 }).filter((one) => one !== null && one !== undefined);
     const documents = all.filter(isJsonObject);
     if (documents.length === all.length) return { documents };
     return { error: 'Each document must be an object with apiVersion, kind and metadata.', line: 0 };
   } catch (error) {
-    const { reason, message, mark } = error as { reason?: string; message: string; mark?: { line: number } }; // js-yaml's
+    const { reason, message, mark } = error as { reason?: string; message: string; mark?: { line: number } }; // the error type of js-yaml
     const line = mark?.line ?? 0;
     return { error: `Invalid YAML on line ${line + 1}: ${reason ?? message}.`, line };
   }

@@ -14,7 +14,7 @@ export function formatPath(path: Path): string {
   return path.join('.');
 }
 
-/** Whether one of the two lies within the other, or they are the same. */
+/** Whether one path is a prefix of the other, or they are equal. */
 export function overlaps(a: Path, b: Path): boolean {
   return a.every((key, index) => index >= b.length || key === b[index]);
 }
@@ -27,7 +27,7 @@ export function isSame(a: unknown, b: unknown): boolean {
   return Object.is(a, b);
 }
 
-/** What is new or gone is one change as a whole, so that taking it back leaves no empty shell. */
+/** An added or removed object is a single change, so that undoing it leaves no empty object. */
 export function listChanges(before: unknown, after: unknown, path: Path = []): readonly Change[] {
   if (isJsonObject(before) && isJsonObject(after))
     return listKeys(before, after).flatMap((key) =>
@@ -36,7 +36,7 @@ export function listChanges(before: unknown, after: unknown, path: Path = []): r
   return isSame(before, after) ? [] : [{ path, before, after }];
 }
 
-/** The same with what is new taken apart, for people to read and to be merged with the changes of others. */
+/** Like `listChanges`, but splits added objects into their fields, for display and for merging with concurrent changes. */
 export function listFineChanges(before: unknown, after: unknown): readonly Change[] {
   const takeApart = (change: Change): readonly Change[] =>
     change.before === undefined && isJsonObject(change.after) && Object.keys(change.after).length > 0
@@ -49,7 +49,7 @@ export function applyChanges<T>(root: T, changes: readonly Change[]): T {
   return changes.reduce((draft, { path, after }) => withValue(draft, path, after), root);
 }
 
-/** A copy with this value there, or without the field. What lacks on the way to it is made. */
+/** Returns a copy with the value at the path, or without the field if it is undefined. Creates missing parents. */
 export function withValue<T>(root: T, [key, ...rest]: Path, value: unknown): T {
   if (key === undefined) return value as T; // the caller knows what belongs there
   if (!isJsonObject(root) && value === undefined) return root;
@@ -67,7 +67,7 @@ export function toMergePatch(changes: readonly Change[]): JsonObject {
   return changes.reduce<JsonObject>((patch, { path, after }) => withValue(patch, path, after ?? null), {});
 }
 
-/** Those that find neither what they started from nor what they want: somebody else has been there. */
+/** Returns the changes whose field has neither the old nor the new value, because another client has changed it. */
 export function findOvertaken(current: unknown, changes: readonly Change[]): readonly Change[] {
   return changes.filter(({ path, before, after }) => {
     const found = valueAt(current, path);
@@ -77,7 +77,7 @@ export function findOvertaken(current: unknown, changes: readonly Change[]): rea
 
 const lastApplied = ['metadata', 'annotations', 'kubectl.kubernetes.io/last-applied-configuration'];
 
-/** What people write of an object. */
+/** Returns the user-editable part of an object. */
 export function editablePart(object: KubernetesObject): KubernetesObject {
   const { apiVersion, kind } = object;
   const { name, namespace, labels, annotations = {} } = withValue(object, lastApplied, undefined).metadata;
@@ -85,7 +85,7 @@ export function editablePart(object: KubernetesObject): KubernetesObject {
     name,
     ...(namespace === undefined ? {} : { namespace }),
     ...(labels === undefined ? {} : { labels }),
-    // Were the map left out, a first annotation would be a change of the whole map, and taking it back would lose kubectl's.
+    // Keep an empty map. Otherwise a first annotation would change the whole map, and an undo would drop kubectl's.
     ...(object.metadata.annotations === undefined ? {} : { annotations }),
   };
   const rest = Object.entries(object).filter(([key]) => key !== 'metadata' && key !== 'status');

@@ -10,15 +10,15 @@ import {
   type Change,
 } from './changes.ts';
 
-/** An object that a person edits while others may change it. */
+/** An object that the user edits while other clients may change it. */
 export interface Draft {
-  /** As it is stored. */
+  /** The stored object. */
   readonly base: KubernetesObject;
-  /** With the person's changes. */
+  /** The object with the user's changes. */
   readonly edited: KubernetesObject;
-  /** What others have changed since the person began, newest last. */
+  /** Other clients' changes since the edit began, newest last. */
   readonly theirs: readonly Change[];
-  /** Of those, the ones in fields that the person has changed too. Each waits for a word on which value counts. */
+  /** Those of `theirs` in fields that the user has changed too. For each, the user has to choose a value. */
   readonly clashes: readonly Change[];
 }
 
@@ -26,7 +26,7 @@ export function beginDraft(base: KubernetesObject): Draft {
   return { base, edited: base, theirs: [], clashes: [] };
 }
 
-/** Lays the person's changes over what is stored now. */
+/** Reapplies the user's changes to the newly stored object. */
 export function rebase(draft: Draft, stored: KubernetesObject): Draft {
   const arrived = listFineChanges(draft.base, stored);
   if (arrived.length === 0) return draft;
@@ -45,13 +45,13 @@ export function rebase(draft: Draft, stored: KubernetesObject): Draft {
   };
 }
 
-/** What saving has to write. Annotations go one by one: beside those that the form shows there may be kubectl's. */
+/** Returns the changes to save. Annotations are written individually, because kubectl's may exist beside those in the form. */
 export function listWrites({ base, edited }: Draft): readonly Change[] {
   const annotations = edited.metadata.annotations ?? (base.metadata.annotations && {});
   return listChanges(base, withValue(edited, ['metadata', 'annotations'], annotations));
 }
 
-/** `sent` is stored now. What has changed in the form while that was on its way stays. */
+/** Returns the draft after `sent` was stored. Edits made while the request was pending are kept. */
 export function afterSaving(draft: Draft, sent: KubernetesObject, stored: KubernetesObject): Draft {
   return { ...beginDraft(stored), edited: applyChanges(stored, listFineChanges(sent, draft.edited)) };
 }

@@ -6,7 +6,7 @@ export function isEmptyList(value: unknown): boolean {
   return Array.isArray(value) && value.length === 0;
 }
 
-/** What is set, for the line of a closed fold. */
+/** Summarizes the values that are set, for the line of a collapsed section. */
 export function summarize(value: unknown, mostParts = 8): string {
   if (Array.isArray(value)) {
     const parts = value.slice(0, mostParts).map((item) => summarize(item, mostParts));
@@ -23,7 +23,7 @@ export function summarize(value: unknown, mostParts = 8): string {
     .join(', ');
 }
 
-/** The API words its refusals as Kubernetes does, with a regular expression for those who read them. */
+/** Rewords the API's Kubernetes-style validation messages, which contain regular expressions. */
 export function describeCause(message: string): string {
   const [, given] = /^(invalid value: .*?): \S+ in body should match '/is.exec(message) ?? [];
   if (given !== undefined) return `${capitalize(given)}: see the expected format below the field`;

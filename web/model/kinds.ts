@@ -5,7 +5,7 @@ import type { Resource } from '../../src/api/resource.ts';
 
 export type AnyResource = Resource<KubernetesObject>;
 
-/** Those of this release. People's own are found by discovery. */
+/** The kinds of this release. User-defined kinds are found by discovery. */
 export const knownResources: readonly AnyResource[] = [
   ...Object.values(generated),
   ...Object.values(builtIn),
@@ -22,7 +22,7 @@ export function groupOf({ apiVersion }: Pick<AnyResource, 'apiVersion'>): string
   return apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
 }
 
-/** For kubectl. Somebody's own kind may have the plural of another, which the command would then hit. */
+/** Adds the group for a user-defined kind, which may share its plural with another kind that kubectl would pick instead. */
 export function nameForKubectl(resource: AnyResource): string {
   const group = findKnownResource(resource) === undefined ? groupOf(resource) : '';
   return group === '' ? resource.plural : `${resource.plural}.${group}`;
@@ -39,7 +39,7 @@ export interface Reference {
   readonly namespace?: string;
 }
 
-/** The namespace is left out where the kind has none. */
+/** The namespace is omitted for a cluster-scoped kind. */
 export function refer(resource: AnyResource, name: string, namespace?: string): Reference {
   return { resource, name, ...(resource.namespaced && namespace !== undefined ? { namespace } : {}) };
 }

@@ -1,4 +1,4 @@
-// Every address of the page is made here, and read here.
+// All URLs of the page are built and parsed here.
 import { webPaths } from '../../src/api/access/web-session.ts';
 import {
   findKnownResource,
@@ -13,7 +13,7 @@ export const root = webPaths.page;
 
 export type Query = Readonly<Record<string, string | undefined>>;
 
-/** Where people have another word than the API, or the API's is taken. */
+/** URL names for kinds whose API plural is not the familiar word, or is already taken. */
 const slugs = new Map([
   ['storagepools', 'storage'],
   ['storagevolumes', 'volumes'],
@@ -42,7 +42,7 @@ export function linkToNew(resource: AnyResource, query?: Query): string {
 }
 
 export function linkTo({ resource, namespace, name }: Reference, tab?: string, query?: Query): string {
-  // What an object says of another may be any text, and half a character cannot be encoded.
+  // A reference in an object may be any text, and a lone surrogate cannot be encoded.
   const steps = [namespace, name, tab]
     .filter((step) => step !== undefined)
     .map((step) => encodeURIComponent(step.toWellFormed()));
@@ -60,7 +60,7 @@ export type Route =
   | { readonly kind: 'object'; readonly reference: Reference; readonly tab: string }
   | { readonly kind: 'page'; readonly name: string };
 
-/** `listServed` is asked only for a kind that this release does not know. */
+/** `listServed` is called only for a kind that this release does not know. */
 export function readRoute(pathname: string, listServed: () => readonly AnyResource[]): Route {
   const all = pathname.slice(root.length).split('/').filter(Boolean).map(decodeStep);
   const isNew = all[0] === 'new';
@@ -88,6 +88,6 @@ function decodeStep(step: string): string {
   try {
     return decodeURIComponent(step);
   } catch {
-    return step; // it names nothing then, which the page says
+    return step; // it then matches nothing, which the page reports
   }
 }

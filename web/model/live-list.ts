@@ -14,10 +14,10 @@ export type WatchEvent<T> =
 
 export interface LiveListDeps<T> {
   readonly list: (continueToken: string | undefined, signal: AbortSignal) => Promise<Page<T>>;
-  /** Resolves when the watch stands. Its events come in batches, and end or throw when it does. */
+  /** Resolves when the watch is established. Its events arrive in batches, and end or throw with the watch. */
   readonly watch: (version: string, signal: AbortSignal) => Promise<AsyncIterable<readonly WatchEvent<T>[]>>;
   readonly sleep: (ms: number) => Promise<void>;
-  /** Called for each batch; whoever draws decides how often to look. */
+  /** Called for each batch. The consumer decides how often to render. */
   readonly onChange: () => void;
 }
 
@@ -29,21 +29,21 @@ interface Entry<T> {
 
 function toEntry<T extends KubernetesObject>(object: T): Entry<T> {
   const key = keyOf(object);
-  // A space sorts before all that a name may have, so "a/x" stands before "a-b/x".
+  // A space sorts before every character of a name, so "a/x" comes before "a-b/x".
   return { key, sortKey: toSortKey(key.replace('/', ' ')), object };
 }
 
 const mostPauseMs = 4_000;
 
-/** The objects of one kind, kept as the API has them: a list, then a watch from there. What it has stays while it is cut off. */
+/** A cache of one kind's objects: a list, then a watch from its version. It keeps its objects while disconnected. */
 export class LiveList<T extends KubernetesObject> {
-  /** A whole list has arrived. */
+  /** A complete list has arrived. */
   isLoaded = false;
-  /** Why it does not follow the API just now. */
+  /** Why the cache is currently not following the API. */
   error: unknown;
   readonly #deps: LiveListDeps<T>;
   #entries = new Map<string, Entry<T>>();
-  /** Sorted when somebody asks, and again only after an object has come or gone. */
+  /** Sorted on demand, and again only after an object was added or removed. */
   #order: Entry<T>[] = [];
   #added: Entry<T>[] = [];
   #version: string | undefined;
@@ -56,7 +56,7 @@ export class LiveList<T extends KubernetesObject> {
     return this.#entries.get(key)?.object;
   }
 
-  /** By namespace and name. */
+  /** Sorted by namespace and name. */
   list(): readonly T[] {
     if (this.#added.length > 0 || this.#order.length !== this.#entries.size) this.#sort();
     return this.#order.map(({ object }) => object);
@@ -74,7 +74,7 @@ export class LiveList<T extends KubernetesObject> {
           this.#deps.onChange();
         }
       } catch (error) {
-        // A browser does not tell why a WebSocket was refused. The list does.
+        // A browser does not expose why a WebSocket was refused, so list again to get the error.
         if (isApiError(error) || failures > 1) this.#version = undefined;
         if (!isApiError(error, 'Expired')) this.#report(error);
       }
@@ -82,7 +82,7 @@ export class LiveList<T extends KubernetesObject> {
     }
   }
 
-  /** The first time each page shows as it comes. Later the old objects stay until all the new ones are there. */
+  /** On the first load each page is shown as it arrives. Later, the old objects stay until the new list is complete. */
   async #load(signal: AbortSignal): Promise<string> {
     const loaded = new Map<string, Entry<T>>();
     for (let token: string | undefined; ;) {

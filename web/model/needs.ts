@@ -43,7 +43,7 @@ const namingFields = new Map<string, readonly (readonly [AnyResource, string])[]
   ],
 ]);
 
-/** What an object cannot do without, its owners among it. Each stands once. */
+/** Returns an object's dependencies, including its owners, without duplicates. */
 export function listNeeds(
   object: KubernetesObject,
   getProfile: (name: string) => Profile | undefined,
@@ -60,8 +60,8 @@ export function listNeeds(
             to,
             valueAt(object, path.split('.')),
           ]),
-          ...(kind === 'Instance' ? listOfInstance(object as Instance, getProfile) : []), // its kind says so
-          ...(kind === 'Profile' ? listOfDevices(Object.values((object as Profile).spec.devices ?? {})) : []), // its kind says so
+          ...(kind === 'Instance' ? listOfInstance(object as Instance, getProfile) : []), // `kind` was checked
+          ...(kind === 'Profile' ? listOfDevices(Object.values((object as Profile).spec.devices ?? {})) : []), // `kind` was checked
           ...listLateMembers(object),
         ]
       : [];
@@ -90,7 +90,7 @@ function listOfDevices(devices: readonly InstanceDevice[]): readonly Named[] {
   ]);
 }
 
-/** An image, a pool or a network waits for the members whose part is not there yet. */
+/** An image, a pool or a network depends on the members where it is not ready yet. */
 function listLateMembers(object: KubernetesObject): readonly Named[] {
   const parts = object.kind === 'ClusterLink' ? [] : valueAt(object, ['status', 'members']);
   return (Array.isArray(parts) ? parts : [])

@@ -10,16 +10,16 @@ export interface FieldOwner {
   readonly fieldsV1?: unknown;
 }
 
-/** The page writes as `web:NAME`, so that the time line can say who it was. */
+/** The page's field manager is `web:NAME`, so that the timeline can show which user made a change. */
 export const pageManagerPrefix = 'web:';
 
-/** Those who have written what people write; hosts and controllers report through `status`. */
+/** Returns the managers of the user-editable fields. Hosts and controllers write through `status`, and are left out. */
 export function listOwners(object: KubernetesObject | undefined): readonly FieldOwner[] {
   const entries = (object?.metadata.managedFields ?? []) as readonly FieldOwner[]; // the API server wrote them
   return entries.filter(({ subresource }) => subresource !== 'status');
 }
 
-/** The programs that have set this field, a part of it or all that it lies in, and may set it again. */
+/** Returns the programs that own this field, a part of it or a parent, and so may set it again. */
 export function findManagers(owners: readonly FieldOwner[], path: Path): readonly string[] {
   const names = owners.filter(({ fieldsV1 }) => owns(fieldsV1, path)).map(({ manager = '' }) => manager);
   return [...new Set(names)].filter((name) => !name.startsWith(pageManagerPrefix));
@@ -30,7 +30,7 @@ function owns(fields: unknown, [key, ...rest]: Path): boolean {
   return key === undefined || owns(ownProperty(fields, `f:${key}`), rest);
 }
 
-/** `spec.image`, `spec.resources`: two levels say enough. */
+/** Returns paths such as `spec.image` and `spec.resources`. Two levels are enough. */
 export function listOwnedFields({ fieldsV1 }: FieldOwner): readonly string[] {
   const below = (fields: unknown): readonly (readonly [string, unknown])[] =>
     Object.entries(asObject(fields)).flatMap(([key, inner]) =>

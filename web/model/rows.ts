@@ -1,4 +1,4 @@
-// What a list shows of its objects: filtered, sorted and grouped as its address says.
+// The rows of a list: its objects filtered, sorted and grouped as the URL specifies.
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { ownProperty } from '../../src/base/json-object.ts';
 import { isProblem } from './standing.ts';
@@ -6,16 +6,16 @@ import { toSortKey } from './words.ts';
 
 export interface Field<T> {
   readonly key: string;
-  /** What is searched, and shown unless the column draws something else. */
+  /** The text that is searched, and shown unless the column renders something else. */
   text(object: T): string | undefined;
-  /** What is sorted by, where that is not the text. */
+  /** The sort value, if it is not the text. */
   number?(object: T): number | undefined;
 }
 
 export interface Term {
-  /** A field, `label` or `is`; absent for a word that may stand anywhere. */
+  /** A field, `label` or `is`. Absent for a word that may match any field. */
   readonly key?: string;
-  /** One of them has to fit. */
+  /** At least one must match. */
   readonly values: readonly string[];
   readonly isNegated: boolean;
 }
@@ -49,7 +49,7 @@ function fits<T extends KubernetesObject>(
   const wanted = value.toLowerCase();
   const textOf = (field: Field<T>): string => (field.text(object) ?? '').toLowerCase();
   if (key === undefined) return fields.some((field) => textOf(field).includes(wanted));
-  // Whole values, or member:n1 would find n10. A star stands for the rest.
+  // Match whole values, or member:n1 would find n10. A trailing star matches any suffix.
   const values = fields.filter((field) => field.key === key).flatMap((field) => textOf(field).split(', '));
   const start = wanted.endsWith('*') || wanted === '' ? wanted.replace(/\*$/, '') : undefined;
   return values.some((one) =>
@@ -57,7 +57,7 @@ function fits<T extends KubernetesObject>(
   );
 }
 
-/** The row above those of one group. */
+/** The heading row of one group. */
 export class Heading {
   readonly title: string;
   readonly count: number;
@@ -72,7 +72,7 @@ export type Row<T> = Heading | T;
 
 export interface Arrangement {
   readonly filter: string;
-  /** The key of a field, with a minus for the other way round. Empty: as they come. */
+  /** The key of a field, with a minus for descending order. Empty keeps the original order. */
   readonly sort: string;
   /** The key of a field, or `label:NAME`. */
   readonly group: string;

@@ -9,7 +9,7 @@ export interface Right {
   readonly name?: string | undefined;
 }
 
-/** As RBAC decides. The API has the last word; this only spares people a button that would fail. */
+/** Evaluates rules as RBAC does. The API is authoritative; this only avoids offering a button that would fail. */
 export function allows(rules: readonly Rule[], { verb, resource, subresource, name = '' }: Right): boolean {
   const words =
     subresource === undefined ? [resource.plural] : [`${resource.plural}/${subresource}`, `*/${subresource}`];

@@ -11,7 +11,7 @@ export interface Schema {
   readonly additionalProperties?: Schema | boolean;
   readonly items?: Schema;
   readonly required?: readonly string[];
-  /** Those of `enum` that are not refused. */
+  /** The values of `enum` that the API supports. */
   readonly 'x-muster-served'?: readonly unknown[];
   readonly maxLength?: number;
   readonly 'x-kubernetes-int-or-string'?: boolean;
@@ -24,7 +24,7 @@ const texts = (description: string): Schema => ({
   additionalProperties: { type: 'string' },
 });
 
-/** What people write of `metadata`. */
+/** The user-editable fields of `metadata`. */
 export const metadataFields = {
   name: { type: 'string', description: 'Lowercase letters, digits and hyphens.' },
   namespace: { type: 'string' },
@@ -32,7 +32,7 @@ export const metadataFields = {
   annotations: texts('Key-value metadata for users and tools.'),
 } as const satisfies Record<string, Schema>;
 
-/** The schema of a kind as people write it. */
+/** Returns the user-editable part of a kind's schema. */
 export function toEditable(schema: Schema): Schema {
   const { status: _status, ...properties } = schema.properties ?? {};
   return {
@@ -48,7 +48,10 @@ export function schemaAt(schema: Schema | undefined, [key, ...rest]: Path): Sche
   return schemaAt(schema.items ?? named ?? other, rest);
 }
 
-/** The fields that a form shows: none that could only be refused or that programs set, unless it is set and may have to be taken away. */
+/**
+ * Returns the fields that a form shows. Unsupported and program-set fields are hidden, unless set, so that they can be
+ * cleared.
+ */
 export function listOffered(
   schema: Schema,
   path: Path,
@@ -59,7 +62,7 @@ export function listOffered(
   // A device has its settings under the name of its type.
   const own = typeof type === 'string' ? type.replace(/^unix-.*/, 'unixDevice') : undefined;
   const isDevice = path[0] === 'spec' && path.at(-2) === 'devices' && schemaAt(schema, ['nic']) !== undefined;
-  // And a pool under that of its driver.
+  // A pool has its settings under the name of its driver.
   const otherDrivers =
     schemaAt(schema, ['driver'])?.enum?.filter((one) => one !== valueAt(value, ['driver'])) ?? [];
   const isLeftOut = (key: string, { type: shape, description = '' }: Schema): boolean =>
@@ -69,7 +72,7 @@ export function listOffered(
   return fields.filter(([key, inner]) => valueAt(value, [key]) !== undefined || !isLeftOut(key, inner));
 }
 
-/** The least that has the shape: what is required, each as empty as it can be. */
+/** Returns the minimal value for a schema: only the required fields, each as empty as possible. */
 export function buildBlank(schema: Schema | undefined): unknown {
   if (schema?.enum !== undefined) return schema.enum[0];
   switch (schema?.type) {
@@ -89,7 +92,7 @@ export function buildBlank(schema: Schema | undefined): unknown {
   }
 }
 
-/** The steps of a field as the API names it in a refusal: `spec.devices[eth0].nic`, `spec.profiles[1]`. */
+/** Parses a field path from an API validation error, such as `spec.devices[eth0].nic` or `spec.profiles[1]`. */
 export function parseFieldPath(field: string): Path {
   return [...field.matchAll(/\[([^\]]*)\]|[^.[]+/g)].map(([whole, inner]) => inner ?? whole);
 }

@@ -8,10 +8,10 @@ import { cannotMoveReason, describeMove } from '../../src/api/placement/move.ts'
 import { isJsonObject, valueAt, asText } from '../../src/base/json-object.ts';
 import { memoize } from '../../src/base/memoize.ts';
 
-/** The five colours of the page. `busy` ends by itself; `warn` and `bad` want a person. */
+/** The five status colours. `busy` ends by itself; `warn` and `bad` need user action. */
 export type Tone = 'bad' | 'busy' | 'good' | 'idle' | 'warn';
 
-/** How an object is, in a word and a sentence. */
+/** An object's status, as one word and a reason. */
 export interface Standing {
   readonly tone: Tone;
   /** Empty where the kind reports nothing. */
@@ -19,7 +19,7 @@ export interface Standing {
   readonly reason?: string | undefined;
 }
 
-/** Beside `Ready`: it works, and somebody should look. */
+/** Conditions besides `Ready` that indicate a working object which needs attention. */
 const warnings = ['Healthy', 'Fresh', 'Compliant'];
 
 export const standingOf = memoize((object: KubernetesObject): Standing => {
@@ -39,7 +39,7 @@ export function isProblem(object: KubernetesObject): boolean {
   return tone === 'bad' || tone === 'warn';
 }
 
-/** A kind of somebody's own may have anything under this name. */
+/** Tolerates any shape, because a user-defined kind may have anything in this field. */
 export function listConditions(object: KubernetesObject): Condition[] {
   const found = valueAt(object, ['status', 'conditions']);
   return (Array.isArray(found) ? found : []).filter(isJsonObject).map((one) => ({
@@ -53,10 +53,10 @@ export function listConditions(object: KubernetesObject): Condition[] {
 
 function evaluate(object: KubernetesObject): Standing {
   const kind = [musterApiVersion, 'v1'].includes(object.apiVersion) ? object.kind : '';
-  if (kind === 'Instance') return evaluateInstance(object as Instance); // its kind says so
-  if (kind === 'Member') return evaluateMember(object as Member); // its kind says so
+  if (kind === 'Instance') return evaluateInstance(object as Instance); // `kind` was checked
+  if (kind === 'Member') return evaluateMember(object as Member); // `kind` was checked
   if (kind !== 'Event') return evaluateConditions(listConditions(object));
-  const { type, reason = '' } = object as Event; // its kind says so
+  const { type, reason = '' } = object as Event; // `kind` was checked
   return { tone: type === 'Warning' ? 'warn' : 'idle', word: reason };
 }
 
@@ -100,12 +100,12 @@ function findMoveFailure({ metadata, status = {} }: Instance): string | undefine
     : undefined;
 }
 
-/** The cluster keeps trying, and so does not call it stalled. But room does not come by itself. */
+/** The cluster keeps retrying, so it does not report `Stalled`. But missing capacity does not appear by itself. */
 function isUnplaceable({ status }: Instance): boolean {
   return status?.placement !== undefined && status.member === undefined;
 }
 
-/** What takes effect only at its next start. */
+/** Describes the changes that take effect only at the instance's next start. */
 export function findRestartReason({ status }: Instance): string | undefined {
   const prepared = findCondition(status, 'Prepared');
   return prepared?.reason === 'RestartNeeded' ? prepared.message : undefined;

@@ -11,13 +11,13 @@ export interface Moment {
   readonly title: string;
   readonly text: string;
   readonly by?: string | undefined;
-  /** A member has failed, which concerns everything beside it. */
+  /** A member has failed, which affects all the other lanes. */
   readonly isOutage?: boolean;
 }
 
 export interface Lane {
   readonly reference: Reference;
-  /** With `managedFields`, where its writers are to be told. */
+  /** Includes `managedFields` if the object's writers are to be shown. */
   readonly object: KubernetesObject | undefined;
 }
 
@@ -25,13 +25,13 @@ export function timeOf({ lastTimestamp, eventTime, metadata }: Event): number {
   return Date.parse(lastTimestamp ?? eventTime ?? metadata.creationTimestamp ?? '');
 }
 
-/** What is known of the past of these objects, newest first: Events, the last turn of Ready, and each writer's last write. */
+/** Returns these objects' history, newest first: Events, the last transition of Ready, and each field manager's last write. */
 export function buildTimeLine(lanes: readonly Lane[], events: readonly Event[]): readonly Moment[] {
   const byId = new Map(lanes.map((lane) => [identify(lane.reference), lane]));
   const told = events.flatMap((event): readonly Moment[] => {
     const { kind = '', namespace = '', name = '', uid } = event.involvedObject;
     const lane = byId.get(`${kind}/${namespace}/${name}`);
-    // Those of a namesake that was deleted are not this one's past.
+    // Skip the Events of a deleted object that had the same name.
     if (lane === undefined || (uid !== undefined && uid !== (lane.object?.metadata.uid ?? uid))) return [];
     const { type, reason: title = '', message: text = '', source } = event;
     const tone = type === 'Warning' ? 'warn' : 'idle';

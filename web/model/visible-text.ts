@@ -1,8 +1,8 @@
 const mostCharacters = 10_000;
-// Control characters but tab and line feed, and those that change the direction of what follows or hide in it.
+// Control characters except tab and line feed, bidirectional controls, and invisible characters.
 const unseen = /[\0-\x08\x0b-\x1f\x7f-\x9f\u061c\u200b\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff]/g;
 
-/** A text that anybody may have written, so that it reads as what it is and cannot stall the page. */
+/** Escapes and truncates untrusted text, so that it cannot disguise itself or freeze the page. */
 export function toVisibleText(text: string): string {
   const shown = text
     .slice(0, mostCharacters + 1)

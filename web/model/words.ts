@@ -59,12 +59,12 @@ export function spellOut(name: string): string {
   return capitalize(words.join(' '));
 }
 
-/** The same in the middle of a sentence. */
+/** Like `spellOut`, for the middle of a sentence. */
 export function spellWithin(name: string): string {
   return spellOut(name).replace(/^[A-Z](?![A-Z])/, (first) => first.toLowerCase());
 }
 
-/** A value of a field, in one text. */
+/** Formats a field's value as one string. */
 export function formatValue(value: unknown): string {
   if (value === undefined) return '';
   if (typeof value === 'string') return value;
@@ -78,7 +78,7 @@ export function formatCommand(words: readonly string[]): string {
   return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : quoteForShell(word))).join(' ');
 }
 
-/** Sorts as people count: `web-2` before `web-10`. */
+/** Returns a key for natural sorting: `web-2` before `web-10`. */
 export function toSortKey(text: string): string {
   return text.slice(0, 400).replace(/\d+/g, (digits) => digits.padStart(12, '0'));
 }

@@ -1,4 +1,4 @@
-// Where things stand in YAML, by indentation alone: while somebody types, the text rarely parses.
+// Locates fields in YAML by indentation alone, because the text rarely parses while the user is typing.
 import type { Path } from './changes.ts';
 
 interface Step {
@@ -6,14 +6,14 @@ interface Step {
   readonly key: string;
 }
 
-/** For each line the path of the key that it has, or else of what a key there would belong to. */
+/** Returns for each line the path of its key or, without one, the path of the parent that a key there would have. */
 export function listLinePaths(lines: readonly string[]): readonly Path[] {
   let open: Step[] = [];
   return lines.map((line) => {
     const [, spaces = '', dash, key] = /^( *)(- +)?(?:["']?([\w./-]+)["']?:(?= |$))?/.exec(line) ?? [];
     let steps = line.startsWith('---') ? [] : open;
     if (dash !== undefined) {
-      // A dash may stand right below its key, so it counts as half a step further in.
+      // A dash may have the same indentation as its key, so it counts as half a level deeper.
       const indent = spaces.length + 0.5;
       const index = Number(steps.find((step) => step.indent === indent)?.key ?? -1) + 1;
       steps = [...steps.filter((step) => step.indent < indent), { indent, key: `${index}` }];
@@ -28,7 +28,7 @@ export function listLinePaths(lines: readonly string[]): readonly Path[] {
   });
 }
 
-/** The index of the line of this field, or of the nearest one that it would lie in. */
+/** Returns the index of the field's line, or of its nearest existing ancestor. */
 export function findLine(paths: readonly Path[], field: Path): number {
   for (let length = field.length; length > 0; length -= 1) {
     const wanted = field.slice(0, length);

@@ -19,7 +19,7 @@ import { report } from '../widgets/toasts.tsx';
 import { forEach, nameAll } from './change.ts';
 import type { Action, Some, View } from './view.ts';
 
-/** What can be done to these objects, each for those of them to which it applies. */
+/** Returns the actions for these objects. Each runs only on the objects to which it applies. */
 export function listOffers(
   view: View,
   objects: readonly KubernetesObject[],
@@ -34,7 +34,7 @@ export function listOffers(
   return all.filter(isWanted).flatMap((action) => {
     if (objects.length > 1 && action.isForMany !== true) return [];
     const concerned = objects.filter((object) => action.applies?.(object) ?? true);
-    // A restart of many must not start those that are stopped. Where none can, the first says why.
+    // A bulk restart must not start stopped instances. If no object qualifies, the first one supplies the reason.
     const able = concerned.filter((object) => action.whyNot?.(object) === undefined);
     const [first, ...rest] = able.length > 0 ? able : concerned;
     if (first === undefined) return [];
@@ -59,7 +59,7 @@ export function findKeyAction(
 interface ActionsProps {
   readonly view: View;
   readonly objects: Some<KubernetesObject>;
-  /** In a row: icons, whose labels name the object. */
+  /** For a table row: only icons, whose labels name the object. */
   readonly isCompact?: boolean;
   readonly more?: readonly MenuItem[];
 }
@@ -95,15 +95,15 @@ export function Actions({ view, objects, isCompact = false, more = [] }: Actions
   );
 }
 
-/** `-n NAMESPACE`, where it has one. */
+/** Returns `-n NAMESPACE` for a namespaced object. */
 export function inNamespace({ metadata: { namespace } }: KubernetesObject): readonly string[] {
   return namespace === undefined ? [] : ['-n', namespace];
 }
 
-/** A command for them all, where they are few and in one namespace. */
+/** Returns one shell command for all objects, if they are few and in one namespace. */
 export function commandFor(objects: Some<KubernetesObject>, ...words: readonly string[]) {
   const [first] = objects;
-  // A Role may be called `--all`.
+  // A name must not look like a flag: a Role may be called `--all`.
   const fits = ({ metadata: { name, namespace } }: KubernetesObject): boolean =>
     namespace === first.metadata.namespace && /^\w[\w.:-]*$/.test(name);
   if (objects.length > 10 || !objects.every(fits)) return {};

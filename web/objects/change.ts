@@ -16,7 +16,7 @@ type Undo = () => Promise<void>;
 // By uid. Changed in place: a copy for each of ten thousand stopped instances would stall the page.
 const undoers = signal({ byUid: new Map<string | undefined, Undo>() });
 
-/** Takes back the last change that was made to it here, for as long as the page is open. */
+/** Returns the undo of this page's last change to the object. It is available while the page stays open. */
 export function findUndo({ metadata }: KubernetesObject): Undo | undefined {
   return undoers.value.byUid.get(metadata.uid);
 }
@@ -50,7 +50,7 @@ export function nameAll(objects: Some<KubernetesObject>): string {
 
 const atOnce = 4;
 
-/** One that fails keeps none of the others from it; the error then names each. */
+/** A failure does not stop the other objects. The error then names each failed one. */
 export async function forEach<T extends KubernetesObject>(
   objects: readonly T[],
   work: (object: T) => Promise<unknown>,
@@ -68,7 +68,7 @@ export async function forEach<T extends KubernetesObject>(
     throw new Error(`${failures.length} of ${objects.length} failed. ${failures.slice(0, 5).join('; ')}`);
 }
 
-/** Writes a merge patch to each, says `done`, and offers to take it back. */
+/** Writes a merge patch to each object, reports `done`, and offers an undo. */
 export async function changeAll<T extends KubernetesObject>(
   resource: Resource<T>,
   objects: Some<T>,

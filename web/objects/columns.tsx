@@ -22,7 +22,7 @@ export function fieldColumn(title: string, path: string, more: Partial<AnyColumn
   return { key, title, text, ...more };
 }
 
-/** The same where the field names an object. */
+/** Like `fieldColumn`, for a field that names an object. */
 export function linkColumn(
   title: string,
   path: string,
@@ -44,7 +44,7 @@ export function timeColumn(title: string, path: string, more: Partial<AnyColumn>
 
 export const descriptionColumn = fieldColumn('Description', 'spec.description');
 
-/** The word, and below it why it is not ready, down to the first cause. */
+/** The status word and, below it, why the object is not ready, down to the root cause. */
 export const stateColumn: AnyColumn = {
   key: 'state',
   title: 'State',
@@ -72,7 +72,7 @@ export const stateColumn: AnyColumn = {
   },
 };
 
-/** Name and namespace before the view's own, unless it has a name of its own; labels and age behind them. */
+/** Returns name and namespace, the view's own columns, then labels and age. A view may supply its own name column. */
 export function listColumns({ resource, columns = [stateColumn] }: View): readonly AnyColumn[] {
   const name = fieldColumn('Name', 'metadata.name', {
     draw: (object) => <ObjectLink to={referTo(resource, object)} />,

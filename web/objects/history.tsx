@@ -10,7 +10,7 @@ import { buildTimeLine, type Lane, type Moment } from '../model/time-line.ts';
 import { formatTime, spellOut } from '../model/words.ts';
 import { Ago, Badge, Card, ObjectLink, SmallTable } from '../widgets/parts.tsx';
 
-/** Lists leave `managedFields` out. This has them, at most five seconds old. */
+/** Returns the object with `managedFields`, which lists omit. They are at most five seconds old. */
 export function withOwners(reference: Reference): KubernetesObject | undefined {
   const { object } = findObject(reference);
   const { resource, name, namespace } = reference;
@@ -24,7 +24,7 @@ export function withOwners(reference: Reference): KubernetesObject | undefined {
     : { ...object, metadata: { ...object.metadata, managedFields } };
 }
 
-/** The past of an object and of all that it needs. */
+/** The history of an object and its dependencies. */
 export function History({
   resource,
   object,
@@ -60,7 +60,7 @@ export function History({
 
 const mostMarks = 300;
 
-/** A picture of the table below it: from the object's creation until now. */
+/** A chart of the table below it, from the object's creation until now. */
 function Lanes({ lanes, moments }: { readonly lanes: readonly Lane[]; readonly moments: readonly Moment[] }) {
   const endMs = Math.max(Date.now(), moments[0]?.atMs ?? 0);
   const createdMs = Date.parse(lanes[0]?.object?.metadata.creationTimestamp ?? '');

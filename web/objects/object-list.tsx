@@ -34,7 +34,7 @@ export function titleOf({ title, resource: { kind, plural } }: View): string {
   return title ?? (plural === kind.toLowerCase() ? spellOut(kind) : pluralOf(spellOut(kind)));
 }
 
-/** The ways to make one, the usual one first. */
+/** Returns the ways to create an object, the usual one first. */
 export function listMakers({ resource, makers, moreMakers = [] }: View): readonly MenuItem[] {
   const form = {
     label: `New ${spellWithin(resource.kind)}`,

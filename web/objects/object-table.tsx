@@ -13,7 +13,7 @@ import { useKeys } from '../widgets/keys.ts';
 import { Actions, findKeyAction } from './actions.tsx';
 import type { Column, View } from './view.ts';
 
-// As in lists.css. All rows are of one height, so that only those in sight have to exist.
+// As in lists.css. All rows have the same height, so that only the visible ones have to be rendered.
 const rowPixels = 48;
 const spareRows = 3;
 const restMs = 250;
@@ -22,11 +22,11 @@ interface TableProps {
   readonly view: View;
   readonly title: string;
   readonly rows: readonly Row<KubernetesObject>[];
-  /** The same array for as long as they are the same columns. */
+  /** Must be the same array for as long as the columns are unchanged. */
   readonly columns: readonly Column<KubernetesObject>[];
   readonly sort: string;
   readonly openKey: string;
-  /** By uid: a namesake that is made meanwhile was not chosen. */
+  /** By uid, so that an object recreated under the same name is not selected. */
   readonly selection: Signal<ReadonlySet<string | undefined>>;
   readonly selected: readonly KubernetesObject[];
 }
@@ -89,7 +89,7 @@ export function ObjectTable({ view, title, rows, columns, sort, openKey, selecti
   );
 }
 
-/** Of two that exclude each other, such as start and stop, one shows. */
+/** Of two mutually exclusive actions, such as start and stop, only one is shown. */
 function countButtons({ actions = [] }: View): number {
   return 1 + Math.min(3, actions.filter(({ isProminent }) => isProminent).length);
 }
@@ -154,11 +154,11 @@ interface RowProps extends Pick<TableProps, 'columns' | 'selection' | 'view'> {
   readonly object: KubernetesObject;
   readonly index: number;
   readonly isOpen: boolean;
-  /** The list flies by. Nobody can hit a button then, and buttons are most of what a row costs. */
+  /** The list is scrolling fast. Buttons cannot be clicked then, and are most of a row's rendering cost. */
   readonly isHurried: boolean;
 }
 
-/** A class, for only that can decline to be drawn again when the list moves around it. */
+/** A class component, because only that can skip a render when the list scrolls around it. */
 class ObjectRow extends Component<RowProps> {
   #isWhole = false;
 

@@ -40,12 +40,12 @@ export function Overview({ view, object }: OverviewProps) {
   );
 }
 
-/** Its own reason, then that of what it waits for, and so on to the first cause. */
+/** Shows the object's own reason, then that of its dependency, and so on to the root cause. */
 function Why({ object }: { readonly object: KubernetesObject }) {
   const { tone, reason } = standingOf(object);
   if (reason === undefined) return null;
   const causes = findCauses(object);
-  // Many reasons end with that of their cause, which has the next line.
+  // Many reasons end with their cause's reason, which the next line shows, so strip that.
   const before = (text = '', index: number): string => {
     const told = `: ${causes[index]?.standing.reason ?? '\0'}`;
     return text.endsWith(told) ? text.slice(0, -told.length) : text;
@@ -69,7 +69,7 @@ function Why({ object }: { readonly object: KubernetesObject }) {
 
 const mostFacts = 60;
 
-/** Rules and the like have a line each. */
+/** Objects, such as rules, get one line each. */
 function listItems(items: readonly unknown[]) {
   if (!items.some(isJsonObject)) return formatValue(items);
   return (
@@ -82,7 +82,7 @@ function listItems(items: readonly unknown[]) {
   );
 }
 
-/** For a kind without cards of its own, each field that is set. */
+/** For a kind without its own cards, lists each field that is set. */
 function About({ view, object }: OverviewProps) {
   const { apiVersion: _apiVersion, kind: _kind, metadata, ...rest } = object;
   const description = valueAt(rest, ['spec', 'description']);

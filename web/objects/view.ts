@@ -10,28 +10,28 @@ export type Some<T> = readonly [T, ...T[]];
 
 export interface Column<T> extends Field<T> {
   readonly title: string;
-  /** In rem. Those without share what is left. */
+  /** In rem. Columns without a width share the remaining space. */
   readonly width?: number;
-  /** Shown only to who has chosen it. */
+  /** Hidden unless the user selects it. */
   readonly isExtra?: boolean;
   readonly isNumber?: boolean;
   draw?(object: T): ComponentChildren;
 }
 
-/** Something to do to objects: in a row, on their page, to a selection, by a key, and in the palette. */
+/** An action on objects. It is offered in a row, on their page, for a selection, by a key, and in the palette. */
 export interface Action<T> {
   readonly label: string;
   readonly icon: IconNode;
   readonly key?: string;
-  /** What it takes; of the view's own kind unless it says another. */
+  /** The required permission, on the view's kind unless it names another. */
   readonly right: Pick<Right, 'subresource' | 'verb'> & Partial<Pick<Right, 'resource'>>;
   /** Has a button of its own; the others are in the menu. */
   readonly isProminent?: boolean;
   readonly isForMany?: boolean;
   readonly isDanger?: boolean;
-  /** Where it makes no sense it is not offered. */
+  /** The action is not offered if this returns false. */
   applies?(object: T): boolean;
-  /** Where it is offered and cannot be done now. */
+  /** Returns why an offered action cannot run now. */
   whyNot?(object: T): string | undefined;
   run(objects: Some<T>): unknown;
 }
@@ -43,7 +43,7 @@ export interface ObjectTab<T> {
   draw(object: T): ComponentChildren;
 }
 
-/** A way to make something, above the list. */
+/** A way to create an object, shown above the list. */
 export interface Maker {
   readonly label: string;
   readonly icon: IconNode;
@@ -51,20 +51,20 @@ export interface Maker {
   readonly run: () => unknown;
 }
 
-/** What the page knows of a kind beyond its schema. With `resource` alone it has a list, a page, a form and YAML. */
+/** How the page presents a kind, beyond its schema. With `resource` alone it has a list, a page, a form and YAML. */
 export interface View<T extends KubernetesObject = KubernetesObject> {
   readonly resource: Resource<T>;
-  /** Of the list; made from the kind's name unless said. */
+  /** The list's title. The default is derived from the kind's name. */
   readonly title?: string;
   readonly columns?: readonly Column<T>[];
   readonly sort?: string;
   readonly actions?: readonly Action<T>[];
-  /** In place of the form for a new one. The first is the usual way. */
+  /** These replace the creation form. The first is the usual way. */
   readonly makers?: readonly Maker[];
-  /** Beside the form. */
+  /** These are offered in addition to the creation form. */
   readonly moreMakers?: readonly Maker[];
   readonly tabs?: readonly ObjectTab<T>[];
-  /** What its deletion destroys. Then the name has to be typed. */
+  /** The data that a deletion destroys. If set, the user has to type the name to confirm. */
   readonly loses?: string;
   readonly hasOwnRemoval?: boolean;
   /** Only the cluster writes this kind, whatever a role allows. */

@@ -19,7 +19,7 @@ import { planFor } from '../views/member/review.ts';
 import { Badge, Card, ObjectLink } from '../widgets/parts.tsx';
 
 const mostSquares = 120;
-// Asking takes a write, so a pointer that only passes by does not.
+// The hover delay. A plan costs a write, so a pointer that only passes over a member must not request one.
 const restMs = 500;
 
 const legend: Readonly<Record<Tone, string>> = {
@@ -141,7 +141,7 @@ function MemberBox({ member, own, onPoint }: BoxProps) {
         <Badge standing={standing} />
         {role !== undefined && role !== 'spare' && <span class={`vote ${role}`}>database {role}</span>}
       </div>
-      {/* The link below leads to the same for those who use no pointer. */}
+      {/* The link below offers the same for users without a pointer. */}
       <div class="squares" aria-hidden="true">
         {shown.map((one) => (
           <span

@@ -74,7 +74,7 @@ export function ClusterPage() {
   );
 }
 
-/** Of members only to those who may see them. */
+/** Summarizes the cluster. Members are mentioned only to users who may list them. */
 function sumUp(
   all: readonly Member[],
   placed: readonly Instance[],

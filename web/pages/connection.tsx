@@ -14,7 +14,7 @@ const notLiveSinceMs = computed(() =>
   Math.min(silentSinceMs.value ?? Infinity, ...staleSinceMs.value.values()),
 );
 
-/** Whether what the page shows is how things are now, and who says so. */
+/** Shows whether the page's data is live, and which member serves it. */
 export function Pulse() {
   const { member = '', hasQuorum = true } = session.value ?? {};
   const told = useRef(member);
@@ -37,7 +37,7 @@ export function Pulse() {
   );
 }
 
-/** What concerns every view, in a sentence with what helps. */
+/** A banner for problems that affect every view, with a remedy. */
 export function Banner() {
   const { member = '', version = '', hasQuorum = true, isForwarded = false } = session.value ?? {};
   const loadedVersion = useRef(version).current;

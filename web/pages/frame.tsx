@@ -18,7 +18,7 @@ import { TopBar } from './top-bar.tsx';
 export function Frame() {
   const main = useRef<HTMLElement>(null);
   const [path, current] = [pathname.value, sectionOf(currentRoute())];
-  // As after loading a page: the keyboard and a screen reader begin at its top, unless the view has taken the focus.
+  // As after a page load, keyboard focus and screen readers start at the top, unless the view has taken the focus.
   useLayoutEffect(() => {
     main.current?.scrollTo(0, 0);
     if (document.activeElement?.closest('main, .dock, dialog') === null) main.current?.focus();
@@ -52,7 +52,7 @@ export function Frame() {
   );
 }
 
-/** An object that a view cannot draw costs that view, and not the shells in the dock. */
+/** An error boundary, so that an object that breaks a view does not also end the shells in the dock. */
 function Guarded() {
   const [error] = useErrorBoundary(reportError) as [unknown, unknown]; // whatever was thrown
   if (error === undefined) return <RoutedPage />;

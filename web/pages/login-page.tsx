@@ -8,7 +8,7 @@ import { capitalize } from '../model/words.ts';
 import { Button, Command } from '../widgets/button.tsx';
 import { Logo } from './logo.tsx';
 
-/** It stands in place of the view and leaves the address alone, so that afterwards the person is where they were. */
+/** Shown in place of the view without changing the URL, so that the user returns to the same view after signing in. */
 export function LoginPage({
   state,
   error,

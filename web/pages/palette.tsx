@@ -39,7 +39,7 @@ const searched: readonly AnyResource[] = [
   kinds.networks,
 ];
 
-/** A whole name first, then those that begin so, then those that have it anywhere. */
+/** Ranks exact matches first, then prefix matches, then substring matches. */
 function findObjects(text: string): readonly { readonly view: View; readonly object: KubernetesObject }[] {
   const rankOf = ({ metadata: { name } }: KubernetesObject): number =>
     name === text ? 0 : name.startsWith(text) ? 1 : 2;
@@ -57,7 +57,7 @@ function describe({ kind, metadata }: KubernetesObject): string {
   return spellOut(kind) + (metadata.namespace === undefined ? '' : ` in ${metadata.namespace}`);
 }
 
-/** A whole name means that one alone: where web runs, `start web` and Enter must not start web-2. */
+/** An exact name selects only that object: if web is running, `start web` and Enter must not start web-2. */
 function findDeeds(text: string): readonly Hit[] {
   const words = text.split(/\s+/);
   const [verb, name = ''] = [words.slice(0, -1).join(' '), words.at(-1)];
@@ -74,7 +74,7 @@ function findDeeds(text: string): readonly Hit[] {
   );
 }
 
-/** `web` finds an object or a page; `sh web` and `evacuate n1` do something to one. */
+/** `web` finds an object or a page; `sh web` and `evacuate n1` run an action on an object. */
 function findHits(input: string): readonly Hit[] {
   const text = input.trim().toLowerCase();
   const others = [
@@ -106,7 +106,10 @@ function findHits(input: string): readonly Hit[] {
     .slice(0, mostHits);
 }
 
-/** What Enter takes. Of namesakes none is the first: any tenant can make one that sorts before the one that is meant. */
+/**
+ * Returns the hit that Enter selects. An ambiguous action has no default: any tenant can create a same-named object that
+ * sorts first.
+ */
 function findIndex(hits: readonly Hit[], chosen: number | undefined): number {
   const [first, ...rest] = hits;
   const isUnclear = first?.isDeed === true && rest.some(({ label }) => label === first.label);
@@ -129,7 +132,7 @@ export function Palette() {
     else report({ text: hit.whyNot });
   };
   const onKeyDown = (event: KeyboardEvent): void => {
-    // Asked again: Enter may come before the last letter is drawn.
+    // Search again, because Enter may come before the last letter is rendered.
     if (event.key === 'Enter') {
       const now = findHits(text.peek());
       take(now[findIndex(now, chosen.peek())]);

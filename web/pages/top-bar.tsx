@@ -42,7 +42,7 @@ function listAccountItems(): readonly MenuItem[] {
 export function TopBar() {
   useLayoutEffect(() => {
     const listen = (event: KeyboardEvent): void => {
-      // In a shell it cuts the line.
+      // In a shell, Ctrl-K cuts the line.
       const isTaken = event.target instanceof Element && event.target.closest('.pane, dialog') !== null;
       if (event.key !== 'k' || !(event.ctrlKey || event.metaKey) || isTaken) return;
       event.preventDefault();

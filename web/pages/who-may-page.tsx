@@ -19,7 +19,7 @@ import { Card, Notice, SmallTable } from '../widgets/parts.tsx';
 const verbs = ['get', 'list', 'create', 'patch', 'delete'];
 const things = ['instances/exec', 'instances/files', ...knownResources.map(({ plural }) => plural)];
 
-/** Answered by the code that decides each request. The question is in the address. */
+/** Answered by the API's own authorizer. The query is kept in the URL. */
 export function WhoMay() {
   return (
     <div class="cards">

@@ -28,7 +28,7 @@ const wholeForm = (resource: AnyResource): Maker => ({
   run: () => navigate(linkToNew(resource)),
 });
 
-/** In the words of `muster auth grant`. */
+/** Uses the role names of `muster auth grant`. */
 function askForGrant(resource: typeof builtIn.roleBindings): void {
   const { namespaced } = resource;
   const roles = namespaced ? rolesOfNamespace : rolesOfCluster;
@@ -59,7 +59,7 @@ function askForGrant(resource: typeof builtIn.roleBindings): void {
     ],
     async run({ values: { kind, name: typed, role, namespace } }) {
       const name = typed.trim();
-      // Names of users may have any character, and those of objects may not.
+      // User names may contain any character, but object names may not.
       const generateName = `${role}-${name
         .toLowerCase()
         .replace(/[^a-z0-9]+/g, '-')
@@ -93,7 +93,7 @@ function askForQuota(): void {
     ],
     confirm: 'Create',
     async run({ values: { name, namespace, instances, cpu, memory } }) {
-      // An instance takes 64GiB, and a quota, as in Kubernetes, only 64Gi.
+      // An instance accepts 64GiB, but a quota, as in Kubernetes, only 64Gi.
       const limits = {
         'count/instances.muster.dev': instances,
         cpu,

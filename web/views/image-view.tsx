@@ -73,7 +73,7 @@ function askToUpload(): void {
     confirm: 'Upload',
     async run({ values: { name, type }, files, showProgress }) {
       if (files.length > 2) throw new Error('select one or two files');
-      // Of two, the metadata are the small one.
+      // Of two files, the smaller one is the metadata.
       const parts = files.toSorted((a, b) => a.size - b.size);
       const { sendImage } = await import('./send-image.ts');
       const content = {

@@ -13,7 +13,7 @@ import type { Action, View } from '../objects/view.ts';
 import { Badge, Card, SmallTable } from '../widgets/parts.tsx';
 import { report } from '../widgets/toasts.tsx';
 
-/** Each new value of a request has it done once more. */
+/** Returns an action that writes a new request value. Each new value triggers the work once more. */
 function requesting(
   resource: AnyResource,
   look: Pick<Action<KubernetesObject>, 'icon' | 'label'>,

@@ -28,7 +28,7 @@ function noteOf({ message, warnings = [] }: Part): string {
 
 const mostShown = 5;
 
-/** Those that are not well come first, and so are never the ones that do not fit. */
+/** Unhealthy members come first, so that they are never the ones that are cut off. */
 export const partsColumn: Column<WithParts> = {
   key: 'member',
   title: 'Members',

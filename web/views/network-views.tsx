@@ -85,7 +85,7 @@ export const networkViews: readonly View[] = [
   },
 ];
 
-/** The instances again, by what they have of networks. */
+/** A second view of the instances, with their network details. */
 export const addressView: View<Instance> = {
   resource: kinds.instances,
   title: 'Addresses',

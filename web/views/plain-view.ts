@@ -15,7 +15,7 @@ interface PrinterColumn {
 
 const known = new Map<string, View>();
 
-/** For a kind that the page does not know: the columns that kubectl prints, for whoever may read its definition. */
+/** The view of an unknown kind: the columns that kubectl prints, if the user may read its CRD. */
 export function plainView(resource: AnyResource): View {
   const group = groupOf(resource);
   const definition =

@@ -35,7 +35,7 @@ export interface Place {
   readonly view?: View;
 }
 
-/** One entry on the left. Its places are its tabs. */
+/** One entry of the sidebar. Its places are its tabs. */
 export interface Section {
   readonly title: string;
   readonly icon: IconNode;

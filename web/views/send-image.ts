@@ -12,13 +12,13 @@ type ShowProgress = (text: string) => void;
 
 interface Content {
   readonly blob: Blob;
-  /** Of an image that is two files, the size of the first one. */
+  /** For a split image, the size of the first file. */
   readonly metadataBytes?: number | undefined;
 }
 
 const pieceBytes = 4 * 2 ** 20;
 
-/** Piece by piece: the browser's own function takes only what is in memory as a whole. */
+/** Hashes in chunks, because the browser's own digest function needs the whole input in memory. */
 async function digestOf(blob: Blob, showProgress: ShowProgress): Promise<string> {
   const hash = sha256.create();
   for (let at = 0; at < blob.size; at += pieceBytes) {
@@ -48,8 +48,8 @@ export async function sendImage(
     await upload(address, blob, (share) => showProgress(`Uploading: ${Math.floor(100 * share)} %`));
     return image;
   } catch (error) {
-    // Nobody else would bring what is missing.
-    await remove(images, image).catch(() => undefined); // the first error says more
+    // Delete the Image, because nothing else would upload the missing content.
+    await remove(images, image).catch(() => undefined); // the first error is more useful
     throw error;
   }
 }

@@ -27,7 +27,7 @@ export const usageColumns: readonly Column<KubernetesObject>[] = [
   },
 ];
 
-/** Of an instance or a member. Its member has the samples, so there are none while that is away. */
+/** The usage of an instance or a member. The member holds the samples, so there are none while it is offline. */
 export function UsageCard({ object }: { readonly object: KubernetesObject }) {
   const isPlaced = object.kind !== 'Instance' || valueAt(object, ['status', 'member']) !== undefined;
   if (!isPlaced || ['Unknown', 'Offline', 'Joining', 'Deleting'].includes(standingOf(object).word))

@@ -16,9 +16,9 @@ export interface Prompt<Name extends string> {
   readonly isOptional?: boolean;
   readonly type?: 'file' | 'long';
   readonly choices?: readonly string[];
-  /** Offered; anything else can be typed, for somebody may use what they may not list. */
+  /** Suggestions only. Any value can be typed, because a user may use objects that they may not list. */
   readonly suggest?: (values: Readonly<Record<Name, string>>) => readonly string[];
-  /** The only answer that goes on. */
+  /** The only answer that is accepted. */
   readonly mustBe?: string;
 }
 
@@ -34,13 +34,13 @@ export interface Question<Name extends string> {
   readonly prompts?: readonly Prompt<Name>[];
   readonly confirm: string;
   readonly isDanger?: boolean;
-  /** The same in a shell. */
+  /** Returns the equivalent shell command. */
   readonly command?: (values: Readonly<Record<Name, string>>) => readonly string[];
-  /** An element that it answers is shown in place of the form; otherwise the dialog closes. An error leaves all as it was typed. */
+  /** If it returns an element, that replaces the form; otherwise the dialog closes. After an error the input is kept. */
   readonly run: (answers: Answers<Name>) => unknown;
 }
 
-/** Where data is lost. */
+/** A confirmation prompt for actions that lose data. */
 export function typeToGoOn(mustBe: string): Prompt<'name'> {
   return { name: 'name', label: `Type “${mustBe}” to confirm`, mustBe };
 }

@@ -7,13 +7,13 @@ import { attempt, report } from './toasts.tsx';
 interface ButtonProps {
   readonly label: string;
   readonly icon?: IconNode | undefined;
-  /** The label is only read out, and shown on hover. */
+  /** The label is only announced by screen readers, and shown on hover. */
   readonly isIconOnly?: boolean;
   readonly look?: 'danger' | 'primary' | 'quiet' | undefined;
-  /** It stays within reach of the keyboard, and says this when it is pressed. */
+  /** Why the button is disabled. It stays focusable, and shows this text when it is pressed. */
   readonly whyNot?: string | undefined;
   readonly opensMenu?: boolean;
-  /** Absent: it submits its form. */
+  /** If absent, the button submits its form. */
   readonly onPress?: (button: HTMLElement) => unknown;
 }
 

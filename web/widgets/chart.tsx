@@ -7,7 +7,7 @@ interface Measure {
   readonly title: string;
   readonly read: (sample: UsageSample) => number;
   readonly format: (value: number) => string;
-  /** So that noise does not look like a peak. */
+  /** The minimum of the axis' upper bound, so that noise does not look like a peak. */
   readonly leastTop: number;
 }
 
@@ -30,7 +30,7 @@ const measures: readonly Measure[] = [
 ];
 
 const leastSpanMs = 600_000;
-// Samples come once a minute; where two are further apart, nothing ran.
+// Samples come once a minute. A longer gap than this means that nothing was running.
 const gapMs = 150_000;
 
 /** The last hour, oldest first. Pointing at one chart shows that moment in all. */

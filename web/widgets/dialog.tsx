@@ -9,7 +9,7 @@ export function showDialog(dialog: VNode): void {
 }
 
 export function closeDialog(): void {
-  // At once, and not with the next drawing: the browser gives the focus back, and what follows may take it.
+  // Close now, not at the next render: the browser restores the focus, and the code that follows may then move it.
   document.querySelector('dialog')?.close();
   shown.value = undefined;
 }
@@ -24,7 +24,7 @@ interface DialogProps {
   readonly children: ComponentChildren;
 }
 
-/** The browser's own, which keeps the focus within and knows Escape. */
+/** The browser's native dialog, which traps the focus and handles Escape. */
 export function Dialog({ title, look, children }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {

@@ -3,11 +3,11 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 
 import { attempt } from './toasts.tsx';
 
-/** Speech input sets off keys of one letter by mistake, so they can be switched off. */
+/** Speech input triggers single-letter shortcuts by mistake, so they can be switched off. */
 export const usesKeys = signal(localStorage.getItem('keys') !== 'off');
 effect(() => localStorage.setItem('keys', usesKeys.value ? 'on' : 'off'));
 
-/** Keys that work wherever nothing is being typed or chosen. `find` answers what a key does, if anything. */
+/** Adds shortcuts that work outside input controls. `find` returns a key's action, if it has one. */
 export function useKeys(find: (key: string) => (() => unknown) | undefined): void {
   const latest = useRef(find);
   latest.current = find;

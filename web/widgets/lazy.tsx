@@ -4,7 +4,7 @@ import { webPaths } from '../../src/api/access/web-session.ts';
 
 const reloadedKey = 'reloaded for a part';
 
-/** A component that loads when it is first drawn. After an upgrade its file is gone: then the page loads again, once. */
+/** A component that loads on its first render. After an upgrade its file is gone, so the page then reloads once. */
 export function lazy<Props extends object>(load: () => Promise<ComponentType<Props>>): ComponentType<Props> {
   const state = signal<ComponentType<Props> | 'failed' | undefined>(undefined);
   let isLoading = false;

@@ -31,7 +31,7 @@ export function MenuLayer() {
   return open.value === undefined ? null : <Menu {...open.value} />;
 }
 
-/** The index that an arrow, Home or End leads to, round the ends. */
+/** Returns the index that an arrow key, Home or End moves to, wrapping around at the ends. */
 export function stepBy(key: string, index: number, length: number): number | undefined {
   const steps: Record<string, number> = { ArrowDown: index + 1, ArrowUp: index - 1, Home: 0, End: -1 };
   return Object.hasOwn(steps, key) ? ((steps[key] ?? 0) + length) % length : undefined;

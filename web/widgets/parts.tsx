@@ -1,4 +1,4 @@
-// The small things that every page is put together from.
+// The small components that every page is built from.
 import { signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
@@ -27,7 +27,7 @@ export function Ago({ at }: { readonly at: number | string | undefined }) {
   );
 }
 
-/** Each tone has a shape too, for those who see no colours. */
+/** Each tone also has a shape, for colour-blind users. */
 export function Dot({ tone }: { readonly tone: Tone }) {
   return <span class={`dot ${tone}`} />;
 }
@@ -67,7 +67,7 @@ export interface Tab {
   readonly isCurrent: boolean;
 }
 
-/** Each is a view with an address of its own, and so a link. */
+/** Each tab is a link, because it is a view with its own URL. */
 export function Tabs({ label, tabs }: { readonly label: string; readonly tabs: readonly Tab[] }) {
   const nav = useRef<HTMLElement>(null);
   // On a narrow screen the current tab can be out of view.
@@ -103,7 +103,7 @@ export function Card({ title, more, isWide = false, children }: CardProps) {
   );
 }
 
-/** What has no value is left out. */
+/** Facts without a value are omitted. */
 export function Facts({ facts }: { readonly facts: readonly (readonly [string, ComponentChildren])[] }) {
   return (
     <dl class="facts">

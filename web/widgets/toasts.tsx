@@ -8,7 +8,7 @@ import { Icon } from './icon.tsx';
 interface Toast {
   readonly text: string;
   readonly isError?: boolean;
-  /** Until it is put away, as an error does. */
+  /** The toast stays until it is dismissed, as an error does. */
   readonly stays?: boolean;
   readonly undo?: (() => Promise<void>) | undefined;
 }
@@ -22,7 +22,7 @@ export function report(toast: Toast): void {
     setTimeout(() => dismiss(toast), toast.undo === undefined ? shownMs : undoableMs);
 }
 
-/** Runs what a person has asked for, and tells them if it fails. */
+/** Runs a user's action, and shows a toast if it fails. */
 export function attempt(work: () => unknown): void {
   new Promise((resolve) => resolve(work())).catch((error: unknown) => {
     report({ text: capitalize(describeError(error)), isError: true });

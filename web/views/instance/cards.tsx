@@ -50,7 +50,7 @@ export function InstanceCards({ instance }: { readonly instance: Instance }) {
   );
 }
 
-/** What the controller wrote down when it decided; for one that waits, when it last tried. */
+/** Shows the scheduler's recorded decision, or its last attempt for an instance that is still pending. */
 function Placement({ instance: { status = {} } }: { readonly instance: Instance }) {
   const { member, placement, healed, epoch, lastMove } = status;
   const chosen = placement?.member;
@@ -102,7 +102,7 @@ const layeredParts = [
   'config',
 ];
 
-/** Each limit and device that holds, where it comes from, and what it takes the place of. */
+/** Shows each effective limit and device, its source, and the value that it overrides. */
 function Settings({ instance }: { readonly instance: Instance }) {
   const layers = [
     { from: 'instance', spec: instance.spec },

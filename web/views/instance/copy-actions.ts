@@ -24,7 +24,7 @@ import { ask } from '../../widgets/ask.tsx';
 import type { Operation } from '../../../src/api/generated/operation.ts';
 import { buildOperation, type OperationRequest } from '../../../src/api/operation.ts';
 
-/** The API takes any name, and waits for it to come. Who may not list them is taken at their word. */
+/** The API accepts any name, and waits for that object to appear. If the user may not list the kind, the name is not checked. */
 function requireKnown(resource: AnyResource, name: string): void {
   if (findObject(refer(resource, name)).isMissing)
     throw new Error(
@@ -32,7 +32,7 @@ function requireKnown(resource: AnyResource, name: string): void {
     );
 }
 
-/** Its root disk keeps its other settings, also those that a profile gives it. */
+/** The root disk keeps its other settings, including those from a profile. */
 function onPool(instance: Instance, pool: string): object {
   const { devices } = expandPresent(instance, profilesBeside(instance));
   const [name = 'root', root] = [...devices].find(([, { disk }]) => disk?.path === '/') ?? [];

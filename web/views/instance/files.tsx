@@ -20,13 +20,13 @@ import { Icon } from '../../widgets/icon.tsx';
 import { Loading } from '../../widgets/lazy.tsx';
 import { Ago, Card, Notice, SmallTable } from '../../widgets/parts.tsx';
 
-/** What is there, if it is a directory. A file of any size can stand behind a link, and is not read. */
+/** Returns a directory's entries, or 'file'. A symlink may point to a file of any size, which is not read. */
 async function listDirectory(address: string): Promise<readonly FileEntry[] | 'file'> {
   const response = await send(address);
   if (response.headers.get('muster-file-type') === 'directory') {
     const { entries } = (await response.json()) as { entries: FileEntry[] }; // see docs/reference/web-api.md
     const rankOf = ({ type }: FileEntry): number => Number(type !== 'directory');
-    // A guest names its entries, and a name that leads elsewhere would be deleted there.
+    // The guest chooses the names. Drop any that lead outside the directory, because a delete would follow them.
     const plain = entries.filter(({ name }) => !/^\.{0,2}$|\//.test(name));
     return plain.sort((a, b) => rankOf(a) - rankOf(b) || a.name.localeCompare(b.name));
   }
@@ -34,7 +34,7 @@ async function listDirectory(address: string): Promise<readonly FileEntry[] | 'f
   return 'file';
 }
 
-/** Mode and owner of a file that is to be replaced: a private key must not become everybody's to read. */
+/** Returns the mode and owner of a file that is to be replaced, so that a private key does not become world-readable. */
 async function readAccess(address: string): Promise<Query> {
   try {
     const { headers, body } = await send(address);

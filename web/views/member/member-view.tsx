@@ -38,7 +38,7 @@ function askForMember(): void {
     async run({ values: { name, address } }) {
       const isWaiting = ({ status }: Member): true | undefined =>
         findCondition(status, 'Joined')?.reason === 'WaitingForHost' || undefined;
-      // Somebody who has lost the command asks again.
+      // The Member may already exist, if the user has lost the command and asks again.
       const made = await create(members, { metadata: { name }, spec: { address } }).catch(
         async (error: unknown) => {
           const known = isApiError(error, 'AlreadyExists') ? await readObject(members, { name }) : undefined;

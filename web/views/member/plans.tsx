@@ -59,7 +59,7 @@ interface PlanProps {
   readonly children?: ComponentChildren;
 }
 
-/** The button is there only once the plan is. */
+/** The button appears only once the plan has loaded. */
 export function Plan({ title, spec, command, drawButton, children }: PlanProps) {
   const { value: plan, error } = planFor(spec);
   const problems = [plan?.quorumProblem, ...(plan?.obstacles ?? [])].filter((one) => one !== undefined);
@@ -92,7 +92,7 @@ function isUnderWay({ metadata, spec, status = {} }: Member): boolean {
   return isJustAsked && status.observedGeneration !== metadata.generation;
 }
 
-/** The plan, then its progress, then the plan for the way back. */
+/** Shows the evacuation plan, then its progress, then the plan for the restore. */
 export function Maintenance({ member }: { readonly member: Member }) {
   const mode = useSignal<keyof typeof modes>('auto');
   const { metadata, spec, status = {} } = member;
@@ -170,7 +170,7 @@ export function Removal({ member }: { readonly member: Member }) {
       confirm: 'Remove',
       isDanger: true,
       async run() {
-        // Also taken away: a forced removal that was cut off may have left it.
+        // Otherwise remove the annotation, which an interrupted forced removal may have left.
         const annotations = { [forceRemovalAnnotation]: obstacles.length > 0 ? 'true' : null };
         if (obstacles.length > 0 || member.metadata.annotations?.[forceRemovalAnnotation] !== undefined)
           await mergePatch(members, member, { metadata: { annotations } });

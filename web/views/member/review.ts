@@ -13,7 +13,7 @@ import { findObstacle, may } from '../../api/rights.ts';
 import { create, remove, waitFor } from '../../api/write.ts';
 
 const known = new Map<string, ReadonlySignal<Answer<MaintenanceReviewStatus>>>();
-// A review is written to the store, so not more often than somebody may come back to look.
+// Each review is a write to the store, so it is refreshed only about as often as a user may look again.
 const everyMs = 30_000;
 
 async function review(spec: MaintenanceReviewSpec): Promise<MaintenanceReviewStatus> {
@@ -30,7 +30,7 @@ async function review(spec: MaintenanceReviewSpec): Promise<MaintenanceReviewSta
   }
 }
 
-/** What the controllers would do. An old plan is never shown: it is forgotten as soon as nothing shows it. */
+/** Returns what the controllers would do. A plan is discarded as soon as no component shows it, so a stale one never appears. */
 export function planFor(spec: MaintenanceReviewSpec): Answer<MaintenanceReviewStatus> {
   const right = { verb: 'create', resource: maintenanceReviews };
   const obstacle = findObstacle(right);

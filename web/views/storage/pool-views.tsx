@@ -20,7 +20,7 @@ import { snapshotAction, snapshotsTab } from './snapshot-view.tsx';
 
 type Fill = Pick<StoragePoolStatusMember, 'totalBytes' | 'usedBytes'>;
 
-/** Of all members together; of a shared pool each tells the same. */
+/** Sums over all members. A shared pool counts once, because each member reports the same values. */
 function fillOf({ spec, status }: StoragePool): Fill {
   const measured = (status?.members ?? []).filter(({ totalBytes }) => totalBytes !== undefined);
   const parts = isSharedDriver(spec.driver) ? measured.slice(0, 1) : measured;

@@ -32,7 +32,7 @@ import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts
 import { buildOperation } from '../../../src/api/operation.ts';
 import { shouldRun } from '../../../src/api/instance/should-run.ts';
 
-/** Oldest first, and without the one that is there just for a standby copy. */
+/** Returns the snapshots oldest first, without the one that exists only for a standby copy. */
 function listSnapshotsOf({ kind, metadata: { name, namespace } }: KubernetesObject): readonly Snapshot[] {
   const own = listObjects(snapshots, namespace).items.filter(({ spec }) => spec.of.name === name);
   return selectSnapshots(own, kind);

@@ -7,7 +7,7 @@ import { create } from '../../api/write.ts';
 
 const dayMs = 86_400_000;
 
-/** Of an instance or a volume. Without days it is kept for ever. */
+/** Snapshots an instance or a volume. Without `days`, the snapshot never expires. */
 export function takeSnapshot(
   { kind, metadata }: KubernetesObject,
   snapshot: string,
