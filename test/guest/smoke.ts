@@ -11,6 +11,9 @@ const inside = (script: string): string =>
   run(
     `HOME=/tmp LXD_DIR=${dataDir}/lxd /mnt/build/lxd/usr/bin/lxc exec web -- sh -ec '${script}' </dev/null`,
   );
+// An attach command waits only three seconds for its effect.
+const waitInside = (check: string): string =>
+  inside(`for try in $(seq 120); do ${check} >/dev/null 2>&1 && exit; sleep 1; done; exit 1`);
 
 describe('a member with the kernel modules of Debian', function () {
   this.bail(true);
@@ -32,6 +35,7 @@ describe('a member with the kernel modules of Debian', function () {
     muster('storage create nas nfs source=127.0.0.1:/ volume.size=16MiB');
     muster('volume create nas data');
     muster('volume attach nas data web /srv');
+    waitInside('grep -q " /srv " /proc/mounts');
     inside('echo on the server >/srv/note; sync');
     assert.equal(
       run('debugfs -R "cat /rootfs/note" /tmp/nas/muster-*/*/disk 2>/dev/null'),
@@ -48,6 +52,7 @@ describe('a member with the kernel modules of Debian', function () {
       ip netns exec lan sh -c 'echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore'`);
     muster('network create office --type macvlan parent=wire0 vlan=10');
     muster('network attach office web eth1');
+    waitInside('ip link show eth1');
     const survey = `ip link set eth1 up
       for id in 10 20; do ip addr add 10.7.$id.5/24 dev eth1; ping -c1 -W3 10.7.$id.9 >/dev/null && echo yes || echo no; done`;
     assert.equal(inside(survey), 'yes\nno\n');

@@ -26,7 +26,8 @@ describe('smoke: an instance goes to a linked cluster', function () {
     await Promise.all([letIn(a, 'b', 'muster:link-source'), letIn(b, 'a')]);
     await runMuster(a, ['volume', 'create', 'local', 'data']);
     await runMuster(a, ['volume', 'attach', 'local', 'data', 'web', '/srv']);
-    await runInside(a, 'web', 'grep -q /srv /proc/mounts; echo kept >/srv/note');
+    await eventually('the mount', 60_000, () => runInside(a, 'web', 'grep -q /srv /proc/mounts'));
+    await runInside(a, 'web', 'echo kept >/srv/note');
     await runMuster(a, ['snapshot', 'web', 'before']);
     await runMuster(a, ['move', 'web', 'b:']);
     assert.equal(await runInside(b, 'web', 'cat /diary /srv/note'), 'start\nstop\nstart\nkept\n');

@@ -51,10 +51,12 @@ describe('smoke: three members on a VXLAN bridge', function () {
 
   it('evacuates an instance that does not shut down, by its own timeout', async () => {
     await patch('cache', { placement: null, boot: { stopSeconds: 2 } });
-    await inside('cache', 'echo kept >/note; echo "::shutdown:/bin/sleep 9999" >>/etc/inittab; kill -HUP 1');
+    // With the default timeout of 30 s, the second word would be written too.
+    const shutdown = 'echo asked >/note; sleep 20; echo late >>/note; sleep 9999';
+    await inside('cache', `echo "::shutdown:/bin/sh -c '${shutdown}'" >>/etc/inittab; kill -HUP 1`);
     await muster('cluster evacuate n2 -y');
     assert.notEqual((await cluster().get(instances, 'cache')).status?.member, 'n2');
-    assert.equal(await inside('cache', 'cat /note'), 'kept');
+    assert.equal(await inside('cache', 'cat /note'), 'asked');
     await muster('delete cache --force');
     await muster('cluster restore n2 -y');
   });

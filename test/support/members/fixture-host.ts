@@ -32,7 +32,9 @@ export interface Programs {
 const firstProcess = `
   read -r pid _ </proc/self/stat
   mount -t proc proc /proc; mount -t tmpfs none /run; mount --bind "$0" ${home}; ip link set lo up
-  echo $pid; cat`;
+  echo $pid; cat
+  # Loop devices belong to no namespace, so they would outlast the host.
+  losetup --noheadings --output NAME,BACK-FILE | awk 'index($2, "${home}/") == 1 { print $1 }' | xargs -r losetup --detach || true`;
 const holder = `
   unshare --mount --net --pid --fork sh -ec "$1" "$0"
   find /sys/fs/cgroup -depth -type d -path '*/${cgroupBaseOf(`${dataDir}/instances`)}*' -delete`;
