@@ -1,5 +1,7 @@
 // Installs the Debian systems that `npm test` boots or enters into build/debian/, unless they are there. A step of `scripts/setup long`.
 import { ensureHostLayers } from '../test/support/bare-hosts/host-layers.ts';
 import { ensureIncusTree } from './lab/debian-tree.ts';
+import { ensureCompiler } from './package/build-programs.ts';
 
 await Promise.all([ensureIncusTree(), ensureHostLayers('trixie', 'for muster-cloud')]);
+await ensureCompiler({ suite: 'trixie', architecture: 'amd64' });

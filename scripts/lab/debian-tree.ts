@@ -1,6 +1,6 @@
 // Directories with a Debian of their own, in which nothing of what this machine has besides can help.
 import { existsSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { cp, glob, mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import path from 'node:path';
 
@@ -68,13 +68,13 @@ export async function installDebian(
 
 /** Where this machine gets its own packages from. */
 export async function findPackageSource(): Promise<string> {
-  const directory = '/etc/apt/sources.list.d';
-  const files = [
-    '/etc/apt/sources.list',
-    ...(await readdir(directory)).map((file) => path.join(directory, file)),
-  ];
+  // Debian's cloud images name their source in a mirror list.
+  const lists = await Array.fromAsync(glob(['/etc/apt/sources.list.d/*', '/etc/apt/mirrors/*']));
+  const files = ['/etc/apt/sources.list', ...lists.toSorted()];
   const texts = await Promise.all(files.map((file) => readFile(file, 'utf8').catch(() => '')));
-  const source = /^(?:URIs:|deb(?: \[.*\])?)\s+(\S+\/debian\/?)(?:\s|$)/m.exec(texts.join('\n'))?.[1];
+  const source = /^(?:URIs:\s+|deb(?: \[.*\])?\s+|(?=http))(\S+\/debian\/?)(?:\s|$)/m.exec(
+    texts.join('\n'),
+  )?.[1];
   if (source === undefined) throw new Error('/etc/apt names no source of Debian packages');
   return source;
 }

@@ -29,6 +29,8 @@ export interface GuestRun {
 
 const root = path.join(import.meta.dirname, '../..');
 const caseLimitMs = 15 * 60_000;
+// The test runner kills a run that hangs, which then cannot clean up.
+const endsWithParent = ['--pdeathsig', 'KILL'];
 const modules = ['virtio_pci', 'virtio_blk', 'virtiofs', 'overlay', 'crc32c_generic', 'ext4'];
 // With the same addresses in every process, QEMU translates a program once and not at each of its starts.
 const kernelFlags =
@@ -44,13 +46,20 @@ export async function runInGuest(run: GuestRun, signal: AbortSignal): Promise<bo
   const socket = path.join(await makeDirectory(path.join(tmpdir(), 'guest-')), 'files');
   await prepare(work, run);
   for (const [name, text] of Object.entries(run.files ?? {})) await writeFile(path.join(work, name), text);
-  const server = spawn('unshare', ['--mount', 'sh', '-ec', describeSharing(), 'share', socket], {
-    cwd: work,
-    stdio: 'ignore',
-  });
+  const server = spawn(
+    'setpriv',
+    [...endsWithParent, 'unshare', '--mount', 'sh', '-ec', describeSharing(), 'share', socket],
+    {
+      cwd: work,
+      stdio: 'ignore',
+    },
+  );
   stack.defer(() => void server.kill());
   await runCommand('sh', ['-c', 'until [ -S "$0" ]; do sleep 0.1; done', socket]);
-  const qemu = spawn('qemu-system-x86_64', describeMachine(socket, run), { cwd: work, signal });
+  const qemu = spawn('setpriv', [...endsWithParent, 'qemu-system-x86_64', ...describeMachine(socket, run)], {
+    cwd: work,
+    signal,
+  });
   let said = '';
   for (const stream of [qemu.stdout, qemu.stderr]) {
     stream.setEncoding('utf8').on('data', (text: string) => {

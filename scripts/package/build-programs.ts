@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
-import { ensureBase, ensureLayer, runOnStack } from '../lab/debian-layers.ts';
+import { ensureBase, ensureLayer, runOnStack, type Stack } from '../lab/debian-layers.ts';
 import { runCommand } from '../lab/run-command.ts';
 import { npmScript, root } from '../root.ts';
 import { buildLibraries } from './relations.ts';
@@ -31,18 +31,25 @@ const buildScript = `
   dpkg-query -W -f '\${source:Package} (= \${source:Version})' "libc6-dev:$2" >built-using
   dpkg-shlibdeps -O node muster-* >libraries`;
 
-/** Does only what has not been done since the sources in `tree` changed. */
-export async function buildPrograms(tree: string, target: Target): Promise<Programs> {
+/** Installs the target's compiler and libraries into a layer on its Debian system. */
+export async function ensureCompiler(target: Target): Promise<Stack> {
   const { suite, architecture, mirror } = target;
   const { triplet, isOwn } = describeArchitecture(target);
+  const foreign = [...buildLibraries, 'libstdc++6'].map((name) => `${name}:${architecture}`);
+  const tools = isOwn ? ['gcc', ...buildLibraries] : [`gcc-${triplet.replace('_', '-')}`, ...foreign];
+  return ensureLayer(await ensureBase(suite, mirror), [...tools, 'dpkg-dev']);
+}
+
+/** Does only what has not been done since the sources in `tree` changed. */
+export async function buildPrograms(tree: string, target: Target): Promise<Programs> {
+  const { suite, architecture } = target;
+  const { triplet } = describeArchitecture(target);
   const relative = path.join('build', 'targets', `${suite}-${architecture}`);
   const directory = path.join(tree, relative);
   await mkdir(directory, { recursive: true });
   await placeNode(target, directory);
 
-  const foreign = [...buildLibraries, 'libstdc++6'].map((name) => `${name}:${architecture}`);
-  const tools = isOwn ? ['gcc', ...buildLibraries] : [`gcc-${triplet.replace('_', '-')}`, ...foreign];
-  const stack = await ensureLayer(await ensureBase(suite, mirror), [...tools, 'dpkg-dev']);
+  const stack = await ensureCompiler(target);
   await runOnStack(stack, buildScript, { shared: tree, args: [relative, architecture, triplet] });
 
   const read = async (name: string) => (await readFile(path.join(directory, name), 'utf8')).trim();
