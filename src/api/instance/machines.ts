@@ -77,7 +77,7 @@ function findFault({ type, disk = {}, pci, proxy, unixDevice }: InstanceDevice):
     [disk.source === 'tmpfs:', 'mount a tmpfs in the guest instead'],
     [disk.propagation === 'rslave', 'mount propagation is not supported'],
     [proxy !== undefined && proxy.nat !== true, 'it needs nat'],
-    [type === 'gpu', 'pass the NIC through as a pci device'],
+    [type === 'gpu', 'pass the GPU through as a pci device'],
     [type === 'pci' && pci === undefined, 'it needs an address'],
     [
       type === 'unix-char' || (unixDevice !== undefined && type !== 'unix-block'),

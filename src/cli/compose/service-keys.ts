@@ -70,7 +70,7 @@ const processes = field(
   (text) => (/^[1-9]\d{0,8}$/.test(text) ? Number(text) : undefined),
   unlimited,
 );
-const alwaysRestarted = 'an instance is always restarted when it exits';
+const alwaysRestarted = 'the instance is restarted whenever it exits, unless you set spec.boot.restartPolicy';
 const probeTiming = differs(
   'is not supported; the check runs each second until it succeeds, and then twice a minute',
 );

@@ -225,7 +225,7 @@ describe('cli/compose: translateCompose', () => {
     ['profiles: [debug]', /^services.web: is skipped: it runs only with a profile/],
     ['healthcheck: {interval: 5s}', /^healthcheck.interval: is not supported; /],
     ['deploy: {resources: {reservations: {}}}', /^deploy.resources.reservations: /],
-    ['restart: "no"', /^restart: .*always restarted when it exits/],
+    ['restart: "no"', /^restart: .*restarted whenever it exits/],
     ['depends_on: [db]', /^depends_on: all services start at once/],
     ['ports: [80]', /^ports: 80 is ignored/],
     ['volumes: ["html/x:/srv"]', /^volumes: "html\/x" is ignored/],
@@ -310,7 +310,7 @@ services:
       'services: {a: {image: x, restart: "no"}, b: {image: x, restart: on-failure}}',
     );
     assert.deepEqual(notes, [
-      'services.a.restart, services.b.restart: an instance is always restarted when it exits',
+      'services.a.restart, services.b.restart: the instance is restarted whenever it exits, unless you set spec.boot.restartPolicy',
     ]);
   });
 
