@@ -89,3 +89,11 @@ export function formatConfig(config: CephConfig): string {
 export function formatKeyring(name: string, key: string, services: readonly string[] = []): string {
   return `[${name}]\nkey = ${key}\n${services.map((service) => `caps ${service} = "allow *"\n`).join('')}`;
 }
+
+/** A pool on the managed Ceph uses this member's own configuration file. */
+export function withManagedConfig<T extends { readonly managed?: boolean | undefined }>(
+  settings: T | undefined,
+  configFile: string | undefined,
+): T | undefined {
+  return settings?.managed === true && configFile !== undefined ? { ...settings, configFile } : settings;
+}

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { withManagedConfig } from '../ceph/format-config.ts';
 import { describeCephFuse, describeMachineFuse, locateInCephfs } from '../storage/ceph/fs/ceph-fuse.ts';
 import { volumesDirectory } from '../storage/pool-files.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
@@ -29,11 +30,7 @@ export function resolveCephfsVolume(
       reason: 'NotServed',
       message: `volume ${volume.metadata.name} is on CephFS and can only be mounted, so its disk device needs a path`,
     };
-  const stated = pool.spec.cephfs;
-  const cephfs =
-    stated?.managed === true && cephConfigFile !== undefined
-      ? { ...stated, configFile: cephConfigFile }
-      : stated;
+  const cephfs = withManagedConfig(pool.spec.cephfs, cephConfigFile);
   const base = join(
     locateInCephfs(pool.metadata.name, cephfs),
     volumesDirectory,

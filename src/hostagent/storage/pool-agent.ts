@@ -6,6 +6,7 @@ import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
+import { withManagedConfig } from '../ceph/format-config.ts';
 import { uidOf, type AgentTools, type Reconcile } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { createMemberPartAgent } from '../member-part-agent.ts';
@@ -265,8 +266,8 @@ function roundUsage(usage: PoolUsage, told: StoragePoolStatusMember | undefined)
 
 function settingsOf({ spec }: StoragePool, { ceph: { configFile } }: PoolAgentDeps): PoolSettings {
   const { btrfs, lvm, nfs, takeOver, volumeSize, zfs } = spec;
-  const ceph = spec.ceph?.managed === true ? { ...spec.ceph, configFile } : spec.ceph;
-  const cephfs = spec.cephfs?.managed === true ? { ...spec.cephfs, configFile } : spec.cephfs;
+  const ceph = withManagedConfig(spec.ceph, configFile);
+  const cephfs = withManagedConfig(spec.cephfs, configFile);
   return { btrfs, ceph, cephfs, lvm, nfs, takeOver, volumeSize, zfs };
 }
 
