@@ -1,15 +1,15 @@
-import { ignoreReasons, isApiError } from '../api/api-error.ts';
+import { ignoreReasons } from '../api/api-error.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
 import { mergeDiff } from '../runtime/commit.ts';
 import { asObject } from '../base/json-object.ts';
+import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 import type { Call } from './call.ts';
 import { LxdError, notFound } from './reply.ts';
 
 type Client = Pick<Call, 'clusterApi' | 'namespace' | 'signal'>;
 
 const fieldManager = 'lxd-api';
-const maxAttempts = 10;
 /** A name that does not match is reported as not found, and must not reach a path or a selector. */
 const possibleName = /^[a-z0-9][a-z0-9.:@-]{0,252}$/;
 
@@ -61,29 +61,20 @@ export async function changeObject<T extends KubernetesObject>(
   given: T,
   change: (stored: T) => Promise<T> | T,
 ): Promise<T> {
-  let stored = given;
-  for (let attempt = 1; ; attempt += 1) {
+  let isRetry = false;
+  return retryOnConflict(async () => {
+    const stored = isRetry ? await getObject(client, resource, given.metadata.name) : given;
+    isRetry = true;
+    if (stored.metadata.uid !== given.metadata.uid) throw notFound(resource.kind);
     const diff = mergeDiff(stored, await change(stored));
     if (diff === undefined) return stored;
-    const { resourceVersion, name, uid } = stored.metadata;
+    const { resourceVersion } = stored.metadata;
     const patch = {
       ...asObject(diff),
       metadata: { ...asObject(asObject(diff)['metadata']), resourceVersion },
     };
-    try {
-      return await client.clusterApi.mergePatch(
-        resource,
-        stored.metadata,
-        patch,
-        { fieldManager },
-        client.signal,
-      );
-    } catch (error) {
-      if (!isApiError(error, 'Conflict') || attempt === maxAttempts) throw error;
-    }
-    stored = await getObject(client, resource, name);
-    if (stored.metadata.uid !== uid) throw notFound(resource.kind);
-  }
+    return client.clusterApi.mergePatch(resource, stored.metadata, patch, { fieldManager }, client.signal);
+  });
 }
 
 /** Rejects a new name that Kubernetes does not allow. `what` is a noun for the message, such as `instance`. */

@@ -6,6 +6,7 @@ import type { Profile } from '../api/generated/profile.ts';
 import { spellingsAnnotation } from '../api/names.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
+import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 
 interface Connection {
   readonly clusterApi: ClusterApi;
@@ -41,10 +42,18 @@ export async function renameProfile(
   )
     throw new UsageError(`profile "${name}" already exists`);
   for (const user of (await clusterApi.list(instances, { namespace }, signal)).items) {
-    const named = instanceProfiles(user.spec);
-    if (!named.includes(former)) continue;
-    const patch = { spec: { profiles: named.map((one) => (one === former ? name : one)) } };
-    await clusterApi.mergePatch(instances, { namespace, name: user.metadata.name }, patch, {}, signal);
+    if (!instanceProfiles(user.spec).includes(former)) continue;
+    // The patch replaces the whole list, so it must not overwrite a concurrent edit.
+    await retryOnConflict(async () => {
+      const current = await clusterApi.get(instances, user.metadata, signal);
+      if (current === undefined) return;
+      const renamed = instanceProfiles(current.spec).map((one) => (one === former ? name : one));
+      const patch = {
+        metadata: { resourceVersion: current.metadata.resourceVersion },
+        spec: { profiles: renamed },
+      };
+      await clusterApi.mergePatch(instances, user.metadata, patch, {}, signal);
+    });
   }
   await clusterApi.delete(profiles, { namespace, name: former }, {}, signal);
 }

@@ -11,7 +11,7 @@ import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { formatWhole } from '../output.ts';
 import type { WaitFlags } from '../program/flags.ts';
-import { retryOnConflict } from '../retry-on-conflict.ts';
+import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { UsageError } from '../usage-error.ts';
 
 interface FormFlags {

@@ -7,7 +7,7 @@ import { readStandardInput, standardInput } from '../../documents/read-text.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { formatError } from '../format-error.ts';
 import { warnOfGit } from '../instances/warn-of-git.ts';
-import { retryOnConflict } from '../retry-on-conflict.ts';
+import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { formatYaml } from '../yaml.ts';
 import { printNote, readInput, type Input, type InputOptions } from './read-input.ts';
 

@@ -3,7 +3,7 @@ import { clusters } from '../../api/generated/resources.ts';
 import type { HostGrant } from '../../api/instance/host-access.ts';
 import { clusterName } from '../../api/names.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { retryOnConflict } from '../retry-on-conflict.ts';
+import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 
 /** Appends the grants that `spec.hostAccess` of the Cluster lacks, and reports each. */
 export async function addHostGrants(

@@ -2,7 +2,7 @@ import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
 import type { MemberChange } from '../../lxd/member-settings.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { retryOnConflict } from '../retry-on-conflict.ts';
+import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { UsageError } from '../usage-error.ts';
 
 type MemberApi = Pick<ClusterApi, 'get' | 'list' | 'mergePatch'>;

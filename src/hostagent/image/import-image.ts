@@ -10,6 +10,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
+import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import type { Jobs, ReportProgress } from '../jobs.ts';
@@ -78,7 +79,6 @@ const firstRetryMs = 10_000;
 const lastRetryMs = 15 * 60_000;
 // Registries count a request for a manifest as a pull.
 const permanentRecheckMs = 3_600_000;
-export const mostReports = 5;
 const lastFileRetryMs = 60_000;
 
 /** Starts the import job, or reports its progress. */
@@ -257,17 +257,13 @@ async function report(
 ): Promise<void> {
   const ready = { name: deps.memberName, state: 'Ready' } as const;
   const imported = { status: 'True', reason: 'Imported', message } as const;
-  for (let tries = 1; ; tries += 1) {
+  const isReported = await retryOnConflict(async () => {
     const current = await deps.clusterApi.get(resource, stored.metadata, signal);
-    if (!isSameRequest(stored, current)) return;
-    try {
-      await notify(deps, current, ready, image, signal, imported);
-      break;
-    } catch (error) {
-      if (!isApiError(error, 'Conflict') || tries === mostReports) throw error;
-    }
-  }
-  deps.events.record(stored, 'Normal', 'Imported', message);
+    if (!isSameRequest(stored, current)) return false;
+    await notify(deps, current, ready, image, signal, imported);
+    return true;
+  });
+  if (isReported) deps.events.record(stored, 'Normal', 'Imported', message);
 }
 
 function isSameRequest(stored: Image, current: Image | undefined): current is Image {

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isApiError } from '../../api/api-error.ts';
 import type { ConditionText } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Image } from '../../api/generated/image.ts';
@@ -8,11 +7,12 @@ import { nameSource } from '../../api/image/image-source.ts';
 import { keyOf } from '../../api/resource.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { commitDraft, say } from '../agent-tools.ts';
 import type { ReportProgress } from '../jobs.ts';
 import { readImageQuota } from './image-quota.ts';
 import type { StoredImage } from './image-store.ts';
-import { addImage, holdArrival, longestImportMs, mostReports, type ImportDeps } from './import-image.ts';
+import { addImage, holdArrival, longestImportMs, type ImportDeps } from './import-image.ts';
 import { isUpdateDue } from './plan.ts';
 import { describeContent } from './report-image.ts';
 
@@ -89,7 +89,7 @@ async function report(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { clock, clusterApi, memberName } = deps;
-  for (let tries = 1; ; tries += 1) {
+  return retryOnConflict(async () => {
     const current = await clusterApi.get(resource, metadata, signal);
     if (
       current === undefined ||
@@ -105,11 +105,7 @@ async function report(
       ...(newer && { ...describeContent(newer), members: [{ name: memberName, state: 'Ready' }] }),
     };
     say(draft, draft.status, 'UpToDate', saying, clock.now());
-    try {
-      await commitDraft(deps, resource, current, draft, signal);
-      return true;
-    } catch (error) {
-      if (!isApiError(error, 'Conflict') || tries === mostReports) throw error;
-    }
-  }
+    await commitDraft(deps, resource, current, draft, signal);
+    return true;
+  });
 }

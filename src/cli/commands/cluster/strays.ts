@@ -7,6 +7,7 @@ import { straysOf, type Stray } from '../../../api/healing/strays.ts';
 import { discardAnnotation, restoreAnnotation } from '../../../api/names.ts';
 import { formatKey, type ObjectName } from '../../../api/resource.ts';
 import { formatTable } from '../../../base/format-table.ts';
+import { retryOnConflict } from '../../../runtime/retry-on-conflict.ts';
 import { confirm } from '../../ask.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { getMember } from '../../members/member-access.ts';
@@ -149,18 +150,13 @@ async function requestDiscard(
   name: string,
   id: string,
 ): Promise<void> {
-  for (;;) {
+  await retryOnConflict(async () => {
     const { metadata } = await getMember(clusterApi, name, signal);
     const others = metadata.annotations?.[discardAnnotation]?.split(',') ?? [];
     const annotations = { [discardAnnotation]: [...new Set([...others, id])].join(',') };
     const patch = { metadata: { resourceVersion: metadata.resourceVersion, annotations } };
-    try {
-      await clusterApi.mergePatch(members, { name }, patch, {}, signal);
-      return;
-    } catch (error) {
-      if (!isApiError(error, 'Conflict')) throw error;
-    }
-  }
+    await clusterApi.mergePatch(members, { name }, patch, {}, signal);
+  });
 }
 
 type FoundStray = Stray & { readonly member: string };

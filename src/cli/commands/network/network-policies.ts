@@ -9,7 +9,7 @@ import type { ClusterConnection } from '../../cluster-connection.ts';
 import { createObject } from '../../create-object.ts';
 import { formatObject, formatObjects, type Column } from '../../output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
-import { retryOnConflict } from '../../retry-on-conflict.ts';
+import { retryOnConflict } from '../../../runtime/retry-on-conflict.ts';
 import { UsageError } from '../../usage-error.ts';
 import { waitUntil, waitUntilReady } from '../../wait-until-ready.ts';
 import { nameKnown } from '../../../base/name-known.ts';

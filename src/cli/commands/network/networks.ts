@@ -15,7 +15,7 @@ import { createListCommand } from '../../list-command.ts';
 import { readKeyValues } from '../../../lxd/words/key-values.ts';
 import { nameKnown } from '../../../base/name-known.ts';
 import { formatObject, type Column } from '../../output.ts';
-import { retryOnConflict } from '../../retry-on-conflict.ts';
+import { retryOnConflict } from '../../../runtime/retry-on-conflict.ts';
 import { UsageError } from '../../usage-error.ts';
 import { waitUntilReady } from '../../wait-until-ready.ts';
 import { formatSetting, withSettings } from '../../../lxd/network-settings.ts';

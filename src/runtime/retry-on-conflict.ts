@@ -1,6 +1,6 @@
 import { isApiError } from '../api/api-error.ts';
 
-const attemptsMax = 10;
+const maxAttempts = 10;
 
 /** Repeats a read and a conditional write until no other write comes between them. `attempt` must do both. */
 export async function retryOnConflict<T>(attempt: () => Promise<T>): Promise<T> {
@@ -8,7 +8,7 @@ export async function retryOnConflict<T>(attempt: () => Promise<T>): Promise<T> 
     try {
       return await attempt();
     } catch (error) {
-      if (!isApiError(error, 'Conflict') || count === attemptsMax) throw error;
+      if (!isApiError(error, 'Conflict') || count === maxAttempts) throw error;
     }
   }
 }
