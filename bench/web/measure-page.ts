@@ -65,7 +65,7 @@ export async function measureWriteToPixel(page: Page, target: TlsTarget) {
   return { writeToPixelMs: medianOf(times) };
 }
 
-const [scrollMs, wantedPerSecond, mostUnderWay] = [8_000, 500, 64];
+const [scrollMs, wantedPerSecond, maxInFlight] = [8_000, 500, 64];
 
 /** 400 pixels in each frame, while statuses change. The thread's own CPU time hardly minds a busy machine. */
 export async function measureScrolling(page: Page, target: TlsTarget, count: number) {
@@ -75,7 +75,7 @@ export async function measureScrolling(page: Page, target: TlsTarget, count: num
     (await devTools.send('Performance.getMetrics')).metrics.find((one) => one.name === name)?.value ?? NaN;
   const [before, startMs] = [await read('TaskDuration'), performance.now()];
   let sent = 0;
-  const writers = Array.from({ length: mostUnderWay }, async () => {
+  const writers = Array.from({ length: maxInFlight }, async () => {
     while (performance.now() < startMs + scrollMs) {
       const index = sent++;
       await delay(Math.max(0, startMs + (index * 1_000) / wantedPerSecond - performance.now()));

@@ -6,23 +6,23 @@ const sampleMs = 2_000;
 const leastIdleCpus = 0.4;
 
 /**
- * Some tests compute, and others mostly wait for timeouts. One runs for each CPU, and more, up to `mostLanes`, only while
+ * Some tests compute, and others mostly wait for timeouts. One runs for each CPU, and more, up to `maxLanes`, only while
  * there is idle CPU time: on an overloaded host, tests miss their deadlines.
  */
 export async function runInLanes<T>(
   items: readonly T[],
-  mostLanes: number,
+  maxLanes: number,
   run: (item: T) => Promise<void>,
 ): Promise<void> {
   const running = new Set<Promise<void>>();
-  const isFree = (): boolean => running.size < Math.min(availableParallelism(), mostLanes);
+  const isFree = (): boolean => running.size < Math.min(availableParallelism(), maxLanes);
   for (const item of items) {
     while (!isFree()) {
       const [startMs, idleMs] = [performance.now(), readIdleMs()];
       await Promise.race([delay(sampleMs, undefined, { ref: false }), ...running]);
       const tookMs = performance.now() - startMs;
       const isIdle = tookMs > sampleMs / 2 && (readIdleMs() - idleMs) / tookMs > leastIdleCpus;
-      if (isIdle && running.size < mostLanes) break;
+      if (isIdle && running.size < maxLanes) break;
     }
     const lane = run(item).finally(() => running.delete(lane));
     running.add(lane);

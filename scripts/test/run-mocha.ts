@@ -14,7 +14,7 @@ const mocha = path.join(root, 'node_modules', 'mocha', 'bin', 'mocha.js');
 const limitMinutes = { usual: 25, long: 60 };
 /** After its last line a runner only has to end. Until then it may still hold what a test has left. */
 const endGraceMs = 20_000;
-const mostLines = 150;
+const maxLines = 150;
 const closingLine = /^(\d+) passed, (\d+) failed$/m;
 
 export interface Tally {
@@ -76,7 +76,7 @@ export function evaluate(code: number | null, counts: readonly string[] | null):
 export function findFailures(output: string): string {
   const lines = stripVTControlCharacters(output).trimEnd().split('\n');
   const start = lines.findLastIndex((line) => /^\s+\d+ failing$/.test(line));
-  return (start === -1 ? lines.slice(-mostLines) : lines.slice(start, start + mostLines)).join('\n');
+  return (start === -1 ? lines.slice(-maxLines) : lines.slice(start, start + maxLines)).join('\n');
 }
 
 /** Many processes compile the same files. Not where lines are counted, which the cache blurs, nor on the foreign hosts of long tests. */

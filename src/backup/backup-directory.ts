@@ -13,8 +13,8 @@ export const storeFile = 'store.tar';
 const ownFile =
   /^(backup\.json\.part|probe(\.part)?|(index\.json|store\.tar|disk-[\da-f-]{36})(\.age)?(\.part)?)$/;
 const formats: readonly unknown[] = Object.values(labelFormats);
-const mostLabelBytes = 64 * 1024;
-const mostIndexBytes = 256 * 1024 * 1024;
+const maxLabelBytes = 64 * 1024;
+const maxIndexBytes = 256 * 1024 * 1024;
 
 export function nameDiskFile(uid: string): string {
   return `disk-${uid}`;
@@ -60,15 +60,15 @@ export class BackupDirectory {
   async writeIndex(index: BackupIndex, signal: AbortSignal): Promise<void> {
     const bytes = formatJson(index);
     // No restore could read such an index, and the backup would replace older ones that are readable.
-    if (bytes.length > mostIndexBytes)
+    if (bytes.length > maxIndexBytes)
       throw new Error(
-        `the index of the backup exceeds ${mostIndexBytes / 1024 ** 2} MiB; split the schedule with spec.namespaces`,
+        `the index of the backup exceeds ${maxIndexBytes / 1024 ** 2} MiB; split the schedule with spec.namespaces`,
       );
     await this.check(await this.write(indexFile, Readable.from([bytes]), signal), signal);
   }
 
   async readIndex(signal: AbortSignal): Promise<BackupIndex> {
-    const index = await readJson(await this.#open(indexFile, signal), mostIndexBytes);
+    const index = await readJson(await this.#open(indexFile, signal), maxIndexBytes);
     if (
       isJsonObject(index) &&
       isJsonObject(index['store']) &&
@@ -86,7 +86,7 @@ export class BackupDirectory {
   /** Returns undefined for a directory that is not a backup, or is a copy of one under another name. */
   async readLabel(signal: AbortSignal): Promise<BackupLabel | undefined> {
     const chunks = await this.#backupStore.open(this.#id, labelFile, signal);
-    const label = chunks && (await readJson(chunks, mostLabelBytes));
+    const label = chunks && (await readJson(chunks, maxLabelBytes));
     const isOurs = isJsonObject(label) && formats.includes(label['format']) && label['id'] === this.#id;
     return isOurs ? (label as unknown as BackupLabel) : undefined; // the format implies the other fields
   }
@@ -149,12 +149,12 @@ function formatJson(content: object): Buffer {
 }
 
 /** Returns undefined for content that is not JSON or is too long. Throws if it cannot be read. */
-async function readJson(chunks: Chunks, mostBytes: number): Promise<unknown> {
+async function readJson(chunks: Chunks, maxBytes: number): Promise<unknown> {
   const held: Uint8Array[] = [];
   let sizeBytes = 0;
   for await (const chunk of chunks) {
     sizeBytes += chunk.length;
-    if (sizeBytes > mostBytes) return undefined;
+    if (sizeBytes > maxBytes) return undefined;
     held.push(chunk);
   }
   return parseJson(Buffer.concat(held).toString());

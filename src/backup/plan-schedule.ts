@@ -9,7 +9,7 @@ import type { TakenBackup } from './take-backup.ts';
 
 type Running = NonNullable<BackupScheduleStatus['running']>;
 
-const mostNamed = 20;
+const maxNamed = 20;
 
 /**
  * Returns the status of a schedule for which no backup is running here. It has `running`, with this `id`, if one is to start.
@@ -71,7 +71,7 @@ export function reportRun(
     };
   } else {
     const message = `${missing.length} missing, starting with ${missing[0] ?? ''}; it contains ${held}`;
-    status.lastRun = { ...endRun(running, 'Partial', message, nowMs), missing: missing.slice(0, mostNamed) };
+    status.lastRun = { ...endRun(running, 'Partial', message, nowMs), missing: missing.slice(0, maxNamed) };
   }
   return complete(stored, status, nowMs);
 }

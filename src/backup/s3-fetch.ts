@@ -40,7 +40,7 @@ export function createS3Fetch(
     const response = await fetchOutbound(url, {
       ...{ method, headers, body, signal, redirect: 'manual' },
       idleMs: method === 'PUT' || method === 'POST' ? idleMs.writing : idleMs.reading,
-      ...(isContent ? {} : { mostBytes: maxXmlBytes }),
+      ...(isContent ? {} : { maxBytes: maxXmlBytes }),
     });
     return isContent ? response : checkResult(signed, response);
   };

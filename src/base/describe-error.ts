@@ -6,11 +6,11 @@ export function describeError(error: unknown): string {
 }
 
 // An error can be its own cause.
-const mostDepth = 16;
+const maxDepth = 16;
 
 function describe(error: unknown, depth: number): string {
   if (!(error instanceof Error)) return String(error);
-  if (depth === mostDepth) return error.message;
+  if (depth === maxDepth) return error.message;
   const inner = (one: unknown): string => describe(one, depth + 1);
   // Node reports a failed connection to several addresses as an AggregateError with no message.
   const gathered = error instanceof AggregateError ? [...new Set(error.errors.map(inner))].join('; ') : '';

@@ -12,13 +12,13 @@ export function plainLine(text: string): string {
 }
 
 /** Like `plainLine`, for a message or a status: unsafe characters become spaces, and long text is truncated. */
-export function briefLine(text: string, mostChars: number): string {
+export function briefLine(text: string, maxChars: number): string {
   const line = text
-    .slice(0, 4 * mostChars)
+    .slice(0, 4 * maxChars)
     .replace(unsafe, ' ')
     .replace(/\s+/g, ' ')
     .trim();
-  return (line.length > mostChars ? `${line.slice(0, mostChars - 1)}…` : line).toWellFormed();
+  return (line.length > maxChars ? `${line.slice(0, maxChars - 1)}…` : line).toWellFormed();
 }
 
 /** Like `plainLine`, but keeps line breaks. */

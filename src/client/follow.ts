@@ -17,7 +17,7 @@ type WatchLine<T> =
 // The server ends each watch after a minute, so a connection that has died is noticed soon after.
 const watchSeconds = 60;
 const watchMs = 75_000;
-const backoff = { firstMs: 250, mostMs: 15_000 };
+const backoff = { firstMs: 250, maxMs: 15_000 };
 
 /** Lists all namespaces if `options` names none. */
 export async function listObjects<T extends KubernetesObject>(
@@ -81,7 +81,7 @@ class Follower<T extends KubernetesObject> {
         else this.#options.onRetry?.(error);
         failures += 1;
       }
-      await sleep(Math.min(backoff.mostMs, backoff.firstMs * 2 ** failures), undefined, { signal });
+      await sleep(Math.min(backoff.maxMs, backoff.firstMs * 2 ** failures), undefined, { signal });
     }
   }
 

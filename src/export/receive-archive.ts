@@ -3,8 +3,8 @@ import {
   diskEntry,
   indexEntry,
   listDisks,
-  mostIndexBytes,
-  mostSnapshots,
+  maxIndexBytes,
+  maxSnapshots,
   parseIndex,
 } from '../api/formats/export-index.ts';
 import type { Image } from '../api/generated/image.ts';
@@ -34,7 +34,7 @@ export interface Received {
   readonly staged: ReadonlyMap<string, Image>;
 }
 
-const mostMetadataBytes = 16 * 1024 ** 2;
+const maxMetadataBytes = 16 * 1024 ** 2;
 
 /**
  * Streams each disk of an export into an Image. An export has its index last. A sender that puts it first gets a
@@ -60,8 +60,8 @@ export async function receiveArchive(
     if (name === indexEntry ? plan !== undefined : staged.has(name))
       throw damaged(`it has ${showName(name)} twice`);
     if (name === indexEntry)
-      plan = await planImport(client, order, parseIndex(await readText(entry, mostIndexBytes)));
-    else if (staged.size > mostSnapshots) throw new Error(`it has more than ${mostSnapshots} snapshots`);
+      plan = await planImport(client, order, parseIndex(await readText(entry, maxIndexBytes)));
+    else if (staged.size > maxSnapshots) throw new Error(`it has more than ${maxSnapshots} snapshots`);
     else {
       const reader = createByteReader(readWhole(entry));
       const described =
@@ -114,12 +114,12 @@ function verifyDisks(plan: ImportPlan, staged: Received['staged']): void {
 
 /** A disk begins with a small tar archive of its metadata. Returns its size, and consumes nothing. */
 async function measureMetadata(reader: ByteReader): Promise<number> {
-  for (let at = 0; at < mostMetadataBytes;) {
+  for (let at = 0; at < maxMetadataBytes;) {
     const file = readTarHeader((await reader.peek(at + tarBlockBytes)).subarray(at));
     if (file === undefined) return at + tarEnd.length;
     at += tarBlockBytes + paddedBytes(file.sizeBytes);
   }
-  throw new Error(`the metadata of a disk have more than ${mostMetadataBytes} bytes`);
+  throw new Error(`the metadata of a disk have more than ${maxMetadataBytes} bytes`);
 }
 
 /** An export has no sparse entries. The bytes of one would not match their digest. */

@@ -33,7 +33,7 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   const needed = [clusters, images, instances, members, networks, pools, profiles];
   await orAborted(Promise.all(needed.map(({ synced }) => synced)), signal).catch(() => undefined);
   if (signal.aborted) return;
-  const jobs = createJobs({ mostAtOnce: longJobs, clock: deps.clock, signal });
+  const jobs = createJobs({ maxAtOnce: longJobs, clock: deps.clock, signal });
   const importJobs = createImportJobs(signal);
   const arrivals = new Arrivals(deps.clock, signal);
   const fetches = new Arrivals(deps.clock, signal);

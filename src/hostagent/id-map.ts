@@ -10,7 +10,7 @@ export interface IdMap {
 // An ordinary distribution uses IDs up to 65534 (the user `nobody`).
 export const fewestIds = 65_536;
 /** The maximum of `security.idmap.size`. */
-export const mostIds = 256 * fewestIds;
+export const maxIds = 256 * fewestIds;
 
 /**
  * Returns the range that both files assign to root. Users and groups get the same map, so that one number
@@ -76,13 +76,13 @@ export function roundIdCount(count = fewestIds): number {
 
 /** Returns the group owner for a volume's directory: the first ID of its last slice, which encodes the volume's ID count. */
 export function groupOfIds({ base, count }: IdMap): number {
-  return count > mostIds ? base : base + (Math.floor(count / fewestIds) - 1) * fewestIds;
+  return count > maxIds ? base : base + (Math.floor(count / fewestIds) - 1) * fewestIds;
 }
 
 /** The inverse of `groupOfIds`. */
 export function countIds(owner: number, group: number): number {
   const count = group - owner + fewestIds;
-  return count > fewestIds && count <= mostIds && count % fewestIds === 0 ? count : fewestIds;
+  return count > fewestIds && count <= maxIds && count % fewestIds === 0 ? count : fewestIds;
 }
 
 /** Returns the ID map of a volume whose directory has this owner: `count` IDs from the start of the owner's slice. */

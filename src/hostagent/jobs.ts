@@ -40,7 +40,7 @@ export interface Jobs {
 
 export interface JobsOptions {
   /** The maximum number of concurrent jobs. */
-  readonly mostAtOnce: number;
+  readonly maxAtOnce: number;
   /**
    * If given, a failure is rethrown during an exponential backoff. A queue's backoff cannot do this, because the
    * reconcile that starts a job succeeds and resets it.
@@ -64,10 +64,10 @@ interface Job {
 const firstPauseMs = 200;
 const longestPauseMs = 30_000;
 
-export function createJobs({ mostAtOnce, clock, signal: stop }: JobsOptions): Jobs {
+export function createJobs({ maxAtOnce, clock, signal: stop }: JobsOptions): Jobs {
   const jobs = new Map<string, Job>();
-  const ownTurns = createTurns(mostAtOnce);
-  const foreignTurns = createTurns(2 * mostAtOnce);
+  const ownTurns = createTurns(maxAtOnce);
+  const foreignTurns = createTurns(2 * maxAtOnce);
 
   async function carryOut({ on, alsoOn = [], isForeign }: JobRequest, job: Job, work: Work): Promise<void> {
     const signal = AbortSignal.any([stop, job.controller.signal]);

@@ -53,7 +53,7 @@ async function removeInstances(
   pools: ReturnType<typeof createRecordStore<PoolRecord>>,
   signal: AbortSignal,
 ): Promise<void> {
-  const jobs = createJobs({ mostAtOnce: 1, signal });
+  const jobs = createJobs({ maxAtOnce: 1, signal });
   const disks = createInstanceDisks({ drivers: host.storage, records: pools, store: host.imageStore, jobs });
   const records = createInstanceRecords(host.places.records, logger);
   const driver = host.instances;

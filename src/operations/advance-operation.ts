@@ -25,7 +25,7 @@ const resources = { ...snapshotSources, Image: images, Snapshot: snapshots } as 
 >;
 const longestMessage = 2_000;
 /** After this many, a conflict is left to the caller's backoff. */
-const mostWrites = 20;
+const maxWrites = 20;
 
 /**
  * Makes the writes that are due, and returns the operation's next status. The caller stores that before it calls again. Each
@@ -49,7 +49,7 @@ export async function advanceOperation(
     try {
       await write(isOwn ? clients.own : clients.requester, step, signal);
     } catch (error) {
-      if (isApiError(error, 'Conflict', 'AlreadyExists') && writes < mostWrites) continue;
+      if (isApiError(error, 'Conflict', 'AlreadyExists') && writes < maxWrites) continue;
       if (isCleanup) throw error;
       if (!isApiError(error, 'Forbidden', 'Invalid', 'BadRequest', 'RequestEntityTooLarge')) throw error;
       return report(operation, fail(error.status.reason ?? 'Refused', error.message), nowMs);

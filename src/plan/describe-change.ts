@@ -3,7 +3,7 @@ import { listChangedFields } from '../apiserver/audit/changed-fields.ts';
 import { briefLine } from '../base/plain-line.ts';
 import { enumerate } from '../reconcilers/in-use.ts';
 
-const mostFields = 50;
+const maxFields = 50;
 const longestPath = 200;
 
 /** Names the fields as the audit log does. */
@@ -11,5 +11,5 @@ export function describeChange(before: object, after: object): Effect | undefine
   const paths = listChangedFields(before, after).map((path) => briefLine(path, longestPath));
   return paths.length === 0
     ? undefined
-    : { type: 'Change', fields: paths.slice(0, mostFields), message: enumerate(paths) };
+    : { type: 'Change', fields: paths.slice(0, maxFields), message: enumerate(paths) };
 }

@@ -41,7 +41,7 @@ interface Caller {
   readonly signal: AbortSignal;
 }
 
-const mostProblems = 20;
+const maxProblems = 20;
 
 /** Turns files, single changes and pruning into one list. Throws if a file cannot be read. */
 export async function listChanges(spec: PlanSpec, caller: Caller): Promise<ChangeList> {
@@ -155,5 +155,5 @@ function asDeletion(object: KubernetesObject): ListedChange {
 
 function refuseProblems(problems: readonly Remark[]): void {
   if (problems.length > 0)
-    throw apiError('BadRequest', problems.slice(0, mostProblems).map(formatBriefly).join('\n'));
+    throw apiError('BadRequest', problems.slice(0, maxProblems).map(formatBriefly).join('\n'));
 }

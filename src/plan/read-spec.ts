@@ -9,7 +9,7 @@ import type { JsonObject } from '../base/json-object.ts';
 import { musterGroup } from '../api/meta.ts';
 
 // The same limit as for a GitRepository.
-const mostChanges = 2_000;
+const maxChanges = 2_000;
 
 const name: OpenApiSchema = { type: 'string', minLength: 1, maxLength: 253 };
 const keepsAll = { 'x-kubernetes-preserve-unknown-fields': true } as const;
@@ -39,8 +39,8 @@ const served = builtInKind({
   schema: resourceSchema('', {
     'spec!': field.object('', {
       namespace: name,
-      files: { ...field.list('', file), maxItems: mostChanges },
-      changes: { ...field.list('', change), maxItems: mostChanges },
+      files: { ...field.list('', file), maxItems: maxChanges },
+      changes: { ...field.list('', change), maxItems: maxChanges },
       serverSide: field.object('', { 'fieldManager!': name, force: field.flag('') }),
       pruneSelector: { type: 'string', minLength: 1, maxLength: 4_096 },
       repository: name,

@@ -7,7 +7,7 @@ export interface Reader extends Pick<WriteDeps, 'authorizer' | 'registry'> {
   readonly user: User;
 }
 
-const mostWarnings = 100;
+const maxWarnings = 100;
 
 export function summarize(scenario: Scenario, reader: Reader, warnings: readonly string[]): Plan {
   const affected = scenario.listAffected();
@@ -26,7 +26,7 @@ export function summarize(scenario: Scenario, reader: Reader, warnings: readonly
       effects: effects.toSorted((a, b) => effectTypes.indexOf(a.type) - effectTypes.indexOf(b.type)),
     })),
     hidden: affected.length - visible.length,
-    warnings: warnings.slice(0, mostWarnings),
+    warnings: warnings.slice(0, maxWarnings),
   };
 }
 

@@ -16,7 +16,7 @@ import { isVisible } from './summarize.ts';
 
 /** The most severe first, because a client shows only a limited number. */
 const warnedTypes: readonly EffectType[] = ['Erase', 'Restart', 'Stop'];
-const mostWarnings = 10;
+const maxWarnings = 10;
 
 /** Returns a Warning for each way in which the write erases data or interrupts instances. */
 export async function listWarnings(
@@ -39,7 +39,7 @@ export async function listWarnings(
     }),
   );
   const groups = Map.groupBy(lines, ({ affected, message }) => `${affected.kind} ${message}`);
-  return [...groups.values()].slice(0, mostWarnings).map((group) => {
+  return [...groups.values()].slice(0, maxWarnings).map((group) => {
     const objects = group.map(({ affected }) => affected);
     const visible = objects.filter((one) => isVisible(one, { ...deps, user }));
     return `${nameObjects(objects, visible, metadataOf(object).namespace)}: ${group[0]?.message ?? ''}`;

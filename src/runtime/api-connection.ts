@@ -67,7 +67,7 @@ export interface ApiConnection extends Disposable {
 }
 
 // A burst of requests queues for the existing connections instead of a handshake each. Watches keep their connections.
-const mostConnections = 64;
+const maxConnections = 64;
 // Longer than the pauses between the requests of a busy controller, shorter than the 30 s that servers keep them.
 const keepAliveMs = 20_000;
 
@@ -147,7 +147,7 @@ function isInUse({ sockets, freeSockets }: PlainAgent): boolean {
 }
 
 /** Also used by clients of other protocols than HTTP, which connect in the same way. */
-export function chooseAgent(endpoint: ApiEndpoint, maxSockets = mostConnections): PlainAgent {
+export function chooseAgent(endpoint: ApiEndpoint, maxSockets = maxConnections): PlainAgent {
   const { caPem, certPem, keyPem, serverName, connectInside, isServer } = endpoint;
   if (connectInside !== undefined) return new InnerAgent(connectInside);
   const options = {

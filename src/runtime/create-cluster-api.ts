@@ -13,7 +13,7 @@ export interface ClusterApiOptions extends ApiEndpoint, Pick<RequesterOptions, '
   /** The longest that one request, other than a watch, may take. */
   readonly deadlineMs?: number;
   /** The response size limit, for untrusted servers. */
-  readonly mostAnswerBytes?: number;
+  readonly maxAnswerBytes?: number;
   /** Makes every write fail for an unknown field, which the server would otherwise drop. */
   readonly fieldValidation?: 'Strict';
 }
@@ -30,14 +30,14 @@ const defaultDeadlineMs = 15_000;
  * another format, and loading it costs every member 60 MB.
  */
 export function createClusterApi(options: ClusterApiOptions): ClusterApiConnection {
-  const { deadlineMs = defaultDeadlineMs, mostAnswerBytes: mostBytes = Infinity, fieldValidation } = options;
+  const { deadlineMs = defaultDeadlineMs, maxAnswerBytes: maxBytes = Infinity, fieldValidation } = options;
   const connection = openApiConnection(options);
   const send = createRequester({
     connection,
     server: options.server,
     clock: systemClock,
     deadlineMs,
-    mostBytes,
+    maxBytes,
     onWarning: options.onWarning,
   });
 

@@ -24,7 +24,7 @@ export async function askLinked(
   clock: Clock,
 ): Promise<unknown> {
   using connection = openApiConnection(linkEndpoint(own, link));
-  const limits = { deadlineMs: 4_000, mostBytes: 65_536 };
+  const limits = { deadlineMs: 4_000, maxBytes: 65_536 };
   const ask = createRequester({ connection, server: `cluster ${link}`, clock, ...limits });
   return await ask({ method: 'GET', path }, new AbortController().signal);
 }

@@ -2,7 +2,7 @@ import type { WebSocket } from 'ws';
 import type { Clock } from '../base/clock.ts';
 
 const askMs = 15_000;
-const mostUnanswered = 4;
+const maxUnanswered = 4;
 
 /**
  * Detects a hung member, whose kernel would keep the connection open forever. Counts unanswered pings rather than seconds,
@@ -12,8 +12,8 @@ export function noticeSilence(socket: WebSocket, clock: Clock, giveUp: (why: Err
   let unanswered = 0;
   for (const sign of ['message', 'ping', 'pong']) socket.on(sign, () => (unanswered = 0));
   let cancel = clock.after(askMs, function ask() {
-    if (unanswered === mostUnanswered) {
-      giveUp(new Error(`no response within ${(mostUnanswered * askMs) / 1_000} s`));
+    if (unanswered === maxUnanswered) {
+      giveUp(new Error(`no response within ${(maxUnanswered * askMs) / 1_000} s`));
       return;
     }
     cancel = clock.after(askMs, ask);

@@ -24,7 +24,7 @@ export interface RequesterOptions {
   readonly clock: Clock;
   readonly deadlineMs: number;
   /** The size limit of one response. */
-  readonly mostBytes?: number;
+  readonly maxBytes?: number;
   /** Gets the text of each Warning of a response. */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
@@ -67,12 +67,12 @@ async function exchange(
   apiRequest: ApiRequest,
   signal: AbortSignal,
 ): Promise<{ readonly code: number; readonly body: string }> {
-  const { mostBytes = Infinity, onWarning } = options;
+  const { maxBytes = Infinity, onWarning } = options;
   const response = await sendWithRetries(options, apiRequest, signal);
-  const text = await readText(response, mostBytes);
+  const text = await readText(response, maxBytes);
   if (onWarning !== undefined)
     for (const warning of parseWarnings(response.headers['warning'])) onWarning(warning);
-  if (mostBytes < Infinity) checkValues(text, mostBytes / bytesPerValue);
+  if (maxBytes < Infinity) checkValues(text, maxBytes / bytesPerValue);
   return { code: response.statusCode ?? 0, body: text };
 }
 
@@ -119,13 +119,13 @@ function checkValues(json: string, most: number): void {
     if (count >= most) throw new Error(`the response has more than ${most} values`);
 }
 
-/** Fails for a response longer than `mostBytes`, because the server may be untrusted. */
-export async function readText(answer: AsyncIterable<Buffer>, mostBytes: number): Promise<string> {
+/** Fails for a response longer than `maxBytes`, because the server may be untrusted. */
+export async function readText(answer: AsyncIterable<Buffer>, maxBytes: number): Promise<string> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of answer) {
     bytes += chunk.length;
-    if (bytes > mostBytes) throw new Error(`the response is longer than ${mostBytes} bytes`);
+    if (bytes > maxBytes) throw new Error(`the response is longer than ${maxBytes} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString();

@@ -24,8 +24,8 @@ import { findAbsentMount } from './find-absent-mount.ts';
 import { openInstance } from './open-instance.ts';
 import { readId } from './read-id.ts';
 
-const mostEntriesBytes = 16 * 1024 * 1024;
-const mostLineBytes = 8_192;
+const maxEntriesBytes = 16 * 1024 * 1024;
+const maxLineBytes = 8_192;
 const archiveType = 'application/x-tar';
 
 /**
@@ -281,7 +281,7 @@ async function readLine(stream: Readable): Promise<string | undefined> {
       stream.unshift(found.subarray(end + 1));
       return found.toString('utf8', 0, end);
     }
-    if (found.length > mostLineBytes) return undefined;
+    if (found.length > maxLineBytes) return undefined;
   }
 }
 
@@ -294,7 +294,7 @@ async function* formatEntries(chunks: AsyncIterable<Buffer>): AsyncGenerator<str
     const lines = (rest + decoder.write(chunk)).split('\0');
     rest = lines.pop() ?? '';
     bytes += chunk.length;
-    if (bytes > mostEntriesBytes || rest.length > mostLineBytes)
+    if (bytes > maxEntriesBytes || rest.length > maxLineBytes)
       throw new Error('the directory listing is too large');
     if (lines.length === 0) continue;
     yield separator + lines.map((line) => JSON.stringify(parseFileEntry(line))).join();

@@ -18,7 +18,7 @@ export async function serveLog(
   clock: Clock,
 ): Promise<void> {
   const options = readOptions(asked.query, clock.now());
-  const mostBytes = readCount(asked.query, 'limitBytes', 1);
+  const maxBytes = readCount(asked.query, 'limitBytes', 1);
   const over = new AbortController();
   const signal = AbortSignal.any([asked.signal, over.signal]);
   const open = async (name: string, observed: InstanceObservation): Promise<AsyncIterable<Buffer>> => {
@@ -32,7 +32,7 @@ export async function serveLog(
     const output = await beginAnswer(asked);
     // Otherwise the log of a silent console would still be followed after the client has disconnected.
     output.once('close', () => over.abort(new Error('the client has gone')));
-    await pipeline(takeBytes(chunks, mostBytes), output);
+    await pipeline(takeBytes(chunks, maxBytes), output);
   } finally {
     over.abort(new Error('the client has received everything'));
   }
@@ -84,9 +84,9 @@ async function beginAnswer({ request, response }: SubresourceRequest): Promise<W
   return response;
 }
 
-/** Yields at most `mostBytes`, and then ends even a followed log. */
-async function* takeBytes(chunks: AsyncIterable<Buffer>, mostBytes = Infinity): AsyncGenerator<Buffer> {
-  let leftBytes = mostBytes;
+/** Yields at most `maxBytes`, and then ends even a followed log. */
+async function* takeBytes(chunks: AsyncIterable<Buffer>, maxBytes = Infinity): AsyncGenerator<Buffer> {
+  let leftBytes = maxBytes;
   for await (const chunk of chunks) {
     yield chunk.subarray(0, leftBytes);
     leftBytes -= chunk.length;

@@ -3,7 +3,7 @@ import type { Instance } from '../api/generated/instance.ts';
 import { defaultNamespace } from '../api/names.ts';
 import { Counts } from '../apiserver/flow/counts.ts';
 
-export const mostSessions = 1_000; // each is a process on the host
+export const maxSessions = 1_000; // each is a process on the host
 
 /**
  * Limits the open sessions into this host's instances: programs, consoles, ports, logs and files. A namespace may hold no
@@ -15,7 +15,7 @@ export class SessionSlots {
   /** Takes a slot, and returns a function that releases it. Throws `TooManyRequests`. */
   enter({ metadata: { namespace = defaultNamespace } }: Pick<Instance, 'metadata'>): () => void {
     const count = this.#open.of(namespace);
-    if (count < mostSessions - this.#open.total) return this.#open.add(namespace);
+    if (count < maxSessions - this.#open.total) return this.#open.add(namespace);
     const message = `this member accepts no more than ${count} sessions of namespace ${namespace} now`;
     throw apiError('TooManyRequests', message, { retryAfterSeconds: 5 });
   }

@@ -9,7 +9,7 @@ import type { Session } from '../hostagent/exec/session.ts';
 import { KeptShell } from './kept-shell.ts';
 import type { SessionSlots } from './session-slots.ts';
 
-export const mostKeptPerUser = 16;
+export const maxKeptPerUser = 16;
 const keptMs = 300_000;
 const lookEveryMs = 10_000;
 
@@ -63,8 +63,8 @@ export class ShellRegistry {
   }
 
   #begin(key: string, user: string, instance: Instance, open: Joining['open']): Kept {
-    if (this.#counts.of(user) >= mostKeptPerUser) {
-      const message = `${user} already has ${mostKeptPerUser} shells on this member: close one, or wait until the detached ones expire`;
+    if (this.#counts.of(user) >= maxKeptPerUser) {
+      const message = `${user} already has ${maxKeptPerUser} shells on this member: close one, or wait until the detached ones expire`;
       throw apiError('TooManyRequests', message, { retryAfterSeconds: 60 });
     }
     const leaves = [this.#slots.enter(instance), this.#counts.add(user)];

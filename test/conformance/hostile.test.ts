@@ -8,7 +8,7 @@ import { configMaps, hostileRequests } from './hostile-requests.ts';
 
 const megabyte = 1024 * 1024;
 // The client's copies of what it sends are in the same process; a leak or a bomb is far beyond this.
-const mostGrowthMegabytes = 700;
+const maxGrowthMegabytes = 700;
 
 /** The server gives each of them a right answer, and goes on as if nothing were. */
 describe('apiserver: hostile input', function () {
@@ -32,7 +32,7 @@ describe('apiserver: hostile input', function () {
     const grownMegabytes = (process.memoryUsage().rss - rssBefore) / megabyte;
     await admin.close();
     await server.close();
-    assert(grownMegabytes < mostGrowthMegabytes, `grown by ${Math.round(grownMegabytes)} MB`);
+    assert(grownMegabytes < maxGrowthMegabytes, `grown by ${Math.round(grownMegabytes)} MB`);
   });
 
   for (const {

@@ -19,7 +19,7 @@ export interface Attack<Input> {
  */
 export const seed = Number(process.env['MUSTER_TEST_SEED'] ?? 694_179);
 /** At rest a member has about 200. */
-const mostMegabytes = 900;
+const maxMegabytes = 900;
 // Where something is wrong, the smallest input that shows it is looked for so long.
 const longestSearchMs = 40_000;
 
@@ -30,7 +30,7 @@ export async function runAttack<Input>(target: Target, attack: Attack<Input>): P
   const failed: { firstMs?: number } = {};
   await target.recover();
   await target.renewSamples();
-  target.mostMegabytes();
+  target.maxMegabytes();
   const wave = fc.array(input, { minLength: 1, maxLength: atOnce, size: 'max' });
   const property = fc.asyncProperty(wave, async (list) => {
     if (performance.now() - (failed.firstMs ?? Infinity) > longestSearchMs) return;
@@ -51,8 +51,8 @@ export async function runAttack<Input>(target: Target, attack: Attack<Input>): P
     const cause = details.errorInstance instanceof Error ? details.errorInstance.message : '';
     throw new Error(`${shorten(cause)}\nafter ${shorten(fc.stringify(details.counterexample))}`);
   }
-  const megabytes = target.mostMegabytes();
-  assert(megabytes < mostMegabytes, `the member has grown to ${megabytes} MB`);
+  const megabytes = target.maxMegabytes();
+  assert(megabytes < maxMegabytes, `the member has grown to ${megabytes} MB`);
   return counted.inputs;
 }
 

@@ -83,7 +83,7 @@ export const change: Arbitrary<Change> = fc.oneof(
   },
 );
 
-const mostBytes = 300_000;
+const maxBytes = 300_000;
 
 export function applyChanges(document: unknown, changes: readonly Change[]): Tree {
   return changes.reduce((tree, one) => applyChange(tree, one), toTree(document));
@@ -113,7 +113,7 @@ function repeat(
 ): Entry[] {
   const most = Math.max(
     1,
-    Math.min(times, Math.floor(mostBytes / (printJson(value).length + key.length + 4))),
+    Math.min(times, Math.floor(maxBytes / (printJson(value).length + key.length + 4))),
   );
   const entries = Array.from({ length: most }, (_, count): Entry =>
     isNumbered ? [`${key}${count}`, addNumber(value, count)] : [key, value],

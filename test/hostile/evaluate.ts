@@ -8,13 +8,13 @@ export interface Answer {
 
 /** The only ones with which a member may say that it is not the client's fault; it has to say what is. */
 const honestFailures = new Set([503, 504, 507]);
-const mostAnswerBytes = 8 * 1024 * 1024;
+const maxAnswerBytes = 8 * 1024 * 1024;
 
 /** Throws unless the answer is one that a client of Kubernetes can use. */
 export function evaluateAnswer({ code, contentType, text }: Answer): void {
   const seen = `${code} ${contentType}: ${text.slice(0, 500)}`;
   assert(code >= 200 && code < 600, `no code of HTTP: ${seen}`);
-  assert(text.length < mostAnswerBytes, `an answer of ${text.length} bytes`);
+  assert(text.length < maxAnswerBytes, `an answer of ${text.length} bytes`);
   if (code < 400 || text === '') return;
   // What is not served at all has Kubernetes' own plain words.
   if (code === 404 && contentType.startsWith('text/plain')) return;

@@ -10,7 +10,7 @@ export interface Pinger {
   /** Resolves when the member has answered once more. */
   settled(): Promise<void>;
   /** Since the last call. */
-  mostMegabytes(): number;
+  maxMegabytes(): number;
   stop(): Promise<void>;
 }
 
@@ -46,7 +46,7 @@ export async function startPinger(port: number, pid: number): Promise<Pinger> {
     async settled() {
       await once(worker, 'message');
     },
-    mostMegabytes: () => Atomics.exchange(cells, cell.megabytes, 0),
+    maxMegabytes: () => Atomics.exchange(cells, cell.megabytes, 0),
     async stop() {
       Atomics.store(cells, cell.isStopping, 1);
       await worker.terminate();

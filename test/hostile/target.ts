@@ -51,7 +51,7 @@ export interface Target extends AsyncDisposable {
   /** What the attacks since `recover` did to the member; undefined: nothing worth mentioning. */
   findHarm(): string | undefined;
   /** As long as garbage is not collected it says little of a single input. */
-  mostMegabytes(): number;
+  maxMegabytes(): number;
 }
 
 const name = 'n1';
@@ -172,7 +172,7 @@ export async function startTarget(): Promise<Target> {
       state.isHarmed = harm !== undefined;
       return harm;
     },
-    mostMegabytes: () => watch.pinger?.mostMegabytes() ?? 0,
+    maxMegabytes: () => watch.pinger?.maxMegabytes() ?? 0,
     async [Symbol.asyncDispose]() {
       await watch.pinger?.stop();
       await admin.close();

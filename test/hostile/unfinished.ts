@@ -18,14 +18,14 @@ const body = fc.record({
 export async function holdUnfinishedBodies(target: Target, count: number): Promise<number> {
   await target.recover();
   await settle(1_000);
-  target.mostMegabytes();
+  target.maxMegabytes();
   await settle(500);
-  const before = target.mostMegabytes();
+  const before = target.maxMegabytes();
   const sockets = await Promise.all(
     fc.sample(body, { numRuns: count, seed }).map((one) => begin(target, one)),
   );
   await settle(1_500);
-  const grown = target.mostMegabytes() - before;
+  const grown = target.maxMegabytes() - before;
   for (const socket of sockets) socket.destroy();
   return grown;
 }

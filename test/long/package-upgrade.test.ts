@@ -120,19 +120,19 @@ describe('long: three members go from the package of the release before to this 
     }
 
     const [writes, lists, execs] = await loads;
-    for (const [what, { requestCount, retried, failed, mostRetries, longestMs }] of Object.entries({
+    for (const [what, { requestCount, retried, failed, maxRetries, longestMs }] of Object.entries({
       writes,
       lists,
       execs,
     })) {
       console.log(
-        `      ${requestCount} ${what}, ${retried.length} retries, at most ${mostRetries} for one; the longest took ${longestMs} ms`,
+        `      ${requestCount} ${what}, ${retried.length} retries, at most ${maxRetries} for one; the longest took ${longestMs} ms`,
       );
       assert.deepEqual(failed, []);
       assert(requestCount >= 10);
     }
     // Only an instance's own member runs a program in it, so that those wait until it is back.
-    for (const { mostRetries, retried } of [writes, lists]) assert(mostRetries <= 1, retried.join('\n'));
+    for (const { maxRetries, retried } of [writes, lists]) assert(maxRetries <= 1, retried.join('\n'));
     assert.deepEqual(await Promise.all(hosts.map(describeContainers)), containers);
     const written = (await kubectl('get', 'configmaps', '-o=name')).match(/written-\d+/g);
     assert.equal(written?.length, writes.requestCount);

@@ -1,6 +1,6 @@
 const factor = 64;
 /** Linear work costs the same in one piece, quadratic work 64 times as much; noise is far from both. */
-export const mostLinearGrowth = 12;
+export const maxLinearGrowth = 12;
 
 /**
  * How much more CPU time one input takes than 64 inputs of a 64th of its size. `prepare` builds an input of a

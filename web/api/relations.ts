@@ -30,11 +30,11 @@ export interface Cause {
   readonly standing: Standing;
 }
 
-const mostCauses = 4;
+const maxCauses = 4;
 
 /** Returns the chain of causes for an object that is not ready: its first unhealthy dependency, then that one's, and so on. */
 export function findCauses(object: KubernetesObject, seen: readonly string[] = []): readonly Cause[] {
-  if (standingOf(object).reason === undefined || seen.length === mostCauses) return [];
+  if (standingOf(object).reason === undefined || seen.length === maxCauses) return [];
   const cause = needsOf(object)
     .filter((reference) => !seen.includes(identify(reference)))
     .map((reference) => ({ reference, standing: standingAt(reference) }))

@@ -15,7 +15,7 @@ export interface RequestOptions {
 }
 
 const deadlineMs = 30_000;
-const mostSilenceMs = 120_000;
+const maxSilenceMs = 120_000;
 
 /** Counts the 401 responses. */
 export const unauthorizedCount = signal(0);
@@ -56,7 +56,7 @@ export async function request<T>(path: string, options?: RequestOptions): Promis
 /** Returns the response's text. Uses XMLHttpRequest, because only that reports upload progress. Fails if the upload stalls. */
 export function upload(path: string, content: Blob, onProgress: (share: number) => void): Promise<string> {
   const sending = new XMLHttpRequest();
-  const silence = watchSilence(mostSilenceMs);
+  const silence = watchSilence(maxSilenceMs);
   silence.signal.onabort = () => sending.abort();
   return new Promise((resolve, reject) => {
     sending.upload.onprogress = ({ loaded, total }) => {
@@ -76,8 +76,8 @@ export function upload(path: string, content: Blob, onProgress: (share: number) 
   });
 }
 
-/** Returns a signal that aborts when `reset` has not been called for `mostMs`, or when `end` is called. */
-export function watchSilence(mostMs: number) {
+/** Returns a signal that aborts when `reset` has not been called for `maxMs`, or when `end` is called. */
+export function watchSilence(maxMs: number) {
   const silent = new AbortController();
   let timer: number | undefined;
   const end = (): void => {
@@ -86,7 +86,7 @@ export function watchSilence(mostMs: number) {
   };
   const reset = (): void => {
     clearTimeout(timer);
-    timer = setTimeout(end, mostMs);
+    timer = setTimeout(end, maxMs);
   };
   reset();
   return { signal: silent.signal, reset, end };

@@ -4,7 +4,7 @@ import { openSocket, send, watchSilence } from './request.ts';
 type Batches<T> = AsyncIterable<readonly WatchEvent<T>[]>;
 
 // A member sends a bookmark after 24 s of silence.
-const mostSilenceMs = 35_000;
+const maxSilenceMs = 35_000;
 
 /** Whether the page uses HTTP/2. Over HTTP/1.1 a browser has six connections per host, and a `fetch` watch holds one. */
 function sharesConnection(): boolean {
@@ -20,7 +20,7 @@ export async function openWatch<T>(
 ): Promise<Batches<T>> {
   // A socket would miss an abort that has already happened, and stay open as long as the page.
   stopped.throwIfAborted();
-  const silence = watchSilence(mostSilenceMs);
+  const silence = watchSilence(maxSilenceMs);
   const signal = AbortSignal.any([stopped, silence.signal]);
   const texts =
     accept !== undefined || sharesConnection()

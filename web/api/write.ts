@@ -78,7 +78,7 @@ export async function remove<T extends KubernetesObject>(
   });
 }
 
-const mostAttempts = 8;
+const maxAttempts = 8;
 
 /** Writes only if each changed field still has its old value. Changes to other fields, such as the status, do not conflict. */
 export async function writeChanges<T extends KubernetesObject>(
@@ -101,7 +101,7 @@ export async function writeChanges<T extends KubernetesObject>(
     try {
       return await mergePatch(resource, object, patch);
     } catch (error) {
-      if (!isApiError(error, 'Conflict') || attempt === mostAttempts) throw error;
+      if (!isApiError(error, 'Conflict') || attempt === maxAttempts) throw error;
     }
   }
 }

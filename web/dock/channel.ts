@@ -25,7 +25,7 @@ export interface Channel {
   close(how: 'for good' | 'for now'): void;
 }
 
-const mostMessageBytes = 32_768;
+const maxMessageBytes = 32_768;
 const openMs = 20_000;
 
 /** Opens Kubernetes' multiplexed streams over one WebSocket, as kubectl does. A log has one stream, without a channel byte. */
@@ -58,8 +58,8 @@ export function openChannel(
   return {
     send(channel, bytes) {
       if (isLog || socket.readyState !== WebSocket.OPEN) return;
-      for (let at = 0; at < bytes.length; at += mostMessageBytes)
-        socket.send(Uint8Array.of(channel, ...bytes.subarray(at, at + mostMessageBytes)));
+      for (let at = 0; at < bytes.length; at += maxMessageBytes)
+        socket.send(Uint8Array.of(channel, ...bytes.subarray(at, at + maxMessageBytes)));
     },
     close(how) {
       clearTimeout(timer);

@@ -3,8 +3,8 @@ import type { Terminal } from '@xterm/xterm';
 // CSI sequences that repeat a character, move by tabs, or insert, delete or scroll lines. xterm.js loops over their count, up
 // to two billion.
 const countedFinals = ['b', 'I', 'Z', 'L', 'M', 'S', 'T'];
-const mostCount = 1_000;
-const mostRepeatedLength = 16;
+const maxCount = 1_000;
+const maxRepeatedLength = 16;
 // xterm.js yields to the page only between writes.
 const pieceBytes = 256;
 
@@ -13,7 +13,7 @@ export function tameTerminal(terminal: Terminal): void {
   for (const final of countedFinals)
     terminal.parser.registerCsiHandler(
       { final },
-      ([count]) => Number(count) > mostCount || (final === 'b' && isAtLongCharacter(terminal)),
+      ([count]) => Number(count) > maxCount || (final === 'b' && isAtLongCharacter(terminal)),
     );
 }
 
@@ -21,7 +21,7 @@ export function tameTerminal(terminal: Terminal): void {
 function isAtLongCharacter({ buffer: { active } }: Terminal): boolean {
   const line = active.getLine(active.baseY + active.cursorY);
   return [0, 1, 2].some(
-    (back) => (line?.getCell(active.cursorX - back)?.getChars().length ?? 0) > mostRepeatedLength,
+    (back) => (line?.getCell(active.cursorX - back)?.getChars().length ?? 0) > maxRepeatedLength,
   );
 }
 

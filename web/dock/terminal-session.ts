@@ -9,9 +9,9 @@ import { tameTerminal, writeInPieces } from './tame-terminal.ts';
 
 const streams = { stdin: 'true', stdout: 'true', tty: 'true' };
 const takenOverCode = 4_000;
-const mostAttempts = 30;
+const maxAttempts = 30;
 // A browser cannot pause a WebSocket, so a terminal that is this far behind disconnects until it has caught up.
-const mostBehindBytes = 4 * 2 ** 20;
+const maxBehindBytes = 4 * 2 ** 20;
 
 function sourceOf({ kind, id }: Pane): readonly [subresource: string, query: Query] {
   if (kind === 'shell') return ['exec', { ...streams, keep: id, env: 'TERM=xterm-256color' }];
@@ -62,7 +62,7 @@ export class TerminalSession {
   #write(bytes: Uint8Array): void {
     this.#behindBytes += bytes.length;
     writeInPieces(this.#terminal, bytes, () => (this.#behindBytes -= bytes.length));
-    if (this.#behindBytes < mostBehindBytes) return;
+    if (this.#behindBytes < maxBehindBytes) return;
     this.close('for now');
     this.#connectLater();
   }
@@ -88,7 +88,7 @@ export class TerminalSession {
         (status !== undefined && readExit(status) === undefined ? status.message : undefined) ??
         `The ${kind} session ended.`
       );
-    if (this.#attempts <= mostAttempts) return undefined;
+    if (this.#attempts <= maxAttempts) return undefined;
     return `Cannot connect to the ${kind} of ${name}. Check that the instance is running and its member is online.`;
   }
 

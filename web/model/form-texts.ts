@@ -7,18 +7,18 @@ export function isEmptyList(value: unknown): boolean {
 }
 
 /** Summarizes the values that are set, for the line of a collapsed section. */
-export function summarize(value: unknown, mostParts = 8): string {
+export function summarize(value: unknown, maxParts = 8): string {
   if (Array.isArray(value)) {
-    const parts = value.slice(0, mostParts).map((item) => summarize(item, mostParts));
+    const parts = value.slice(0, maxParts).map((item) => summarize(item, maxParts));
     return parts.filter((part) => part !== '').join(value.some(isJsonObject) ? '; ' : ', ');
   }
   if (!isJsonObject(value)) return formatValue(value);
   return listFineChanges({}, value)
     .filter(({ after }) => after !== '')
-    .slice(0, mostParts)
+    .slice(0, maxParts)
     .map(
       ({ path, after }) =>
-        `${path.at(-1) ?? ''} ${Array.isArray(after) && after.length > 0 ? summarize(after, mostParts) : formatValue(after)}`,
+        `${path.at(-1) ?? ''} ${Array.isArray(after) && after.length > 0 ? summarize(after, maxParts) : formatValue(after)}`,
     )
     .join(', ');
 }

@@ -33,7 +33,7 @@ function toEntry<T extends KubernetesObject>(object: T): Entry<T> {
   return { key, sortKey: toSortKey(key.replace('/', ' ')), object };
 }
 
-const mostPauseMs = 4_000;
+const maxPauseMs = 4_000;
 
 /** A cache of one kind's objects: a list, then a watch from its version. It keeps its objects while disconnected. */
 export class LiveList<T extends KubernetesObject> {
@@ -78,7 +78,7 @@ export class LiveList<T extends KubernetesObject> {
         if (isApiError(error) || failures > 1) this.#version = undefined;
         if (!isApiError(error, 'Expired')) this.#report(error);
       }
-      await this.#deps.sleep(Math.min(100 * 2 ** failures, mostPauseMs));
+      await this.#deps.sleep(Math.min(100 * 2 ** failures, maxPauseMs));
     }
   }
 

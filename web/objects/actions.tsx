@@ -157,14 +157,14 @@ interface ConsequencesProps {
   readonly loses: string | undefined;
 }
 
-const mostNames = 8;
+const maxNames = 8;
 
 function Consequences({ resource, objects, loses }: ConsequencesProps) {
   const users =
-    objects.length > mostNames ? [] : objects.flatMap((object) => listUsers(referTo(resource, object)));
+    objects.length > maxNames ? [] : objects.flatMap((object) => listUsers(referTo(resource, object)));
   const repository = objects.map(({ metadata }) => metadata.labels?.[gitRepositoryLabel]).find(Boolean);
   const some = (names: readonly string[]): string =>
-    names.slice(0, mostNames).join(', ') + (names.length > mostNames ? ', …' : '');
+    names.slice(0, maxNames).join(', ') + (names.length > maxNames ? ', …' : '');
   return (
     <>
       {objects.length > 1 && <p>{some(objects.map(({ metadata }) => nameClearly(metadata)))}</p>}

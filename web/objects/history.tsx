@@ -58,7 +58,7 @@ export function History({
   );
 }
 
-const mostMarks = 300;
+const maxMarks = 300;
 
 /** A chart of the table below it, from the object's creation until now. */
 function Lanes({ lanes, moments }: { readonly lanes: readonly Lane[]; readonly moments: readonly Moment[] }) {
@@ -67,7 +67,7 @@ function Lanes({ lanes, moments }: { readonly lanes: readonly Lane[]; readonly m
   const startMs = Math.min(Math.max(createdMs, endMs - 24 * 3_600_000), endMs - 60_000);
   const shown = moments
     .filter(({ atMs }) => atMs >= startMs)
-    .slice(0, mostMarks)
+    .slice(0, maxMarks)
     .toReversed();
   const placeOf = ({ atMs }: Moment) => ({ left: `${(100 * (atMs - startMs)) / (endMs - startMs)}%` });
   const outages = shown.filter(({ isOutage }) => isOutage);

@@ -67,17 +67,17 @@ function Why({ object }: { readonly object: KubernetesObject }) {
   );
 }
 
-const mostFacts = 60;
+const maxFacts = 60;
 
 /** Objects, such as rules, get one line each. */
 function listItems(items: readonly unknown[]) {
   if (!items.some(isJsonObject)) return formatValue(items);
   return (
     <>
-      {items.slice(0, mostFacts).map((item) => (
-        <p>{summarize(item, mostFacts)}</p>
+      {items.slice(0, maxFacts).map((item) => (
+        <p>{summarize(item, maxFacts)}</p>
       ))}
-      {items.length > mostFacts && <p class="muted">and {items.length - mostFacts} more</p>}
+      {items.length > maxFacts && <p class="muted">and {items.length - maxFacts} more</p>}
     </>
   );
 }
@@ -110,7 +110,7 @@ function About({ view, object }: OverviewProps) {
           ...fields
             .filter(({ path }) => !['conditions', 'observedGeneration'].includes(path[1] ?? ''))
             .filter(({ path, after }) => path[0] !== 'status' || !isEmptyList(after))
-            .slice(0, mostFacts)
+            .slice(0, maxFacts)
             .map(
               ({ path, after }) =>
                 [
@@ -124,7 +124,7 @@ function About({ view, object }: OverviewProps) {
   );
 }
 
-const mostRelated = 12;
+const maxRelated = 12;
 
 function Relations({ view, object }: OverviewProps) {
   const [needs, users] = [needsOf(object), listUsers(referTo(view.resource, object))];
@@ -134,15 +134,13 @@ function Relations({ view, object }: OverviewProps) {
       <div>
         <h3>{title}</h3>
         <ul aria-label={title}>
-          {references.slice(0, mostRelated).map((reference) => (
+          {references.slice(0, maxRelated).map((reference) => (
             <li key={identify(reference)}>
               <Dot tone={standingAt(reference).tone} />
               <span class="muted">{spellOut(reference.resource.kind)}</span> <ObjectLink to={reference} />
             </li>
           ))}
-          {references.length > mostRelated && (
-            <li class="muted">and {references.length - mostRelated} more</li>
-          )}
+          {references.length > maxRelated && <li class="muted">and {references.length - maxRelated} more</li>}
         </ul>
       </div>
     );

@@ -18,7 +18,7 @@ import { drawLoad } from '../views/member/member-view.tsx';
 import { planFor } from '../views/member/review.ts';
 import { Badge, Card, ObjectLink } from '../widgets/parts.tsx';
 
-const mostSquares = 120;
+const maxSquares = 120;
 // The hover delay. A plan costs a write, so a pointer that only passes over a member must not request one.
 const restMs = 500;
 
@@ -121,9 +121,9 @@ function MemberBox({ member, own, onPoint }: BoxProps) {
   const standing = standingOf(member);
   const role = status?.roles?.includes('database-leader') === true ? 'leader' : status?.databaseRole;
   const shown =
-    own.length <= mostSquares
+    own.length <= maxSquares
       ? own
-      : [...own.filter(isProblem), ...own.filter((one) => !isProblem(one))].slice(0, mostSquares);
+      : [...own.filter(isProblem), ...own.filter((one) => !isProblem(one))].slice(0, maxSquares);
   const enter = () => onPoint(standing.tone === 'bad' ? undefined : name);
   const leave = () => onPoint(undefined);
   return (

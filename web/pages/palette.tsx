@@ -28,7 +28,7 @@ interface Hit {
   readonly run: () => unknown;
 }
 
-const mostHits = 12;
+const maxHits = 12;
 const searched: readonly AnyResource[] = [
   kinds.instances,
   kinds.members,
@@ -50,7 +50,7 @@ function findObjects(text: string): readonly { readonly view: View; readonly obj
       return items.filter(({ metadata }) => metadata.name.includes(text)).map((object) => ({ view, object }));
     })
     .sort((a, b) => rankOf(a.object) - rankOf(b.object))
-    .slice(0, mostHits);
+    .slice(0, maxHits);
 }
 
 function describe({ kind, metadata }: KubernetesObject): string {
@@ -103,7 +103,7 @@ function findHits(input: string): readonly Hit[] {
   const isExact = ({ label }: Hit): number => Number(label.toLowerCase() === text);
   return [...findDeeds(text), ...objects, ...fitting]
     .sort((a, b) => isExact(b) - isExact(a))
-    .slice(0, mostHits);
+    .slice(0, maxHits);
 }
 
 /**

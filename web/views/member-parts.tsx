@@ -26,7 +26,7 @@ function noteOf({ message, warnings = [] }: Part): string {
   return [message, ...warnings.map((one) => one.message)].filter(Boolean).join('; ');
 }
 
-const mostShown = 5;
+const maxShown = 5;
 
 /** Unhealthy members come first, so that they are never the ones that are cut off. */
 export const partsColumn: Column<WithParts> = {
@@ -39,13 +39,13 @@ export const partsColumn: Column<WithParts> = {
     );
     return (
       <span class="parts">
-        {parts.slice(0, mostShown).map((part) => (
+        {parts.slice(0, maxShown).map((part) => (
           <span key={part.name} title={`${part.state} ${noteOf(part)}`.slice(0, 500)}>
             <Badge standing={{ tone: toneOf(part), word: part.name }} />
             <span class="unseen">{part.state}</span>
           </span>
         ))}
-        {parts.length > mostShown && <span class="muted">+{parts.length - mostShown}</span>}
+        {parts.length > maxShown && <span class="muted">+{parts.length - maxShown}</span>}
       </span>
     );
   },

@@ -163,7 +163,7 @@ interface TextInputProps {
   readonly onInput: (event: { currentTarget: { value: string } }) => void;
 }
 
-const mostSuggestions = 500;
+const maxSuggestions = 500;
 
 export function TextInput({ suggestions, ...props }: TextInputProps) {
   const list = suggestions === undefined ? undefined : `${props.id}-list`;
@@ -179,7 +179,7 @@ export function TextInput({ suggestions, ...props }: TextInputProps) {
       />
       {list !== undefined && (
         <datalist id={list}>
-          {suggestions?.slice(0, mostSuggestions).map((one) => (
+          {suggestions?.slice(0, maxSuggestions).map((one) => (
             <option key={one} value={one} />
           ))}
         </datalist>

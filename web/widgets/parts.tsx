@@ -123,11 +123,11 @@ interface SmallTableProps {
   readonly heads: readonly string[];
   readonly rows: readonly (readonly ComponentChildren[])[];
   readonly empty?: string;
-  readonly mostRows?: number;
+  readonly maxRows?: number;
 }
 
 /** For a few rows; lists of objects have `ObjectTable`. */
-export function SmallTable({ heads, rows, empty = 'None.', mostRows = 200 }: SmallTableProps) {
+export function SmallTable({ heads, rows, empty = 'None.', maxRows = 200 }: SmallTableProps) {
   if (rows.length === 0) return <p class="muted">{empty}</p>;
   return (
     <>
@@ -140,7 +140,7 @@ export function SmallTable({ heads, rows, empty = 'None.', mostRows = 200 }: Sma
           </tr>
         </thead>
         <tbody>
-          {rows.slice(0, mostRows).map((cells) => (
+          {rows.slice(0, maxRows).map((cells) => (
             <tr>
               {cells.map((cell) => (
                 <td>{cell}</td>
@@ -149,9 +149,7 @@ export function SmallTable({ heads, rows, empty = 'None.', mostRows = 200 }: Sma
           ))}
         </tbody>
       </table>
-      {rows.length > mostRows && (
-        <p class="muted">and {(rows.length - mostRows).toLocaleString('en')} more</p>
-      )}
+      {rows.length > maxRows && <p class="muted">and {(rows.length - maxRows).toLocaleString('en')} more</p>}
     </>
   );
 }

@@ -14,10 +14,10 @@ interface Toast {
 }
 
 const toasts = signal<readonly Toast[]>([]);
-const [mostCount, shownMs, undoableMs] = [3, 8_000, 30_000];
+const [maxCount, shownMs, undoableMs] = [3, 8_000, 30_000];
 
 export function report(toast: Toast): void {
-  toasts.value = [...toasts.peek().filter(({ text }) => text !== toast.text), toast].slice(-mostCount);
+  toasts.value = [...toasts.peek().filter(({ text }) => text !== toast.text), toast].slice(-maxCount);
   if (!(toast.stays ?? toast.isError))
     setTimeout(() => dismiss(toast), toast.undo === undefined ? shownMs : undoableMs);
 }

@@ -15,7 +15,7 @@ export interface LoneSystem {
 export const poolSize = '4GiB';
 export const memberLog = '/tmp/member.log';
 const calmMs = 300;
-const mostSettlingMs = 10_000;
+const maxSettlingMs = 10_000;
 
 export async function runScript(script: string): Promise<void> {
   await runCommand('sh', ['-ec', script], { timeoutMs: patienceMs });
@@ -25,7 +25,7 @@ export async function runScript(script: string): Promise<void> {
 export async function settle(): Promise<void> {
   await runScript('sync');
   const readIdleMs = (): number => cpus()[0]?.times.idle ?? 0;
-  for (const untilMs = performance.now() + mostSettlingMs; performance.now() < untilMs;) {
+  for (const untilMs = performance.now() + maxSettlingMs; performance.now() < untilMs;) {
     const beforeMs = readIdleMs();
     await delay(calmMs);
     if (readIdleMs() - beforeMs > 0.8 * calmMs) return;

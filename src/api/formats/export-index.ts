@@ -9,8 +9,8 @@ import { formatTimestamp } from './timestamp.ts';
 export const indexEntry = 'backup/index.json';
 export const diskEntry = 'backup/disk';
 const format = 'muster-export/1';
-export const mostIndexBytes = 4 * 1024 ** 2;
-export const mostSnapshots = 2_000;
+export const maxIndexBytes = 4 * 1024 ** 2;
+export const maxSnapshots = 2_000;
 
 export interface ExportIndex {
   readonly format: typeof format;

@@ -11,7 +11,7 @@ export interface Application extends InstanceApplication {
  * disk, it follows every snapshot, copy and move, and still matches the disk after the image's tag has moved.
  */
 export const applicationFile = '.muster-application';
-export const mostApplicationBytes = 128 * 1024;
+export const maxApplicationBytes = 128 * 1024;
 
 /** The Secret with which a namespace's images are pulled. Members may not read a tenant's other Secrets. */
 export const registrySecret = 'registry-credentials';

@@ -8,12 +8,12 @@ import { listContainerSettings } from './container-settings.ts';
 
 /** A container without limits can use all of its member's resources, but a VM needs fixed sizes. */
 export const machineDefaults = { cpus: 1, memoryBytes: 1024 ** 3, diskBytes: 10 * 1024 ** 3 };
-export const mostMachineNics = 8;
-export const mostSataDrives = 4;
+export const maxMachineNics = 8;
+export const maxSataDrives = 4;
 export const newestHardwareVersion = 2;
 /** The UEFI variables, with Microsoft's certificates, that a VM with Secure Boot starts from. */
 export const secureBootTemplate = '/usr/share/OVMF/OVMF_VARS_4M.ms.fd';
-const mostCpus = 255;
+const maxCpus = 255;
 
 /** For a VM that is recreated from an export or a backup. Without a version it would get the newest, like a new VM. */
 export function withOwnHardware(spec: InstanceSpec): InstanceSpec {
@@ -55,8 +55,8 @@ export function findUnservedForMachine(asked: Asked): readonly string[] {
     ...[...devices]
       .filter(([, { nic }]) => nic?.hostName !== undefined)
       .map(([name]) => `the hostName of "${name}"`),
-    ...((resources.cpus ?? 0) > mostCpus ? [`more than ${mostCpus} CPUs`] : []),
-    ...(countOf('nic') > mostMachineNics ? [`more than ${mostMachineNics} NICs`] : []),
+    ...((resources.cpus ?? 0) > maxCpus ? [`more than ${maxCpus} CPUs`] : []),
+    ...(countOf('nic') > maxMachineNics ? [`more than ${maxMachineNics} NICs`] : []),
     ...(countOf('tpm') > 1 ? ['more than one TPM'] : []),
   ];
 }

@@ -21,8 +21,8 @@ export const startsPath = '/muster/v1/link/starts';
 export type Estate = NonNullable<NonNullable<ClusterLink['status']>['estate']>;
 
 export const noEstate: Estate = { namespaces: [], members: [] };
-export const mostLinkedMembers = 100;
-const mostNamespaces = 200;
+export const maxLinkedMembers = 100;
+const maxNamespaces = 200;
 
 export function findHeir(namespace: Pick<KubernetesObject, 'metadata'> | undefined): string | undefined {
   const isLeader = readReplicaState(namespace).mode === 'leader';
@@ -43,7 +43,7 @@ export function isStandbyOf(
  */
 export function readEstate(said: unknown): Estate {
   const { namespaces, members } = asObject(said);
-  return isNameList(namespaces, mostNamespaces) && isNameList(members, mostLinkedMembers)
+  return isNameList(namespaces, maxNamespaces) && isNameList(members, maxLinkedMembers)
     ? { namespaces, members }
     : noEstate;
 }

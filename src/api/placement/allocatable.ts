@@ -4,11 +4,11 @@ import type { Member } from '../generated/member.ts';
 
 // musterd, its database and an ordinary system need some 250 MB; page cache and helpers grow with the host.
 const leastKeptBytes = 256 * mebibyte;
-const mostKeptBytes = 8 * 1024 * mebibyte;
+const maxKeptBytes = 8 * 1024 * mebibyte;
 
 /** Returns the host memory available to instances. The host agent enforces this limit, and placement uses it. */
 export function allocatableMemoryBytes(hostBytes: number): number {
-  const keptBytes = Math.min(leastKeptBytes + hostBytes / 10, mostKeptBytes, hostBytes / 2);
+  const keptBytes = Math.min(leastKeptBytes + hostBytes / 10, maxKeptBytes, hostBytes / 2);
   return Math.floor((hostBytes - keptBytes) / mebibyte) * mebibyte;
 }
 

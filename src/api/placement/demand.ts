@@ -13,7 +13,7 @@ export interface Demand {
 }
 
 // Caps each size, so that sums stay exact whatever a spec contains.
-const mostBytes = 2 ** 48;
+const maxBytes = 2 ** 48;
 
 export function demandOf(
   { resources, devices }: Pick<ExpandedInstance, 'devices' | 'resources'>,
@@ -33,10 +33,10 @@ export function demandOf(
 
 export function readBytes(size: string | undefined): number {
   try {
-    return size === undefined ? 0 : Math.min(parseBytes(size), mostBytes);
+    return size === undefined ? 0 : Math.min(parseBytes(size), maxBytes);
   } catch (error) {
     // The schema has validated the format, so the size must be too large.
-    if (error instanceof QuantityError) return mostBytes;
+    if (error instanceof QuantityError) return maxBytes;
     throw error;
   }
 }

@@ -25,7 +25,7 @@ interface Guards {
 
 const defaultPriority = 100;
 /** Per tier and direction. A member must load all matches, and evaluate them for each packet. */
-export const mostMatches = 1_000;
+export const maxMatches = 1_000;
 
 /** Rules for the NICs in `guarded`, or for all. */
 export function compilePolicy(sources: PolicySources, guarded = sources.nics): CompiledPolicy {
@@ -110,11 +110,11 @@ function compileGroup(tiers: readonly Guards[], namespace: string, peers: PeerSe
       const speaking = acls.filter(({ spec }) => spec[direction] !== undefined);
       if (speaking.length === 0) return [];
       const count = countMatches(speaking, direction);
-      if (count <= mostMatches)
+      if (count <= maxMatches)
         return [compileAllowed(speaking, count, direction, { namespace, peers, problems })];
       const names = speaking.slice(0, 3).map(keyOf).join(', ');
       problems.push(
-        `the ACLs of a NIC (${names}) have more than ${mostMatches} pairs of peers and ports for ${direction}, so all traffic is dropped; use address sets to need fewer`,
+        `the ACLs of a NIC (${names}) have more than ${maxMatches} pairs of peers and ports for ${direction}, so all traffic is dropped; use address sets to need fewer`,
       );
       return [closedTier('too many rules')];
     });

@@ -22,7 +22,7 @@ import type { ResourceContext } from '../verbs/resource-context.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
 
-const mostTold = 5;
+const maxReported = 5;
 
 /**
  * Rejects the Restriction violations that a write adds. Existing ones are tolerated, or an object that predates a stricter
@@ -134,8 +134,8 @@ function describeRefusal(
   namespace: string,
   { store }: WriteDeps,
 ): string {
-  const told = violations.slice(0, mostTold).map((one) => describeViolation(one, allowed));
-  const more = violations.length > mostTold ? ` and ${violations.length - mostTold} more` : '';
+  const told = violations.slice(0, maxReported).map((one) => describeViolation(one, allowed));
+  const more = violations.length > maxReported ? ` and ${violations.length - maxReported} more` : '';
   const whom = describeWhomToAsk(store, keyIn(namespace), namespace);
   return `the Restriction of namespace ${namespace} does not allow ${told.join(', ')}${more}; ${whom}`;
 }

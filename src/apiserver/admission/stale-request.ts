@@ -12,9 +12,9 @@ const requests = [
   { name: 'restore', asked: ['spec', 'restore', 'request'], done: ['status', 'restored', 'request'] },
 ];
 /** A time that is further ahead comes from a wrong clock, and must not block all later requests. */
-const mostAheadMs = 60_000;
+const maxAheadMs = 60_000;
 /** The tolerated skew between a client's clock and the member's. */
-const mostBehindMs = 5_000;
+const maxBehindMs = 5_000;
 
 /** Any change of these fields erases a disk. Rejects an older value, as from a manifest saved before the last such change. */
 export const admitStaleRequest: AdmissionRule = ({ kind: { served }, object, stored, place }, { clock }) => {
@@ -26,7 +26,7 @@ export const admitStaleRequest: AdmissionRule = ({ kind: { served }, object, sto
       valueAt(stored, done),
       valueAt(stored, ['metadata', 'creationTimestamp']),
     );
-    const isStale = readTimeMs(wanted) < sinceMs && sinceMs < clock.now() + mostAheadMs;
+    const isStale = readTimeMs(wanted) < sinceMs && sinceMs < clock.now() + maxAheadMs;
     if (!isStale || wanted === valueAt(stored, asked)) return [];
     const problem =
       `it is older than ${what}, and would erase newer data; remove spec.${name} to keep the disk, or ` +
@@ -37,7 +37,7 @@ export const admitStaleRequest: AdmissionRule = ({ kind: { served }, object, sto
   return undefined;
 };
 
-const mostRemembered = 100;
+const maxRemembered = 100;
 
 /** A Git revert brings back a former value, which need not be a time. So each value is remembered when it is replaced. */
 export const admitRepeatedRequest: AdmissionRule = ({ kind: { served }, object, stored, place }) => {
@@ -67,7 +67,7 @@ export const admitRepeatedRequest: AdmissionRule = ({ kind: { served }, object, 
     throw invalidObject(served, place.name, [fieldCause.forbidden(`spec.${name}`, problem)]);
   }
   if (replaced.length === 0) return undefined;
-  const pastRequests = [...new Set([...past, ...replaced])].slice(-mostRemembered);
+  const pastRequests = [...new Set([...past, ...replaced])].slice(-maxRemembered);
   return { object: { ...object, status: { ...asObject(object['status']), pastRequests } } };
 };
 
@@ -82,7 +82,7 @@ function hashRequest(value: Instance['spec']['rebuild' | 'restore']): string | u
  */
 function findBeginning(name: string, last: unknown, created: unknown): { what: string; sinceMs: number } {
   return Number.isNaN(readTimeMs(last))
-    ? { what: `this object, created ${String(created)}`, sinceMs: readTimeMs(created) - mostBehindMs }
+    ? { what: `this object, created ${String(created)}`, sinceMs: readTimeMs(created) - maxBehindMs }
     : { what: `the last ${name}, at ${String(last)}`, sinceMs: readTimeMs(last) };
 }
 

@@ -13,7 +13,7 @@ import { fieldCause } from '../schema/field-cause.ts';
 import type { StoreView } from './store-view.ts';
 
 const path = 'spec.updateStrategy';
-const mostReplicas = 1_000;
+const maxReplicas = 1_000;
 /** Each of these fields erases or replaces a disk, or cannot be undone by a rollback. */
 const diskRequests = [
   'ephemeral',
@@ -29,13 +29,13 @@ export function checkStrategy(spec: InstanceSetSpec): readonly StatusCause[] {
   const { type, maxUnavailable = 1, maxSurge = 0 } = spec.updateStrategy ?? {};
   const malformed = Object.entries({ maxUnavailable, maxSurge })
     .filter(([, value]) =>
-      typeof value === 'number' ? value < 0 || value > mostReplicas : !/^(?:100|\d\d?)%$/.test(value),
+      typeof value === 'number' ? value < 0 || value > maxReplicas : !/^(?:100|\d\d?)%$/.test(value),
     )
     .map(([field, value]) =>
       fieldCause.invalid(
         `${path}.${field}`,
         value,
-        `must be a number from 0 to ${mostReplicas}, or a percentage up to 100%`,
+        `must be a number from 0 to ${maxReplicas}, or a percentage up to 100%`,
       ),
     );
   if (malformed.length > 0) return malformed;

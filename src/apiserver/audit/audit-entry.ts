@@ -5,7 +5,7 @@ import {
   changedAnnotation,
   changedCountAnnotation,
   dryRunAnnotation,
-  mostChangedFields,
+  maxChangedFields,
 } from './audit-event.ts';
 
 export interface AuditFilter {
@@ -53,7 +53,7 @@ function readChanges({
 }: JsonObject): Partial<AuditEntry> {
   const paths: unknown = typeof text === 'string' ? parseJson(text) : undefined;
   if (!Array.isArray(paths)) return {};
-  const changedFields = paths.slice(0, mostChangedFields).flatMap((path) => readText(path) ?? []);
+  const changedFields = paths.slice(0, maxChangedFields).flatMap((path) => readText(path) ?? []);
   return { changedFields, changedFieldCount: Number(readText(count)) || changedFields.length };
 }
 

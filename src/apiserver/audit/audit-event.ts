@@ -15,7 +15,7 @@ export interface AuditedAnswer {
 export const dryRunAnnotation = 'muster.dev/dry-run';
 export const changedAnnotation = 'muster.dev/changed-fields';
 export const changedCountAnnotation = 'muster.dev/changed-field-count';
-export const mostChangedFields = 20;
+export const maxChangedFields = 20;
 
 const longestPath = 200;
 const longestMessage = 1_024;
@@ -62,7 +62,7 @@ function describeDecision({ log: { decision, isDryRun, listChangedFields } }: Ex
 }
 
 function describeChanges(paths: readonly string[]): Record<string, string> {
-  const first = paths.slice(0, mostChangedFields).map((path) => path.slice(0, longestPath));
+  const first = paths.slice(0, maxChangedFields).map((path) => path.slice(0, longestPath));
   return { [changedAnnotation]: JSON.stringify(first), [changedCountAnnotation]: String(paths.length) };
 }
 

@@ -27,7 +27,7 @@ interface Answer {
 }
 
 const answerMs = 5_000;
-const mostBytes = 1024 * 1024;
+const maxBytes = 1024 * 1024;
 
 export async function discoverProvider(
   settings: Settings,
@@ -112,7 +112,7 @@ async function ask(url: string, { caBundle }: Settings, init: OutboundInit = {})
   const response = await fetchOutbound(url, {
     ...init,
     caBundle,
-    mostBytes,
+    maxBytes,
     gzip: true,
     signal: deadline.signal,
   });

@@ -11,7 +11,7 @@ import type { Authorizer } from './authorizer.ts';
 import { isPathAttributes, type Attributes } from './policy-rule.ts';
 
 const userPrefix = 'system:member:';
-const mostWitnesses = 50_000;
+const maxWitnesses = 50_000;
 
 /**
  * The key of the instance that last justified each read. It is checked again each time, and only spares the search for it:
@@ -68,7 +68,7 @@ function isReferencedOn(
   const question = JSON.stringify([member, resource, namespace, name]);
   if (isWitness(store.get(witnesses.get(question) ?? ''))) return true;
   const found = store.range(`${prefixOf(instances)}${namespace}/`).entries.find(isWitness);
-  if (witnesses.size >= mostWitnesses) witnesses.clear();
+  if (witnesses.size >= maxWitnesses) witnesses.clear();
   if (found !== undefined) witnesses.set(question, found.key);
   return found !== undefined;
 }

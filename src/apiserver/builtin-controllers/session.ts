@@ -3,7 +3,7 @@ import type { ControllerContext } from './controller-context.ts';
 import { deleteEntries } from './edit-stored.ts';
 
 const everyMs = 30_000;
-const mostAtOnce = 100;
+const maxAtOnce = 100;
 
 /** Only a cleanup: a session that has expired, or whose credential was revoked, is already rejected before it is deleted. */
 export function createSessionSweep(): (context: ControllerContext) => Promise<void> {
@@ -13,9 +13,9 @@ export function createSessionSweep(): (context: ControllerContext) => Promise<vo
     if (Math.abs(clock.now() - sweptMs) < everyMs) return;
     const over = [];
     for (const { entry, session } of listSessions(store)) {
-      if (over.length < mostAtOnce && (await sessions.isOver(session))) over.push(entry);
+      if (over.length < maxAtOnce && (await sessions.isOver(session))) over.push(entry);
     }
     await deleteEntries(context, over);
-    if (over.length < mostAtOnce) sweptMs = clock.now();
+    if (over.length < maxAtOnce) sweptMs = clock.now();
   };
 }

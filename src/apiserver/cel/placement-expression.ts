@@ -10,7 +10,7 @@ import { CelMap, type CelValue } from './cel-value.ts';
 type Role = Parameters<CompileExpression>[1];
 
 /** The limit per member, because the leader evaluates each expression for every member on every placement. */
-const mostSteps = 20_000;
+const maxSteps = 20_000;
 
 const { bool, int } = celTypes;
 const text: CelType = { kind: 'basic', name: 'string', maxSize: 253 };
@@ -33,9 +33,9 @@ export function checkPlacementExpression(source: string, role: Role): CelProgram
   try {
     const program = compileCel(source, variables, { wanted: role === 'filter' ? bool : int });
     const { maxCost } = program;
-    return maxCost <= mostSteps
+    return maxCost <= maxSteps
       ? program
-      : `it may take ${maxCost} steps for one member, and ${mostSteps} are allowed; do without loops inside loops`;
+      : `it may take ${maxCost} steps for one member, and ${maxSteps} are allowed; do without loops inside loops`;
   } catch (error) {
     if (error instanceof CelCompileError) return error.message;
     throw error;
@@ -48,7 +48,7 @@ export const compilePlacementExpression: CompileExpression = (source, role) => {
   return (input) => {
     const values = new Map(Object.entries(input).map(([name, value]) => [name, toCelValue(value)]));
     try {
-      const result = program.evaluate(values, new CelBudget(mostSteps));
+      const result = program.evaluate(values, new CelBudget(maxSteps));
       return typeof result === (role === 'filter' ? 'boolean' : 'bigint')
         ? Number(result)
         : { problem: 'its result is of the wrong type' };

@@ -21,7 +21,7 @@ export interface SessionRouteDeps extends CredentialDeps, IdentifyDeps {
   readonly version: string;
 }
 
-const mostSecretLength = 16_384;
+const maxSecretLength = 16_384;
 
 export async function showSession(exchange: Exchange, deps: SessionRouteDeps): Promise<SessionState> {
   const [sender, hasQuorum] = await Promise.all([
@@ -148,7 +148,7 @@ async function readSecrets(exchange: Exchange): Promise<{ readonly code?: string
   const given = isJsonObject(body) ? ['code', 'token'].filter((key) => body[key] !== undefined) : [];
   const [key = ''] = given;
   const value = isJsonObject(body) ? body[key] : undefined;
-  if (given.length === 1 && typeof value === 'string' && value.length <= mostSecretLength)
+  if (given.length === 1 && typeof value === 'string' && value.length <= maxSecretLength)
     return { [key]: value.trim() };
   throw apiError('BadRequest', 'to sign in, send {"code": "..."} or {"token": "..."} as application/json');
 }

@@ -22,7 +22,7 @@ export interface SessionStoreDeps {
 
 const prefix = storagePrefix(musterGroup, sessions.plural);
 /** Per user. The ServiceAccounts of one namespace count as one user, because a tenant can create any number of them. */
-export const mostPerOwner = 32;
+export const maxPerOwner = 32;
 
 export function findSession(store: StoreReader, name: string): StoredSession | undefined {
   const entry = store.get(prefix + name);
@@ -51,7 +51,7 @@ export async function putSession(
     .filter((one) => ownerOf(one.session) === ownerOf(session) && one.entry.key !== former?.key)
     .map(({ entry }) => entry)
     .toSorted((one, other) => other.revision - one.revision)
-    .slice(mostPerOwner - 1, 2 * mostPerOwner);
+    .slice(maxPerOwner - 1, 2 * maxPerOwner);
   const gone = [...crowd, ...(former === undefined || former.key === key ? [] : [former])];
   const value = kind.codec.encode(session as unknown as JsonObject); // plain data
   const result = await store.commit(

@@ -35,7 +35,7 @@ interface Attempt {
 const purpose = 'sign-on';
 // The provider is not asked again, so a user that it has disabled keeps access for up to this long.
 const lifeMs = 12 * 3_600_000;
-const mostNextLength = 1_500; // a cookie holds 4 kB
+const maxNextLength = 1_500; // a cookie holds 4 kB
 
 /** The code flow of OpenID Connect with PKCE, and with a client secret if the settings name one. */
 export function startSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answer> {
@@ -128,7 +128,7 @@ function readNext(text: string | null): string {
   const own = 'https://localhost';
   const url = URL.parse(text ?? '', own);
   const next = url?.origin === own ? url.pathname + url.search + url.hash : '';
-  return next.startsWith(webPaths.page) && next.length <= mostNextLength ? next : webPaths.page;
+  return next.startsWith(webPaths.page) && next.length <= maxNextLength ? next : webPaths.page;
 }
 
 /** The caller is unauthenticated, so errors between the member and the provider are only logged. */

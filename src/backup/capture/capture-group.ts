@@ -25,7 +25,7 @@ interface Capture {
 
 const groupsFeatureLevel = 4;
 // The limit of `spec.group`.
-const mostSnapshots = 256;
+const maxSnapshots = 256;
 // The pause between polls is a tenth of the time waited so far, within these bounds.
 const shortestPauseMs = 10;
 const longestPauseMs = 300;
@@ -58,7 +58,7 @@ export async function captureGroup(
         (member) => members.set(subject, member),
         (error: unknown) => results.set(subject.uid, toError(error)),
       );
-    const size = hasGroups ? mostSnapshots : 1;
+    const size = hasGroups ? maxSnapshots : 1;
     for (const local of Map.groupBy(members.keys(), (subject) => members.get(subject)).values())
       for (let at = 0; at < local.length; at += size)
         await captureTogether(deps, local.slice(at, at + size), { schedule, hasGroups, results }, signal);

@@ -18,7 +18,7 @@ interface Objects {
 type Attachment = readonly [instance: string, volume: string];
 
 // All instances of a group stay frozen until its last disk is copied.
-const mostInstances = 8;
+const maxInstances = 8;
 
 /**
  * Partitions the wanted instances and volumes, and leaves out images. An instance is grouped with the volumes that it can write
@@ -33,7 +33,7 @@ export function groupSubjects(wanted: readonly Wanted[], objects: Objects): read
     .filter((writers) => writers.length === 1)
     .flat();
   return connect(subjects, attachments).flatMap((group) =>
-    group.filter(({ kind }) => kind === 'Instance').length > mostInstances
+    group.filter(({ kind }) => kind === 'Instance').length > maxInstances
       ? connect(group, exclusive)
       : [group],
   );

@@ -21,7 +21,7 @@ export type DrillOutcome =
   | { readonly state: 'Failed' | 'Skipped'; readonly message: string };
 
 // The most failed instances that are retested in addition to the sample. Bounds the status and the duration of a drill.
-const mostRetested = 20;
+const maxRetested = 20;
 
 /**
  * Returns the status of a schedule for which no drill is running here. It has `drill.running`, with this `id`, if one is to
@@ -84,7 +84,7 @@ export function chooseSample(
   const sorted = candidates.toSorted((a, b) => compareText(formatKey(a), formatKey(b)));
   // Otherwise the success of other instances would clear the alert.
   const failed = new Set(lastRun?.instances?.filter(({ passed }) => !passed).map(formatKey));
-  const retested = sorted.filter((one) => failed.has(formatKey(one))).slice(0, mostRetested);
+  const retested = sorted.filter((one) => failed.has(formatKey(one))).slice(0, maxRetested);
   const isLater = (one: Candidate): boolean => compareText(formatKey(one), cursor) > 0;
   const inTurn = [...sorted.filter(isLater), ...sorted.filter((one) => !isLater(one))]
     .filter((one) => !retested.includes(one))

@@ -11,7 +11,7 @@ export type Skip = (name: string, reason: string, isLoss: boolean) => void;
 /** PATH_MAX, without the NUL. */
 const longestPath = 4_095;
 /** Of the names that wait for the second read. */
-const mostHeldBytes = 256 * 1024 ** 2;
+const maxHeldBytes = 256 * 1024 ** 2;
 
 /**
  * Extracts a file or directory as `root`, which must not exist, in a directory that no other user can write to. The disk is
@@ -104,7 +104,7 @@ class Tree {
   async #addLink({ name, target }: Entry): Promise<void> {
     if (await this.#hasFile(target)) return link(this.#locate(target), this.#locate(name));
     this.#heldBytes += name.length + target.length + 100;
-    if (this.#heldBytes > mostHeldBytes)
+    if (this.#heldBytes > maxHeldBytes)
       throw new Error('it has too many hard links to files in other directories; pull a parent directory');
     const names = this.awaited.get(target) ?? [];
     names.push(name);

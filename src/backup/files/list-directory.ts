@@ -10,7 +10,7 @@ export interface ListedFile extends FileEntry {
   readonly target?: string;
 }
 
-const mostEntries = 1_000_000;
+const maxEntries = 1_000_000;
 
 /** Returns the entries of a directory, or the file itself. */
 export async function listDirectory(disk: Disk, name: string): Promise<readonly ListedFile[]> {
@@ -21,7 +21,7 @@ export async function listDirectory(disk: Disk, name: string): Promise<readonly 
     if (top === undefined && entry.type !== 'directory') return [describe(entry)];
     top ??= entry.name;
     if (findBelow(top, entry.name)?.includes('/') === false) listed.push(describe(entry));
-    if (listed.length > mostEntries) throw new Error(`the directory has more than ${mostEntries} entries`);
+    if (listed.length > maxEntries) throw new Error(`the directory has more than ${maxEntries} entries`);
   }
   return listed.toSorted((a, b) => compareText(a.name, b.name));
 }

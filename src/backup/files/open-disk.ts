@@ -23,7 +23,7 @@ export interface Disk {
 /** The longest path that a member packs, and its "./". */
 const longestName = 65_536 + 2;
 /** The list of immutable files, which is far larger than any other header. */
-const mostFlagBytes = 8 * 1024 ** 2;
+const maxFlagBytes = 8 * 1024 ** 2;
 
 export function openDisk(
   { label, directory }: Pick<OpenedBackup, 'directory' | 'label'>,
@@ -52,7 +52,7 @@ export function openDisk(
       if (
         /^\d+ MUSTER\.flags=/.test((await reader.peek(tarBlockBytes + 32)).toString('latin1', tarBlockBytes))
       )
-        await readExtensions(reader, mostFlagBytes);
+        await readExtensions(reader, maxFlagBytes);
       yield* readEntries(reader, longestName);
       // Decompression may end before its input does, and the checksum is compared only there.
       for await (const _ of readSome(stored));

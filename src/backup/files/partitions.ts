@@ -9,7 +9,7 @@ export interface Partition {
 }
 
 const sectorBytes = 512;
-const mostGptEntries = 1_024;
+const maxGptEntries = 1_024;
 
 /** Returns the whole disk, and the partitions of its GPT or the primary ones of its MBR. */
 export async function listPartitions(read: ReadAt, diskBytes: number): Promise<readonly Partition[]> {
@@ -39,7 +39,7 @@ async function readGpt(read: ReadAt, header: Buffer): Promise<readonly Sectors[]
     header.readUInt32LE(84),
   ];
   const found: Sectors[] = [];
-  for (let index = 0; index < Math.min(count, mostGptEntries); index += 1) {
+  for (let index = 0; index < Math.min(count, maxGptEntries); index += 1) {
     const entry = await read(table * sectorBytes + index * entryBytes, 48);
     const [first, last] = [Number(entry.readBigUInt64LE(32)), Number(entry.readBigUInt64LE(40))];
     found.push([first, last - first + 1]);

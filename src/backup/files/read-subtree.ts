@@ -3,7 +3,7 @@ import { describeFile, showName, type Entry } from '../../base/tar/entry.ts';
 import type { Disk } from './open-disk.ts';
 
 /** Each link costs another read from the start. */
-const mostLinks = 16;
+const maxLinks = 16;
 
 /** Converts a user's path to the name of an entry. */
 export function nameEntry(path: string): string {
@@ -19,7 +19,7 @@ export function findBelow(directory: string, name: string): string | undefined {
 /** Yields the entry with that name, and then everything below it. Links on the way are resolved within the disk. */
 export async function* readSubtree(disk: Disk, name: string): AsyncGenerator<Entry> {
   let wanted = name;
-  for (let links = 0; links <= mostLinks; links += 1) {
+  for (let links = 0; links <= maxLinks; links += 1) {
     const entries = withRoot(disk.read(wanted));
     try {
       const found = await seek(entries, wanted);
@@ -33,7 +33,7 @@ export async function* readSubtree(disk: Disk, name: string): AsyncGenerator<Ent
       await entries.return(undefined);
     }
   }
-  throw new Error(`/${showName(name)} leads through more than ${mostLinks} links`);
+  throw new Error(`/${showName(name)} leads through more than ${maxLinks} links`);
 }
 
 /** An archive may have its root twice, or not at all. */

@@ -9,7 +9,7 @@ import type { BackupIndex, BackupLabel } from '../backup-index.ts';
 export type NamespaceUids = ReadonlyMap<string, string>;
 
 /** The limit of a RestorePoint. */
-const mostItems = 4_000;
+const maxItems = 4_000;
 
 /** Returns the instances and volumes of each namespace. The reason why one is missing is left out: it can name the destination. */
 export function groupItems({
@@ -45,9 +45,9 @@ export function buildPoints(
     const isSame = namespaceUID === uids.atBackup.get(namespace);
     if (namespaceUID === undefined || !(isSame || mayInherit(schedule, namespaceUID))) return [];
     const spec = {
-      ...{ schedule: name, takenAt: startedAt, namespaceUID, items: items.slice(0, mostItems) },
+      ...{ schedule: name, takenAt: startedAt, namespaceUID, items: items.slice(0, maxItems) },
       ...(!isSame && { inherited: true }),
-      ...(items.length > mostItems && { omittedItems: items.length - mostItems }),
+      ...(items.length > maxItems && { omittedItems: items.length - maxItems }),
     };
     return [{ apiVersion, kind, metadata: { namespace, name: id, ownerReferences }, spec }];
   });

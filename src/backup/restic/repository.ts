@@ -23,7 +23,7 @@ export interface Work {
 const keylessPassword = 'muster';
 const namePattern = /^[a-z][a-z\d-]*\.restic$/;
 const forgetAtOnce = 5_000;
-const mostReads = 3;
+const maxReads = 3;
 
 /** The name in a damaged label may not be one. */
 export function isRepositoryName(name: string | undefined): name is string {
@@ -80,7 +80,7 @@ export class Repository {
         }
         return;
       } catch (error) {
-        if (reads === mostReads || !isDamage(error)) throw error;
+        if (reads === maxReads || !isDamage(error)) throw error;
         if (isDeepStrictEqual(index, await this.files.list('index', work.signal))) throw error;
       }
     }

@@ -12,8 +12,8 @@ export class MissingFileError extends Error {
 
 const pathPattern = /^\/(?:(config)|(data|index|keys|locks|snapshots)\/([\da-f]{64})?)$/;
 // restic's packs have 16 MiB; the index of a very large prune is the largest file.
-const mostFileBytes = 256 * 1024 ** 2;
-const mostLockBytes = 64 * 1024;
+const maxFileBytes = 256 * 1024 ** 2;
+const maxLockBytes = 64 * 1024;
 
 /** Serves restic's REST protocol, version 2, to one restic process. */
 export class RestSession {
@@ -59,7 +59,7 @@ export class RestSession {
     const files = await this.#files.list(type, signal);
     if (type !== 'locks') return files;
     this.#listedLocks.clear();
-    for (const { name } of files.filter(({ size }) => size <= mostLockBytes)) {
+    for (const { name } of files.filter(({ size }) => size <= maxLockBytes)) {
       const chunks = await this.#files.open({ type, name }, signal);
       if (chunks !== undefined) this.#listedLocks.set(name, await Array.fromAsync(chunks));
     }
@@ -83,7 +83,7 @@ export class RestSession {
     for await (const chunk of chunks) {
       held.push(chunk);
       sizeBytes += chunk.length;
-      if (sizeBytes > mostFileBytes)
+      if (sizeBytes > maxFileBytes)
         throw new Error(`${this.#files.describe(file)} is too large for a file of restic`);
     }
     response.writeHead(range === undefined ? 200 : 206, { 'content-length': sizeBytes });

@@ -19,7 +19,7 @@ export class ResticError extends Error {
   override readonly name = 'ResticError';
 }
 
-const mostErrorBytes = 4_000;
+const maxErrorBytes = 4_000;
 const unlockMs = 15_000;
 
 /** Yields restic's output, and then throws if it failed. The process is killed when the caller stops reading. */
@@ -82,7 +82,7 @@ async function describeEnd(child: ResticProcess): Promise<Error | undefined> {
   let text = '';
   child.stderr
     .setEncoding('utf8')
-    .on('data', (chunk: string) => (text = (text + chunk).slice(0, mostErrorBytes)));
+    .on('data', (chunk: string) => (text = (text + chunk).slice(0, maxErrorBytes)));
   try {
     await once(child, 'close');
   } catch (cause) {

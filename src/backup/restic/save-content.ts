@@ -20,7 +20,7 @@ export interface Transfer {
 }
 
 /** An image's templates can make the metadata large, and the index has a size limit. */
-const mostHeadBytes = 32 * 1024;
+const maxHeadBytes = 32 * 1024;
 
 export async function saveContent(
   repository: Repository,
@@ -30,7 +30,7 @@ export async function saveContent(
   const measured = measure(chunks, transfer.onProgress);
   const head: Uint8Array[] = [];
   async function* skipHead(): Chunks {
-    let leftBytes = headBytes > mostHeadBytes ? 0 : headBytes;
+    let leftBytes = headBytes > maxHeadBytes ? 0 : headBytes;
     for await (const chunk of measured.chunks) {
       if (leftBytes > 0) head.push(Buffer.from(chunk.subarray(0, leftBytes)));
       if (chunk.length > leftBytes) yield chunk.subarray(leftBytes);

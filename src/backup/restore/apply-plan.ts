@@ -17,7 +17,7 @@ import { createMarked, patch, type Job } from './restore-job.ts';
 import type { RestorePlan } from './restore-plan.ts';
 import { supplyImage, type Source } from './supply-content.ts';
 
-const mostNotes = 100;
+const maxNotes = 100;
 
 /** Dry-runs the disks' objects as the requester, so that the API checks permissions, quotas and restrictions. */
 export async function tryPlan(job: Job, plan: RestorePlan): Promise<void> {
@@ -40,7 +40,7 @@ export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Pr
     .map(describeDisk)
     .map((of) => `the former disk of ${of.name} is kept as Snapshot ${nameFormerSnapshot(job, of)}`);
   await job.report('creating objects', {
-    notes: [...kept, ...plan.notes].slice(0, mostNotes),
+    notes: [...kept, ...plan.notes].slice(0, maxNotes),
   });
   for (const object of plan.first) await createDependency(job, object);
   for (const { object, item } of plan.images) {

@@ -28,8 +28,8 @@ export interface Contents {
 }
 
 /** The size limit of a Secret. */
-const mostPackedBytes = 1024 ** 2;
-const mostUnpackedBytes = 128 * 1024 ** 2;
+const maxPackedBytes = 1024 ** 2;
+const maxUnpackedBytes = 128 * 1024 ** 2;
 
 export function describeOf({ kind, namespace, name = '' }: BackupRestoreOf): string {
   return kind === 'Namespace' ? `namespace ${namespace}` : nameSubject({ kind, namespace, name });
@@ -128,14 +128,14 @@ export function nameContentsSecret({ metadata }: BackupRestore) {
 
 export function packContents(contents: Contents): string {
   const packed = gzipSync(JSON.stringify(contents));
-  if (packed.length <= mostPackedBytes) return packed.toString('base64');
+  if (packed.length <= maxPackedBytes) return packed.toString('base64');
   throw new Error(
     'the objects to restore exceed 1 MiB when compressed; create a BackupRestore with spec.schedule instead',
   );
 }
 
 export function unpackContents(packed: string): Contents {
-  const text = gunzipSync(Buffer.from(packed, 'base64'), { maxOutputLength: mostUnpackedBytes }).toString();
+  const text = gunzipSync(Buffer.from(packed, 'base64'), { maxOutputLength: maxUnpackedBytes }).toString();
   const contents = parseJson(text);
   if (isJsonObject(contents) && Array.isArray(contents['items']) && Array.isArray(contents['objects']))
     return contents as unknown as Contents; // the API validates each object when it is created

@@ -44,7 +44,7 @@ export interface RestoreDeps extends RunDeps {
 
 const fieldManager = 'muster-restore';
 const longestRunMs = 7 * 24 * 3_600_000;
-const mostAttempts = 3;
+const maxAttempts = 3;
 const watchEveryMs = 500;
 const recheckMs = 5_000;
 const cancelled = {
@@ -95,9 +95,9 @@ async function reconcile(
         reason: 'MemberOffline',
         message: `member ${reader}, which reads the backups of ${schedule ?? ''}, is offline`,
       }
-    : attempts > mostAttempts && {
+    : attempts > maxAttempts && {
         reason: 'Interrupted',
-        message: `it was interrupted ${mostAttempts} times`,
+        message: `it was interrupted ${maxAttempts} times`,
       };
   await attempt(deps, claimed, of, refusal === false ? undefined : { phase: 'Failed', ...refusal }, signal);
   return undefined;

@@ -44,8 +44,8 @@ export function createByteReader(chunks: AsyncIterator<Buffer>): ByteReader {
 }
 
 /** Yields the next bytes as they arrive; fewer only at the end. */
-export async function* readSome(reader: ByteReader, mostBytes = Infinity): AsyncGenerator<Buffer> {
-  for (let left = mostBytes; left > 0;) {
+export async function* readSome(reader: ByteReader, maxBytes = Infinity): AsyncGenerator<Buffer> {
+  for (let left = maxBytes; left > 0;) {
     const bytes = await reader.some(left);
     if (bytes === undefined) return;
     left -= bytes.length;

@@ -1,7 +1,7 @@
 import { showName, type Entry } from './entry.ts';
 
 /** The limit for all names of one tree, which are held in memory. */
-const mostNameBytes = 1024 ** 3;
+const maxNameBytes = 1024 ** 3;
 const bytesBesideName = 100;
 
 /**
@@ -13,7 +13,7 @@ export function createTreeCheck(): (entry: Pick<Entry, 'name' | 'target' | 'type
   let heldBytes = 0;
   const remember = (name: string, value: boolean): void => {
     heldBytes += name.length + bytesBesideName;
-    if (heldBytes > mostNameBytes) throw new Error(`it has more than ${isDirectory.size} files in one tree`);
+    if (heldBytes > maxNameBytes) throw new Error(`it has more than ${isDirectory.size} files in one tree`);
     // Copied, because a substring would keep its whole parent string alive.
     isDirectory.set(Buffer.from(name, 'latin1').toString('latin1'), value);
   };

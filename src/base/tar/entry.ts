@@ -51,8 +51,8 @@ export function showText(text: string): string {
 }
 
 /** Reads a small metadata file as text. */
-export async function readText({ name, sizeBytes, content }: Entry, mostBytes: number): Promise<string> {
-  if (sizeBytes > mostBytes) throw new Error(`${showName(name)} has more than ${mostBytes} bytes`);
+export async function readText({ name, sizeBytes, content }: Entry, maxBytes: number): Promise<string> {
+  if (sizeBytes > maxBytes) throw new Error(`${showName(name)} has more than ${maxBytes} bytes`);
   const whole = Buffer.alloc(sizeBytes);
   for await (const { at, bytes } of content) bytes.copy(whole, at);
   return whole.toString();

@@ -2,14 +2,14 @@ import { isZero } from './byte-reader.ts';
 import type { Entry } from './entry.ts';
 
 const pageBytes = 4_096;
-const mostExtents = 2 ** 20;
+const maxExtents = 2 ** 20;
 
 /** Yields a file's bytes without its runs of zeros, which LXD stores in full. Appends their positions to `extents`. */
 export async function* withoutHoles(
   { content, sizeBytes }: Pick<Entry, 'content' | 'sizeBytes'>,
   extents: { readonly at: number; lengthBytes: number }[],
 ): AsyncGenerator<Buffer> {
-  const leastHoleBytes = Math.max(pageBytes, sizeBytes / mostExtents);
+  const leastHoleBytes = Math.max(pageBytes, sizeBytes / maxExtents);
   let end = 0;
   function* extend(bytes: Buffer): Generator<Buffer> {
     const last = extents.at(-1);

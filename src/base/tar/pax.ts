@@ -16,7 +16,7 @@ export type PaxRecord = readonly [key: string, value: string];
 const longNameKeys: Readonly<Record<string, string>> = { K: 'linkpath', L: 'path' };
 
 /** Consumes the extended headers before an entry, and returns their blocks and records. GNU's long names count as records. */
-export async function readExtensions(reader: ByteReader, mostBytes: number) {
+export async function readExtensions(reader: ByteReader, maxBytes: number) {
   const blocks: Buffer[] = [];
   let records: PaxRecord[] = [];
   for (let readBytes = 0; ;) {
@@ -25,7 +25,7 @@ export async function readExtensions(reader: ByteReader, mostBytes: number) {
     if (!/[xgLKV]/.test(type) || !isTarHeader(header)) return { blocks, records };
     const sizeBytes = readSize(header);
     readBytes += tarBlockBytes + sizeBytes;
-    if (sizeBytes < 0 || readBytes > mostBytes) throw damaged('the headers of an entry are too long');
+    if (sizeBytes < 0 || readBytes > maxBytes) throw damaged('the headers of an entry are too long');
     const block = await reader.exactly(tarBlockBytes + paddedBytes(sizeBytes));
     const body = block.subarray(tarBlockBytes, tarBlockBytes + sizeBytes);
     const key = longNameKeys[type];

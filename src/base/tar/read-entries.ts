@@ -13,9 +13,9 @@ import {
 import { readCount, readExtensions } from './pax.ts';
 import { readLayout, type Extent } from './read-extents.ts';
 
-const mostHeaderBytes = 1024 * 1024;
+const maxHeaderBytes = 1024 * 1024;
 const longestPath = 4_096;
-const mostFileBytes = 16 * 1024 ** 4;
+const maxFileBytes = 16 * 1024 ** 4;
 
 const types = new Map<string, Entry['type']>([
   ...Object.entries(entryTypes).map(([type, letter]) => [letter, type as Entry['type']] as const), // its own keys
@@ -25,7 +25,7 @@ const types = new Map<string, Entry['type']>([
 /** Reads ustar, pax and GNU tar archives. Consumes the input to its last byte, where a decompressor verifies its checksum. */
 export async function* readEntries(reader: ByteReader, longestName = longestPath): AsyncGenerator<Entry> {
   for (;;) {
-    const records = new Map((await readExtensions(reader, mostHeaderBytes)).records);
+    const records = new Map((await readExtensions(reader, maxHeaderBytes)).records);
     const header = await reader.exactly(tarBlockBytes);
     if (isZero(header)) break;
     if (!isTarHeader(header)) throw damaged('a header has the wrong checksum');
@@ -34,7 +34,7 @@ export async function* readEntries(reader: ByteReader, longestName = longestPath
     const declared = size === undefined ? readSize(header) : readCount(size);
     const storedBytes = said.type === 'file' ? declared : 0;
     const { sizeBytes, extents } = await readLayout(reader, header, records, storedBytes);
-    if (!(sizeBytes >= 0 && sizeBytes <= mostFileBytes))
+    if (!(sizeBytes >= 0 && sizeBytes <= maxFileBytes))
       throw new Error(`${showName(said.name)} claims to have ${sizeBytes} bytes`);
     const pieces = readPieces(reader, extents);
     // The iterator has no `return`, so that a reader that stops early does not close the generator.

@@ -13,7 +13,7 @@ export interface Layout {
   readonly extents: readonly Extent[];
 }
 
-const mostExtents = 4_000_000;
+const maxExtents = 4_000_000;
 
 /** Returns where the stored bytes of a file belong. Consumes the sparse map from the archive, if there is one. */
 export async function readLayout(
@@ -46,13 +46,13 @@ function check(sizeBytes: number, extents: readonly Extent[], storedBytes: numbe
 
 async function readGnuMap(reader: ByteReader, header: Buffer): Promise<readonly Extent[]> {
   const extents: Extent[] = [];
-  for (let map = header.subarray(386, 483); extents.length < mostExtents;) {
+  for (let map = header.subarray(386, 483); extents.length < maxExtents;) {
     for (let at = 0; at + 24 < map.length && map[at + 12] !== 0; at += 24)
       extents.push({ at: readNumber(map, at, 12), lengthBytes: readNumber(map, at + 12, 12) });
     if (map.at(-1) === 0) return extents;
     map = (await reader.exactly(tarBlockBytes)).subarray(0, 505);
   }
-  throw new Error(`a sparse file has more than ${mostExtents} parts`);
+  throw new Error(`a sparse file has more than ${maxExtents} parts`);
 }
 
 /** The map has one number per line: the count of extents, and then the offset and length of each. */
@@ -60,7 +60,7 @@ async function readPaxMap(reader: ByteReader): Promise<{ extents: readonly Exten
   const numbers: number[] = [];
   let [rest, mapBytes] = ['', 0];
   while (numbers.length < 1 + 2 * (numbers[0] ?? 0)) {
-    if ((numbers[0] ?? 0) > mostExtents) throw new Error(`a sparse file has more than ${mostExtents} parts`);
+    if ((numbers[0] ?? 0) > maxExtents) throw new Error(`a sparse file has more than ${maxExtents} parts`);
     if (rest.length > 20) throw damaged('the map of a sparse file is truncated');
     const lines = (rest + (await reader.exactly(tarBlockBytes)).toString('latin1')).split('\n');
     mapBytes += tarBlockBytes;

@@ -9,7 +9,7 @@ import type { Plan } from './plan.ts';
 import { nameTaken } from './put-shared.ts';
 
 // The size limit for an image's metadata, which is a description and a few templates.
-const mostHeadBytes = 16 * 1024 * 1024;
+const maxHeadBytes = 16 * 1024 * 1024;
 
 export async function bringImage(adoption: Adoption, planned: Plan['images'][number]): Promise<void> {
   const { api, clusterApi, signal } = adoption;
@@ -45,7 +45,7 @@ export async function bringImage(adoption: Adoption, planned: Plan['images'][num
 /** Returns the byte ranges of a split image's two files. The member verifies them by their digest. */
 async function findParts(file: FileHandle, boundary: string): Promise<readonly Range[]> {
   const { size } = await file.stat();
-  const { buffer } = await file.read(Buffer.alloc(Math.min(size, mostHeadBytes)), { position: 0 });
+  const { buffer } = await file.read(Buffer.alloc(Math.min(size, maxHeadBytes)), { position: 0 });
   const afterHeaders = (from: number): number => buffer.indexOf('\r\n\r\n', from) + 4;
   const between = buffer.indexOf(`\r\n--${boundary}\r\n`);
   if (between < 0) throw new Error('the exported split image has no root file system');

@@ -12,7 +12,7 @@ import { defaultProject, idKey } from './read-inventory.ts';
 type OldSide = Pick<Adoption, 'api' | 'lasting' | 'signal'>;
 
 const shutdownSeconds = 120;
-const mostIdBytes = 256;
+const maxIdBytes = 256;
 
 /** The API's path of an original, or of something below it. */
 export function pathOf(disk: Disk, below = '', query = ''): string {
@@ -118,7 +118,7 @@ export async function readCloudInitId({ api, signal }: OldSide, instance: Planne
       if (error instanceof LxdError) return undefined;
       throw error;
     });
-  const isSmall = Number(file?.headers['content-length']) <= mostIdBytes;
+  const isSmall = Number(file?.headers['content-length']) <= maxIdBytes;
   const told = file !== undefined && isSmall ? (await file.toArray()).join('').trim() : undefined;
   file?.destroy();
   // A VM's files are read by its agent, which may not be running.

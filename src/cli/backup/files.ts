@@ -25,7 +25,7 @@ interface PullFlags extends DiskFlags {
 }
 
 const indexMs = 10 * 60_000;
-const mostSkipLines = 20;
+const maxSkipLines = 20;
 
 export async function listItems(place: string, flags: DiskFlags & OutputFlags): Promise<void> {
   const { index } = await openForReading(place, flags, AbortSignal.timeout(indexMs));
@@ -129,7 +129,7 @@ async function pullThroughDraft(
   const draft = path.join(scratch, 'new');
   const skipped = { all: 0, lost: 0 };
   const skip = (one: string, reason: string, isLoss: boolean): void => {
-    if ((skipped.all += 1) <= mostSkipLines) console.error(`skipped /${showName(one)}: ${reason}`);
+    if ((skipped.all += 1) <= maxSkipLines) console.error(`skipped /${showName(one)}: ${reason}`);
     if (isLoss) skipped.lost += 1;
   };
   const write = (disk: Disk): Promise<void> =>
@@ -144,7 +144,7 @@ async function pullThroughDraft(
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
-  if (skipped.all > mostSkipLines) console.error(`skipped ${skipped.all - mostSkipLines} more`);
+  if (skipped.all > maxSkipLines) console.error(`skipped ${skipped.all - maxSkipLines} more`);
   if (skipped.lost > 0)
     throw new Error(
       `${local} lacks ${skipped.lost} files whose paths are too long; pull a directory further down`,

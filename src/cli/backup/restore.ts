@@ -13,7 +13,7 @@ interface RestoreFlags extends RestoreIntoFlags {
 }
 
 /** The item limit of a BackupRestore. A larger backup takes several, one after the other. */
-const mostItems = 1_000;
+const maxItems = 1_000;
 
 export async function restoreBackup(
   connection: ClusterConnection,
@@ -50,7 +50,7 @@ async function restoreDisks(
   );
   const states: string[] = [];
   do {
-    const part = all.slice(states.length, states.length + mostItems);
+    const part = all.slice(states.length, states.length + maxItems);
     const items = part.map(({ kind, namespace, name, uid, digest, type }) => ({
       kind,
       namespace,

@@ -27,10 +27,10 @@ export interface TrustSessionOptions {
   readonly report: (line: string) => void;
 }
 
-const mostFailures = 50;
+const maxFailures = 50;
 const attemptDelayMs = 100;
 const requestMs = 10_000;
-const mostConnections = 16;
+const maxConnections = 16;
 
 /**
  * Admits hosts that know the passphrase, until the signal aborts or there are too many wrong guesses. Rejects if the ports
@@ -44,8 +44,8 @@ export async function runTrustSession(options: TrustSessionOptions, signal: Abor
   const onWrong = (from: string): void => {
     guesses.count += 1;
     options.report(`A host at ${from} sent a wrong passphrase.`);
-    if (guesses.count < mostFailures) return;
-    failed.reject(new Error(`the session has ended after ${mostFailures} attempts with a wrong passphrase`));
+    if (guesses.count < maxFailures) return;
+    failed.reject(new Error(`the session has ended after ${maxFailures} attempts with a wrong passphrase`));
   };
   await using stack = new AsyncDisposableStack();
   const server = await listen((socket) => {
@@ -73,7 +73,7 @@ export async function runTrustSession(options: TrustSessionOptions, signal: Abor
 
 async function listen(serveSocket: (socket: Socket) => void): Promise<Server> {
   const server = createServer(serveSocket);
-  server.maxConnections = mostConnections;
+  server.maxConnections = maxConnections;
   server.listen({ port: discoveryPort, host: '::' });
   try {
     await once(server, 'listening');

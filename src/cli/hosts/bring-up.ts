@@ -26,7 +26,7 @@ export interface BringUpDeps {
 
 const lookEveryMs = 3_000;
 /** Enough failed polls for a server to restart. */
-const mostFailedLooks = 40;
+const maxFailedChecks = 40;
 
 /** Drives a host from its current state to its goal. Returns undefined on failure, after reporting the cause. */
 export async function bringUp(
@@ -65,7 +65,7 @@ async function follow(
     const { state, message, isReached } = await look(host, goal, source);
     if (isReached) return state;
     failedLooks = state === undefined ? failedLooks + 1 : 0;
-    if (failedLooks > mostFailedLooks) throw new Error(`checking it failed ${failedLooks} times: ${message}`);
+    if (failedLooks > maxFailedChecks) throw new Error(`checking it failed ${failedLooks} times: ${message}`);
     if (state?.kind === 'failed') throw new HostRefused(message);
     if (state?.kind === 'unstarted') {
       if (run.isStartedHere) throw new Error(`it was removed by another client: ${message}`);

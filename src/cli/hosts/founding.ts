@@ -17,7 +17,7 @@ export interface Founding {
   readonly key: string;
 }
 
-const mostAddresses = 4;
+const maxAddresses = 4;
 
 export async function readFounding(kubeconfig: string): Promise<Founding | undefined> {
   const file = fileOf(kubeconfig);
@@ -49,7 +49,7 @@ export function createFoundingGoal(
     buildUserData: () => Promise.resolve(buildUserData(installation, { name: host.name, handOverKey: key })),
     async findMissing({ addresses = [] }) {
       const problems = await Promise.all(
-        (existsSync(kubeconfig) ? [] : addresses.slice(0, mostAddresses)).map((address) =>
+        (existsSync(kubeconfig) ? [] : addresses.slice(0, maxAddresses)).map((address) =>
           fetchKubeconfig({ key, port: handOverPort }, address, (text) => rewrite(kubeconfig, text)).then(
             () => '',
             (error: unknown) => `no kubeconfig from ${address} yet (${briefLine(describeError(error), 120)})`,

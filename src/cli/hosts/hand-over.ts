@@ -8,7 +8,7 @@ export const handOverPort = 9445;
 // Only a PSK cipher suite is allowed, so that no peer can authenticate with a certificate instead of the key.
 const byKeyAlone = { ciphers: 'ECDHE-PSK-CHACHA20-POLY1305', maxVersion: 'TLSv1.2' } as const;
 const exchangeMs = 20_000;
-const mostChars = 1024 * 1024;
+const maxChars = 1024 * 1024;
 const end = '\0';
 
 export interface HandOver {
@@ -56,7 +56,7 @@ export async function fetchKubeconfig(
     let text = '';
     for await (const chunk of socket.setEncoding('utf8').iterator({ destroyOnReturn: false })) {
       text += String(chunk);
-      if (text.endsWith(end) || text.length > mostChars) break;
+      if (text.endsWith(end) || text.length > maxChars) break;
     }
     if (!text.endsWith(end)) throw new Error('it sent an incomplete kubeconfig');
     socket.on('error', () => undefined); // the host's offer times out later

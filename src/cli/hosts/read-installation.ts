@@ -26,7 +26,7 @@ export interface Installation {
 
 /** The possible first bytes of a public key packet (RFC 9580, 4.2). */
 const publicKeyTags = [0x98, 0x99, 0x9a, 0xc6];
-const mostKeyBytes = 32 * 1024;
+const maxKeyBytes = 32 * 1024;
 
 export async function readInstallation(flags: InstallFlags): Promise<Installation> {
   const { bundle, repository, repositoryKey, install, preinstalled } = flags;
@@ -72,7 +72,7 @@ async function readKey(file: string): Promise<Buffer> {
     throw new UsageError(`cannot read --repository-key ${file}`, { cause: error });
   });
   const isPublic = isArmored(key) ? !key.includes('PRIVATE KEY') : publicKeyTags.includes(key[0] ?? 0);
-  if (isPublic && key.length <= mostKeyBytes) return key;
+  if (isPublic && key.length <= maxKeyBytes) return key;
   throw new UsageError(`--repository-key ${file}: it must be a public key, as "gpg --export" writes it`);
 }
 

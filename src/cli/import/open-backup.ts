@@ -3,7 +3,7 @@ import { detectDisk } from '../../api/image/disk-format.ts';
 import { UsageError } from '../usage-error.ts';
 import type { Backup } from './backup.ts';
 import { lxdIndexEntry, openLxdBackup } from './lxd/open-lxd-backup.ts';
-import { mostYamlBytes } from './lxd/parse-index.ts';
+import { maxYamlBytes } from './lxd/parse-index.ts';
 import { openContent, type Source } from './open-content.ts';
 import { openMachineDisk } from './open-machine-disk.ts';
 import { openOva } from './open-ova.ts';
@@ -53,7 +53,7 @@ async function recognise(source: Source, wanted: 'instance' | 'volume'): Promise
     throw new Error(why ?? 'it is neither a tar archive nor a disk with a partition table, or it is damaged');
   }
   const first = await findTelling(readEntries(content.reader), content.compression === 'squashfs');
-  if (first?.name === lxdIndexEntry) return await openLxdBackup(source, await readText(first, mostYamlBytes));
+  if (first?.name === lxdIndexEntry) return await openLxdBackup(source, await readText(first, maxYamlBytes));
   if (first?.name === pctConfigEntry) return openVzdump(source, name, await readText(first, 1024 ** 2));
   if (wanted === 'instance' && /^[^/]+\.(ovf|mf|cert|vmdk)$/i.test(first?.name ?? ''))
     return await openOva(source, name);

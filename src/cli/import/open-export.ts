@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import {
   diskEntry,
   indexEntry,
-  mostIndexBytes,
+  maxIndexBytes,
   parseIndex,
   snapshotEntry,
   type ExportedDisk,
@@ -42,7 +42,7 @@ export async function openExport(
     };
     const { start, end } = find(indexEntry);
     const index = parseIndex(
-      await text(readRange(file, { start, end: Math.min(end, start + mostIndexBytes) })),
+      await text(readRange(file, { start, end: Math.min(end, start + maxIndexBytes) })),
     );
     return {
       index,

@@ -12,7 +12,7 @@ import { openContent, type Source } from './open-content.ts';
 import { parseOvf, type Appliance } from './parse-ovf.ts';
 import { spoolAll } from './scratch-file.ts';
 
-const mostOvfBytes = 4 * 1024 ** 2;
+const maxOvfBytes = 4 * 1024 ** 2;
 const algorithms = ['sha1', 'sha256', 'sha512'];
 
 /** The disk is sent unchanged: qemu-img reads it only in a member's sandbox, never on this host. */
@@ -27,7 +27,7 @@ async function readDescriptor(source: Source): Promise<string> {
   await using content = await openContent(source);
   for await (const entry of readEntries(content.reader)) {
     if (!hasExtension(entry, 'ovf')) continue;
-    if (entry.sizeBytes > mostOvfBytes) throw new Error('its OVF descriptor is larger than 4 MiB');
+    if (entry.sizeBytes > maxOvfBytes) throw new Error('its OVF descriptor is larger than 4 MiB');
     const bytes = Buffer.alloc(entry.sizeBytes);
     for await (const piece of entry.content) piece.bytes.copy(bytes, piece.at);
     const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)];
@@ -58,7 +58,7 @@ async function readDisk(source: Source, disk: Appliance['disk'], { spool, report
   let range: Range | undefined;
   let manifest = '';
   for await (const entry of readEntries(content.reader)) {
-    if (hasExtension(entry, 'mf')) manifest = await readText(entry, mostOvfBytes);
+    if (hasExtension(entry, 'mf')) manifest = await readText(entry, maxOvfBytes);
     if (range !== undefined || !isNamed(entry, disk.name)) continue;
     const stored = readFile(entry);
     const reader = createByteReader(disk.isGzipped ? gunzip(stored) : stored);

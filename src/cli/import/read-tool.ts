@@ -9,7 +9,7 @@ export interface Tool {
   readonly input?: AsyncIterable<Buffer>;
 }
 
-const mostSaidChars = 500;
+const maxOutputChars = 500;
 
 /**
  * Streams a local program's output. If it fails, throws with its stderr at the end. It is killed when the consumer stops
@@ -23,7 +23,7 @@ export async function* readTool(
   const child = spawn(program, args, { signal, killSignal: 'SIGKILL' });
   let said = '';
   let failure: Error | undefined;
-  child.stderr.on('data', (chunk: Buffer) => (said = `${said}${chunk.toString()}`.slice(-mostSaidChars)));
+  child.stderr.on('data', (chunk: Buffer) => (said = `${said}${chunk.toString()}`.slice(-maxOutputChars)));
   child.once('error', (cause) => {
     failure = new Error(`it requires the program ${program}, from the package ${packageName}`, { cause });
   });

@@ -28,7 +28,7 @@ export interface InterviewDeps {
 
 type Values = Preseed['config'];
 
-const mostAttempts = 3;
+const maxAttempts = 3;
 /** Keys that get no default from other members: a disk with the same name on this host may hold anything. */
 const unguessed = ['source', 'bridge.tunnel.address'];
 
@@ -106,13 +106,13 @@ async function askForSecret(
   question: string,
   check: (text: string) => string | undefined | Promise<string | undefined>,
 ): Promise<string> {
-  for (let attempt = 0; attempt < mostAttempts; attempt += 1) {
+  for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
     const secret = await asker.secret(question);
     const problem = await check(secret);
     if (problem === undefined) return secret;
     asker.report(`That failed: ${problem}`);
   }
-  throw new UsageError(`no valid answer after ${mostAttempts} attempts; nothing was changed`);
+  throw new UsageError(`no valid answer after ${maxAttempts} attempts; nothing was changed`);
 }
 
 async function interviewJoiner(deps: InterviewDeps, serverAddress: string): Promise<Preseed> {

@@ -22,7 +22,7 @@ export interface AskForTokenDeps {
   readonly ways: JoinWays;
 }
 
-const mostAttempts = 3;
+const maxAttempts = 3;
 
 /** Returns a join token, which every way of joining ends in. The user pastes one, or it is fetched by password or discovery. */
 export async function askForJoinToken(deps: AskForTokenDeps, serverAddress: string): Promise<string> {
@@ -68,7 +68,7 @@ function askForName({ asker, host }: AskForTokenDeps): Promise<string> {
 
 /** Reports a failure and retries. The attempts are limited, because the other host counts wrong passwords too. */
 async function tryAgain<T>(asker: Asker, attempt: () => Promise<T>): Promise<T> {
-  for (let left = mostAttempts - 1; left > 0; left -= 1) {
+  for (let left = maxAttempts - 1; left > 0; left -= 1) {
     try {
       return await attempt();
     } catch (error) {

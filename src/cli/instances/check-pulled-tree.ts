@@ -3,7 +3,7 @@ import { paddedBytes, readTarHeader, readType, tarBlockBytes, tarEnd } from '../
 import { formatRecords, parseRecords } from '../../base/tar/pax.ts';
 
 const types = { file: '0', link: '2', directory: '5', records: 'x' } as const;
-const mostRecordBytes = 16_384;
+const maxRecordBytes = 16_384;
 
 /**
  * Passes an archive through as long as it matches what `native/muster-session/tar.c` writes: one tree called `top`, of
@@ -64,7 +64,7 @@ function readEntry(bytes: Buffer): Entry | 'end' | 'unfinished' {
   const first = readHeader(bytes);
   if (typeof first === 'string') return first;
   const recordBytes = first.type === types.records ? first.sizeBytes : 0;
-  if (recordBytes > mostRecordBytes) throw refusal('has a name that is too long');
+  if (recordBytes > maxRecordBytes) throw refusal('has a name that is too long');
   const start = recordBytes === 0 ? 0 : tarBlockBytes + paddedBytes(recordBytes);
   const header = readHeader(bytes.subarray(start));
   if (typeof header === 'string') return header;

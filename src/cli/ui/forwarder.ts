@@ -21,7 +21,7 @@ export interface ForwarderDeps {
   readonly reportLink: (link: string) => void;
 }
 
-const mostBodyBytes = 65_536;
+const maxBodyBytes = 65_536;
 const answerMs = 10_000;
 
 /** Forwards one browser's requests to the cluster, with the kubeconfig's credential. */
@@ -115,7 +115,7 @@ export function askState(ways: MemberWays): Promise<SessionState> {
     async ({ connection, left }) => {
       const signal = AbortSignal.any([AbortSignal.timeout(answerMs), left.signal]);
       const answer = await connection.send({ method: 'GET', path: webPaths.session, headers: {} }, signal);
-      const text = await readText(answer, mostBodyBytes);
+      const text = await readText(answer, maxBodyBytes);
       if (answer.statusCode !== 200)
         throw new Error(`${webPaths.session} returned ${answer.statusCode ?? 0}`);
       return JSON.parse(text) as SessionState; // the response of a member
@@ -128,7 +128,7 @@ function isPage({ method }: IncomingMessage, path: string): boolean {
 }
 
 async function readCode(request: IncomingMessage): Promise<string> {
-  const body = JSON.parse(await readText(request, mostBodyBytes)) as { readonly code?: unknown } | null;
+  const body = JSON.parse(await readText(request, maxBodyBytes)) as { readonly code?: unknown } | null;
   return typeof body?.code === 'string' ? body.code : '';
 }
 

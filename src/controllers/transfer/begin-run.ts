@@ -17,7 +17,7 @@ import type { TransferTools } from './transfer.ts';
 type Unit = Pick<TransferSpec, 'of' | 'withoutVolumes'>;
 
 // Limited because the list may come from another cluster.
-const mostTransfers = 2_000;
+const maxTransfers = 2_000;
 
 /**
  * Sets this request on a Transfer for each instance, and each volume that does not go with one instance. Returns their
@@ -46,8 +46,8 @@ export async function beginRun(
   );
   if (problem !== undefined) throw new TransferRefused(problem);
   const units = await (isRestore ? listUnits(remote, there?.since) : listUnits(local, undefined));
-  if (units.length > mostTransfers)
-    throw new TransferRefused(`a namespace with more than ${mostTransfers} disks cannot be replicated`);
+  if (units.length > maxTransfers)
+    throw new TransferRefused(`a namespace with more than ${maxTransfers} disks cannot be replicated`);
   const wanted = units.map((unit) => buildTransfer(replicator, unit, id, isRestore));
   const unwanted = await renewTransfers(tools, replicator, wanted, signal);
   for (const known of there === undefined ? [] : unwanted) {

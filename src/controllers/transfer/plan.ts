@@ -13,7 +13,7 @@ import {
 import { evaluateLive } from '../../reconcilers/transfer/live.ts';
 import { listPairs, TransferRefused, type Passage, type Phase } from './passage.ts';
 
-const mostVolumes = 100;
+const maxVolumes = 100;
 
 /** Finds the disks to transfer, and refuses a transfer that cannot succeed before anything is written. */
 export const plan: Phase = async (passage) => {
@@ -55,7 +55,7 @@ async function requireUnmounted(passage: Passage): Promise<void> {
 
 async function readOriginals({ spec, source }: Passage, origin: Origin) {
   const volumes = listVolumesAlong(spec, origin);
-  if (volumes.length > mostVolumes) refuse(`it has more than ${mostVolumes} volumes`);
+  if (volumes.length > maxVolumes) refuse(`it has more than ${maxVolumes} volumes`);
   const originals = [];
   for (const disk of [spec.of, ...volumes.map((name) => ({ kind: 'StorageVolume', name }) as const)]) {
     const found = await source.getDisk(disk);

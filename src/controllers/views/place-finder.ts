@@ -22,7 +22,7 @@ interface Sources extends Pick<Bookkeeping, 'assumed' | 'ledger'> {
   readonly references: References;
 }
 
-const mostRemembered = 256;
+const maxRemembered = 256;
 
 /** Gathers the inputs of `place` from the caches. */
 export function createPlaceFinder(sources: Sources, compile: CompileExpression): FindPlace {
@@ -145,7 +145,7 @@ function createMemory<T>(): (key: string, inputs: readonly unknown[], compute: (
   return (key, inputs, compute) => {
     const found = known.get(key);
     if (found?.inputs.every((input, index) => input === inputs[index]) === true) return found.answer;
-    if (known.size >= mostRemembered) known.clear();
+    if (known.size >= maxRemembered) known.clear();
     const answer = compute();
     known.set(key, { inputs, answer });
     return answer;

@@ -19,7 +19,7 @@ interface WebhookDeps {
 }
 
 // GitHub's maximum payload size.
-const mostBytes = 25 * 1024 * 1024;
+const maxBytes = 25 * 1024 * 1024;
 const signatureHeaders = ['x-hub-signature-256', 'x-gitea-signature', 'x-forgejo-signature'];
 
 /** A webhook only triggers a fetch. Its body is never parsed, so its content need not be trusted. */
@@ -80,8 +80,8 @@ async function signBody({ request, signal }: Exchange, token: string): Promise<s
   let bytes = 0;
   for await (const chunk of addAbortSignal<Readable>(signal, request) as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > mostBytes)
-      throw apiError('RequestEntityTooLarge', `a webhook body is limited to ${mostBytes} bytes`);
+    if (bytes > maxBytes)
+      throw apiError('RequestEntityTooLarge', `a webhook body is limited to ${maxBytes} bytes`);
     hmac.update(chunk);
   }
   return hmac.digest('hex');

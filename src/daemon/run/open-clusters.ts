@@ -5,7 +5,7 @@ import { createClusterApi, type ClusterApiConnection } from '../../runtime/creat
 import { leaderHeaders } from '../../runtime/leader-run.ts';
 import { linkEndpoint } from '../../runtime/link-connection.ts';
 
-const mostAnswerBytes = 32 * 2 ** 20;
+const maxAnswerBytes = 32 * 2 ** 20;
 
 /** Returns the clients that Transfers use for this cluster and for linked ones. They are valid for one term. */
 export function openClusters(endpoint: ApiEndpoint, term: number): Clusters & Disposable {
@@ -15,7 +15,7 @@ export function openClusters(endpoint: ApiEndpoint, term: number): Clusters & Di
   return {
     own,
     linked(link) {
-      const api = linked.get(link) ?? createClusterApi({ ...linkEndpoint(endpoint, link), mostAnswerBytes });
+      const api = linked.get(link) ?? createClusterApi({ ...linkEndpoint(endpoint, link), maxAnswerBytes });
       linked.set(link, api);
       return api;
     },

@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import { HostError } from '../exec/host-error.ts';
 
-const mostBytes = 4 * 1024 ** 2;
+const maxBytes = 4 * 1024 ** 2;
 // A response ends with three zero bytes and a status byte.
 const endBytes = 4;
 
@@ -24,7 +24,7 @@ export class Vty implements Disposable {
     let answer = Buffer.alloc(0);
     while (answer.length < endBytes || answer.readUIntBE(answer.length - endBytes, 3) !== 0) {
       const { value } = await this.#chunks.next();
-      if (value === undefined || answer.length > mostBytes)
+      if (value === undefined || answer.length > maxBytes)
         throw new HostError('CommandFailed', 'querying bgpd: unexpected response');
       answer = Buffer.concat([answer, value]);
     }

@@ -78,13 +78,13 @@ export function pinCpus(directories: Directories, cpus: string): Promise<void> {
 }
 
 // Enough for systemd with hundreds of nested containers.
-const mostCgroupsBelow = 2_048;
+const maxCgroupsBelow = 2_048;
 
 /** Limits the number of descendant cgroups (v2 only). Each takes about 10 kB of kernel memory that no other limit counts. */
 export async function limitCgroupsBelow(directories: Directories): Promise<void> {
   const path = findFile(directories, 'cgroup.max.descendants');
   if (path === undefined) return;
-  await writeFile(path, `${mostCgroupsBelow}`).catch((error: unknown) => {
+  await writeFile(path, `${maxCgroupsBelow}`).catch((error: unknown) => {
     // The container may have stopped in the meantime.
     if (systemCodeOf(error) !== 'ENOENT' && systemCodeOf(error) !== 'ENODEV')
       throw hostErrorFrom(error, `setting ${path}`);

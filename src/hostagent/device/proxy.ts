@@ -5,7 +5,7 @@ import type { NicDriver } from './nic-driver.ts';
 import { buildNatRules } from './proxy-nat.ts';
 
 /** `PORTS_MAX` in `native/muster-plug/proxy.c`. */
-const mostPorts = 256;
+const maxPorts = 256;
 const highestPort = 65_535;
 
 export function resolveProxy(
@@ -18,8 +18,8 @@ export function resolveProxy(
     message: `the proxy from ${listen} to ${connect}: ${problem}`,
   });
   const count = countPorts(listen);
-  if (count < 1 || count > mostPorts)
-    return refuse(`it must listen on 1 to ${mostPorts} ports, none above ${highestPort}`);
+  if (count < 1 || count > maxPorts)
+    return refuse(`it must listen on 1 to ${maxPorts} ports, none above ${highestPort}`);
   if (![1, count].includes(countPorts(connect)))
     return refuse(`it must connect to one port or as many as it listens on, none above ${highestPort}`);
   const translation = nat === true ? buildNatRules(id, { listen, connect }, nics) : undefined;

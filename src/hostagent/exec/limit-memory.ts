@@ -1,7 +1,7 @@
 import type { Command } from './command.ts';
 
 // Images are compressed with dictionaries of up to 64 MiB, and rarely 256 MiB.
-const mostBytes = 512 * 1024 * 1024;
+const maxBytes = 512 * 1024 * 1024;
 // Newer versions of xz decompress on all cores, with separate memory for each thread.
 const singleThread = 'XZ_DEFAULTS=--threads=1';
 
@@ -11,6 +11,6 @@ const singleThread = 'XZ_DEFAULTS=--threads=1';
  */
 export function limitMemory(command: Command): Command {
   const { program, args } = command;
-  const limited = [`--as=${mostBytes}`, '--', 'env', singleThread, program, ...args];
+  const limited = [`--as=${maxBytes}`, '--', 'env', singleThread, program, ...args];
   return { ...command, program: 'prlimit', args: limited };
 }

@@ -13,7 +13,7 @@ export interface StreamedCommand extends Pick<Command, 'args' | 'program'> {
   readonly tolerated?: readonly number[];
 }
 
-const mostErrorBytes = 2_000;
+const maxErrorBytes = 2_000;
 const environment = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL: 'C' };
 
 /** Yields the command's output, and then throws if the command failed. The command is killed if the caller stops reading. */
@@ -103,6 +103,6 @@ async function start(
 
 async function readTail(stream: AsyncIterable<Buffer>): Promise<string> {
   let tail = '';
-  for await (const chunk of stream) tail = (tail + chunk.toString()).slice(-mostErrorBytes);
+  for await (const chunk of stream) tail = (tail + chunk.toString()).slice(-maxErrorBytes);
   return tail.trim();
 }

@@ -20,7 +20,7 @@ type Run = (
 ) => Promise<string>;
 
 const kustomizations = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
-const mostCheckedOut = 10_000;
+const maxCheckedOut = 10_000;
 
 /** Returns the manifests in the directory at that commit, or none if the directory does not exist. */
 export async function readDirectory(
@@ -54,11 +54,11 @@ export async function readDirectory(
     // The whole repository is checked out, because a kustomization's bases may be anywhere in it.
     const all = (await list()).filter(isFile);
     if (
-      all.length > mostCheckedOut ||
+      all.length > maxCheckedOut ||
       all.reduce((sum, { bytes }) => sum + bytes, 0) > limits.packMiB * 2 ** 20
     ) {
       throw refuse(
-        `with kustomize, a repository is limited to ${mostCheckedOut} files and ${limits.packMiB} MiB`,
+        `with kustomize, a repository is limited to ${maxCheckedOut} files and ${limits.packMiB} MiB`,
       );
     }
     return {

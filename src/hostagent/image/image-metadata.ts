@@ -41,8 +41,8 @@ const metadataLimitBytes = 1024 * 1024;
 const readTimeoutMs = 5 * 60_000;
 const longestProperty = 4_096;
 const longestName = 256;
-const mostProperties = 100;
-const mostTemplates = 32;
+const maxProperties = 100;
+const maxTemplates = 32;
 const longestTemplate = 65_536;
 /** tar runs this for each regular file and skips links, so one pass over the archive reads all templates. */
 const printFile = '--to-command=printf "%s " "${TAR_FILENAME##*/}"; base64 -w0; echo';
@@ -108,8 +108,8 @@ export function parseImageMetadata(text: string): ImageMetadata {
 
 function toTemplates(described: unknown): Pick<ImageMetadata, 'templates'> {
   const entries = isJsonObject(described) ? Object.entries(described) : [];
-  if (entries.length > mostTemplates) {
-    throw new HostError('NotSupported', `reading metadata.yaml: it has more than ${mostTemplates} templates`);
+  if (entries.length > maxTemplates) {
+    throw new HostError('NotSupported', `reading metadata.yaml: it has more than ${maxTemplates} templates`);
   }
   const templates = entries.map(([path, entry]): ImageTemplate => {
     const { template: file, when, create_only: createOnly, properties } = asObject(entry);
@@ -153,6 +153,6 @@ function toProperties(properties: unknown): Readonly<Record<string, string>> {
     String(key.startsWith(requirementPrefix)),
   );
   return Object.fromEntries(
-    texts.length > mostProperties ? [...required, ...others].slice(0, mostProperties) : texts,
+    texts.length > maxProperties ? [...required, ...others].slice(0, maxProperties) : texts,
   );
 }

@@ -2,7 +2,7 @@ import { parseKey } from '../../api/resource.ts';
 import { createJobs, type Jobs } from '../jobs.ts';
 
 // The limit is per namespace, so that a slow server or archive does not delay other namespaces' images.
-const mostAtOnce = 2;
+const maxAtOnce = 2;
 
 /** Runs image jobs by key, with a separate concurrency limit for each namespace. */
 export function createImportJobs(signal: AbortSignal): Jobs {
@@ -11,7 +11,7 @@ export function createImportJobs(signal: AbortSignal): Jobs {
     const { namespace = '' } = parseKey(key);
     const known = all.get(namespace);
     if (known !== undefined) return known;
-    const jobs = createJobs({ mostAtOnce, signal });
+    const jobs = createJobs({ maxAtOnce, signal });
     all.set(namespace, jobs);
     return jobs;
   };

@@ -32,7 +32,7 @@ export interface SourceDeps {
   readonly architecture: string;
 }
 
-const mostBytes = 32 * 1024 ** 3;
+const maxBytes = 32 * 1024 ** 3;
 
 export function createSourceOpener(deps: SourceDeps): OpenSource {
   return async (image, digest, report, signal) => {
@@ -47,7 +47,7 @@ export function createSourceOpener(deps: SourceDeps): OpenSource {
       const content = await openImportFile(deps.importDirectory, { namespace, file });
       return { description: `import/${namespace}/${file}`, open: () => Promise.resolve(content) };
     }
-    if (url !== undefined) return { description: url, ...openFiles(deps.web, [{ url, mostBytes }], report) };
+    if (url !== undefined) return { description: url, ...openFiles(deps.web, [{ url, maxBytes }], report) };
     if (snapshot !== undefined) return deps.publish(namespace, snapshot);
     const server = requireRemote(deps.web.listRemotes(), remote);
     if (server.spec.protocol === 'oci')
@@ -96,7 +96,7 @@ async function findInRemote(
   const files = image.files.map(({ path, sizeBytes }) => ({
     url: findFile(remote, path),
     sizeBytes,
-    mostBytes,
+    maxBytes,
   }));
   const [first, second] = image.files;
   return {

@@ -27,9 +27,9 @@ interface Fetch {
 const progressEveryMs = 10_000;
 const stalledAfterMs = 30_000;
 const resumeMs = 1_000;
-const mostCuts = 20;
+const maxCuts = 20;
 // The limit of attempts without progress. It is low, because another member may have the image too.
-const mostInVain = 3;
+const maxFutileAttempts = 3;
 
 /** Reads an image from another member, and resumes after a broken connection. The digest verifies the joined pieces. */
 export function peerSource(deps: PeerDeps, stored: Image, member: string): ContentSource {
@@ -52,7 +52,12 @@ async function* receiveAll(deps: PeerDeps, fetch: Fetch, signal: AbortSignal): A
     } catch (error) {
       signal.throwIfAborted();
       inVain = fetch.received === before ? inVain + 1 : 0;
-      if (fetch.received === 0 || isHostError(error, 'Timeout') || inVain === mostInVain || cuts === mostCuts)
+      if (
+        fetch.received === 0 ||
+        isHostError(error, 'Timeout') ||
+        inVain === maxFutileAttempts ||
+        cuts === maxCuts
+      )
         throw error;
     }
     await deps.clock.sleep(resumeMs, signal);

@@ -44,10 +44,10 @@ export interface InstanceDriver {
 
   /**
    * Freezes a running instance during the work, without changing its reported state. A container's stop is not
-   * delayed, but a VM starts, thaws or shuts down only afterwards. Returns false if the work exceeded `mostMs` and the
+   * delayed, but a VM starts, thaws or shuts down only afterwards. Returns false if the work exceeded `maxMs` and the
    * instance was resumed early.
    */
-  whileStill(name: string, mostMs: number, work: () => Promise<void>): Promise<boolean>;
+  whileStill(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean>;
 
   /** Applies the combined limits of all instances. Returns messages about the limits that it could not apply. */
   limitTogether(): Promise<readonly string[]>;

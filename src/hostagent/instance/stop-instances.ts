@@ -28,7 +28,7 @@ export interface StopInstancesDeps {
 
 export const defaultStopOrder: StopOrder = { priority: 0, graceMs: 30_000 };
 // The overall limit, regardless of grace periods, so that an instance's owner cannot block the host's shutdown.
-const mostMs = 10 * 60_000;
+const maxMs = 10 * 60_000;
 // How long an instance may take to exit after it was killed.
 const killedMs = 20_000;
 const recheckMs = 200;
@@ -76,7 +76,7 @@ async function stopInOrder(
 ): Promise<boolean> {
   const { clock, logger } = deps;
   let areAllStopped = true;
-  const untilMs = clock.monotonicMs() + mostMs;
+  const untilMs = clock.monotonicMs() + maxMs;
   const priorities = [...new Set(known.map(({ priority }) => priority))].toSorted((a, b) => a - b);
   for (const next of priorities) {
     const batch = known.filter(({ priority }) => priority === next);
@@ -106,7 +106,7 @@ async function findGraceMs(
   if (observed?.spec?.machine === undefined) return shutdownMs;
   if (mayBeTwin(observed, await records.get(volumeName(name, observed.uid)))) return 0;
   // A VM that is killed while saving its memory would have neither its memory nor a clean disk.
-  return observed.spec.keepsMemory === true ? mostMs : shutdownMs;
+  return observed.spec.keepsMemory === true ? maxMs : shutdownMs;
 }
 
 async function stopOne(

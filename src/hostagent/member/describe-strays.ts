@@ -3,7 +3,7 @@ import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import { straysCondition, straysNotReported } from '../../api/healing/strays.ts';
 import { formatKey, type ObjectName } from '../../api/resource.ts';
 
-export const mostStrays = 100;
+export const maxStrays = 100;
 const namedMax = 5;
 // Manifests are limited, because a Member is sent to every member whenever it changes.
 const manifestsBytesMax = 64 * 1024;
@@ -11,7 +11,7 @@ const manifestsBytesMax = 64 * 1024;
 /** Truncates the strays to what fits in a Member's status. The rest appear as the first ones are resolved. */
 export function listStrays(strays: readonly MemberStatusStray[]): MemberStatusStray[] {
   const capacity = { bytes: manifestsBytesMax };
-  return strays.slice(0, mostStrays).map(({ manifest, ...stray }) => {
+  return strays.slice(0, maxStrays).map(({ manifest, ...stray }) => {
     if (manifest === undefined || manifest.length > capacity.bytes) return stray;
     capacity.bytes -= manifest.length;
     return { ...stray, manifest };

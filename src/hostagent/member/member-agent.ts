@@ -11,7 +11,7 @@ import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tool
 import type { StrayVolumes } from '../volume/stray-volumes.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
 import { diskCondition, diskSayings, type DatabaseDisk } from './database-disk.ts';
-import { listStrays, mostStrays, describeStrays } from './describe-strays.ts';
+import { listStrays, maxStrays, describeStrays } from './describe-strays.ts';
 import type { HostFacts } from './host-facts.ts';
 
 export interface MemberAgentDeps extends AgentTools {
@@ -99,11 +99,11 @@ function reportStrays(
   const status = (draft.status ??= {});
   status.strays = found.length === 0 ? undefined : listStrays(found);
   const volumes = strayVolumes.list();
-  status.strayVolumes = volumes.length === 0 ? undefined : volumes.slice(0, mostStrays);
+  status.strayVolumes = volumes.length === 0 ? undefined : volumes.slice(0, maxStrays);
   const saying = describeStrays(
     [...found, ...volumes],
     stored,
-    strays.isComplete() && found.length <= mostStrays,
+    strays.isComplete() && found.length <= maxStrays,
   );
   return saying === undefined ? () => undefined : describeNews(deps, stored, draft, straysCondition, saying);
 }

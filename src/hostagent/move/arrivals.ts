@@ -41,7 +41,7 @@ export class Arrivals {
 
   constructor(clock: Clock, signal: AbortSignal) {
     this.#clock = clock;
-    this.#jobs = createJobs({ mostAtOnce: Infinity, signal });
+    this.#jobs = createJobs({ maxAtOnce: Infinity, signal });
   }
 
   /** Returns the state of the pass. Starts it if necessary, and cancels any other pass for this key. */

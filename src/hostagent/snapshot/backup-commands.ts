@@ -37,7 +37,7 @@ const defaultTimeoutSeconds = 60;
 // The time that "after" gets following a cancellation, which may be the shutdown of musterd.
 const graceMs = 5_000;
 const retryMs = 1_000;
-const mostOutputChars = 300;
+const maxOutputChars = 300;
 
 /** Runs the commands of `spec.backup`. Instances are identified by their names on this host. */
 export class BackupCommands {
@@ -139,11 +139,11 @@ export class BackupCommands {
     session.stdin.end();
     let output = '';
     const streams = [session.stdout, session.stderr].map((stream) => {
-      stream.on('data', (chunk: Buffer) => (output = `${output}${chunk.toString()}`.slice(-mostOutputChars)));
+      stream.on('data', (chunk: Buffer) => (output = `${output}${chunk.toString()}`.slice(-maxOutputChars)));
       return finished(stream, { writable: false }).catch(() => undefined);
     });
     const describe = (what: string): string =>
-      output.trim() === '' ? what : `${what}: ${briefLine(output, mostOutputChars)}`;
+      output.trim() === '' ? what : `${what}: ${briefLine(output, maxOutputChars)}`;
     try {
       const code = await session.ended;
       await orAborted(Promise.all(streams), deadline.signal).catch(() => undefined);

@@ -6,7 +6,7 @@ import { instanceHostName, storageVolumeName, volumeName } from '../instance/nam
 import type { SnapshotRef } from '../storage/driver.ts';
 
 // On disk, the volume and snapshot names form one file name, joined by "@", with the prefix ".new-" until it is complete.
-const mostBytes = 255 - '.new-@'.length;
+const maxBytes = 255 - '.new-@'.length;
 
 /** Returns a snapshot's name on its host, or undefined until the UID of its source has been recorded. */
 export function locateSnapshot(snapshot: Snapshot): SnapshotRef | undefined {
@@ -18,6 +18,6 @@ export function locateSnapshot(snapshot: Snapshot): SnapshotRef | undefined {
   const digest = sha256Hex(uid).slice(0, 12);
   const nameOwner = snapshot.spec.of.kind === 'Instance' ? instanceHostName : storageVolumeName;
   const volume = volumeName(nameOwner(namespace, source.name), source.uid);
-  const capacity = mostBytes - volume.length - `_${digest}`.length;
+  const capacity = maxBytes - volume.length - `_${digest}`.length;
   return { volume, snapshot: `${name.slice(0, capacity)}_${digest}` };
 }

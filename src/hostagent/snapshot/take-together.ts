@@ -104,9 +104,9 @@ async function takeAtRest(
   });
   const late = new Set<string>();
   await [...limitsMs].reduce<() => Promise<void>>(
-    (inner, [user, mostMs]) =>
+    (inner, [user, maxMs]) =>
       async () => {
-        if (!(await instances.whileStill(user, mostMs, inner))) late.add(user);
+        if (!(await instances.whileStill(user, maxMs, inner))) late.add(user);
       },
     () => Promise.all(taking.map((copy) => copy())).then(() => undefined),
   )();

@@ -176,7 +176,7 @@ export interface VolumeImage {
   /** Its owner may run privileged containers, so the host's root may unpack special files into a shared volume. */
   readonly isTrusted?: boolean;
   /** The limit of its unpacked size. */
-  readonly mostBytes?: number;
+  readonly maxBytes?: number;
 }
 
 export type ImageCompression = 'bzip2' | 'gzip' | 'none' | 'xz' | 'zstd';

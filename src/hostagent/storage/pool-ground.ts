@@ -18,7 +18,7 @@ const unknownContent = 'data';
 const blankMs = 60_000;
 // As in LXD, the default size is a fifth of the free space, within these bounds.
 const leastBytes = 5 * gibibyte;
-const mostBytes = 30 * gibibyte;
+const maxBytes = 30 * gibibyte;
 const spareBytes = 256 * 1024 ** 2;
 
 // Describes the file system that contains the path, or would contain it.
@@ -149,7 +149,7 @@ export async function chooseFileSize(
       `creating a loop file for pool ${name} at ${source}: ${free} are free, and it needs 5 GiB unless spec.size is smaller`,
     );
   }
-  const size = Math.min(mostBytes, Math.max(leastBytes, freeBytes / 5));
+  const size = Math.min(maxBytes, Math.max(leastBytes, freeBytes / 5));
   return Math.floor(size / gibibyte) * gibibyte;
 }
 

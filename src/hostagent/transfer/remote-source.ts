@@ -42,7 +42,7 @@ export const completeOutcome = 'complete';
 export const refusedOutcome = 'refused:';
 /** A transfer has no overall time limit, but fails after this long without data in either direction. */
 export const transferSilenceMs = 150_000;
-const mostRefusalBytes = 65_536;
+const maxRefusalBytes = 65_536;
 // Below the size from which malloc maps each buffer separately.
 const bufferBytes = 192 * 1024;
 
@@ -69,7 +69,7 @@ export function openRemoteSource(
     try {
       const [response] = (await once(request, 'response')) as [IncomingMessage]; // the argument of the 'response' event
       if (response.statusCode !== 200)
-        throw refusalFrom(response.statusCode ?? 0, await readText(response, mostRefusalBytes), doing);
+        throw refusalFrom(response.statusCode ?? 0, await readText(response, maxRefusalBytes), doing);
       for await (const chunk of response as AsyncIterable<Buffer>) {
         collectChunks(chunk);
         yield chunk;

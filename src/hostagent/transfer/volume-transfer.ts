@@ -4,7 +4,7 @@ import { isApiError } from '../../api/api-error.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { HostError } from '../exec/host-error.ts';
-import { fewestIds, mostIds } from '../id-map.ts';
+import { fewestIds, maxIds } from '../id-map.ts';
 import type { Rights, TreeNeeds } from '../storage/content/tree-needs.ts';
 import type { DiskSpace } from '../storage/space-for-disk.ts';
 
@@ -118,7 +118,7 @@ export interface Reception {
 
 // The timeout of the `end` call. It also follows a cancelled transfer, so it cannot use that transfer's signal.
 const endMs = 5_000;
-const mostSurveyBytes = 4_096;
+const maxSurveyBytes = 4_096;
 
 export function tagReceiver(name: string): string {
   return sha256Hex(name).slice(0, 12);
@@ -139,7 +139,7 @@ export async function readOffer(source: VolumeSource, signal: AbortSignal): Prom
     ...(typeof sizeBytes === 'number' ? { sizeBytes } : {}),
     ...(typeof rawBytes === 'number' ? { rawBytes } : {}),
     ...(typeof fileBytes === 'number' ? { fileBytes } : {}),
-    ...(typeof idCount === 'number' && idCount > fewestIds ? { idCount: Math.min(idCount, mostIds) } : {}),
+    ...(typeof idCount === 'number' && idCount > fewestIds ? { idCount: Math.min(idCount, maxIds) } : {}),
   };
 }
 
@@ -153,7 +153,7 @@ export async function readSurvey(
   try {
     for await (const chunk of source({ kind: 'survey', snapshot }, signal)) {
       text += chunk.toString();
-      if (text.length > mostSurveyBytes)
+      if (text.length > maxSurveyBytes)
         throw new HostError('NotSupported', 'reading the survey of a volume: it is too long');
     }
   } catch (error) {

@@ -23,11 +23,11 @@ export function volumeShapeOf(spec: StorageVolume['spec']): Pick<VolumeSpec, 'di
 }
 
 // An ISO volume has no size in its spec. The largest installers are half this size.
-const mostIsoBytes = 16 * 1024 ** 3;
+const maxIsoBytes = 16 * 1024 ** 3;
 
 /** Returns how much an image may unpack into the volume. */
 export function contentSizeOf({ contentType, size }: StorageVolume['spec']): DiskSpace | undefined {
-  if (contentType === 'iso') return { diskBytes: mostIsoBytes };
+  if (contentType === 'iso') return { diskBytes: maxIsoBytes };
   return size === undefined ? undefined : { diskBytes: parseBytes(size) };
 }
 

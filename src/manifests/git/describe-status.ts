@@ -24,7 +24,7 @@ export interface Report {
   readonly fields?: Omit<GitRepositoryStatus, 'conditions'>;
 }
 
-const mostListed = 50;
+const maxListed = 50;
 
 export function describeStatus(state: RepositoryState, pass: Pass): Report {
   const { kept, findings, refusal } = state;
@@ -91,5 +91,5 @@ function describeRefusal({ hold, problems }: Refusal, commit: GitCommit, meanwhi
 }
 
 function firstOf<T>(all: readonly T[]): T[] | undefined {
-  return all.length === 0 ? undefined : all.slice(0, mostListed);
+  return all.length === 0 ? undefined : all.slice(0, maxListed);
 }

@@ -24,9 +24,9 @@ interface EnforceDeps extends ApplyDeps {
   readonly logger: Logger;
 }
 
-const mostNamed = 5;
+const maxNamed = 5;
 // Leaves enough of the repository's Event budget for the commit's own Event.
-const mostWarnings = 10;
+const maxWarnings = 10;
 
 /** Applies the commit or checks for drift from it, and then prunes. Returns the problems. */
 export async function enforceCommit(
@@ -58,7 +58,7 @@ export async function enforceCommit(
   const pruning = await prune(deps, state, kept, signal);
   kept.pruning = { ...pruning, after: fetched };
   kept.isApplied = true;
-  for (const warning of isApplied ? [] : plan.warnings.slice(0, mostWarnings))
+  for (const warning of isApplied ? [] : plan.warnings.slice(0, maxWarnings))
     deps.events.record(repository, 'Warning', 'ManifestWarning', formatBriefly(warning));
   const deeds = describeDeeds({ ...(!isApplied && done), deleted: pruning.deleted.map(describeRef) });
   if (deeds !== '') {
@@ -121,8 +121,8 @@ async function prune(
 
 function describeDeeds(deeds: Readonly<Record<string, readonly string[]>>): string {
   const describe = ([deed, objects]: readonly [string, readonly string[]]): string => {
-    const more = objects.length > mostNamed ? ` and ${objects.length - mostNamed} more` : '';
-    return `${deed} ${objects.slice(0, mostNamed).join(', ')}${more}`;
+    const more = objects.length > maxNamed ? ` and ${objects.length - maxNamed} more` : '';
+    return `${deed} ${objects.slice(0, maxNamed).join(', ')}${more}`;
   };
   return Object.entries(deeds)
     .filter(([, objects]) => objects.length > 0)

@@ -9,7 +9,7 @@ import { describeRef, refOf } from '../object-ref.ts';
 export type Drift = NonNullable<GitRepositoryStatus['drift']>[number];
 
 export const gitFieldManager = 'muster-git';
-const mostNamed = 10;
+const maxNamed = 10;
 
 /**
  * Returns how the live object differs from the applied one, or undefined. Lists only field names, because values may be
@@ -18,12 +18,12 @@ const mostNamed = 10;
 export function findDrift(live: KubernetesObject | undefined, applied: KubernetesObject): Drift | undefined {
   const object = describeRef(refOf(applied));
   if (live === undefined) return { object };
-  const fields = listDifferences(requestOf(live), requestOf(applied), '').take(mostNamed).toArray();
+  const fields = listDifferences(requestOf(live), requestOf(applied), '').take(maxNamed).toArray();
   if (fields.length === 0) return undefined;
   const after = new Map(listOwners(applied).map(({ key, owned }) => [key, owned]));
   // An apply takes ownership of the reverted fields from the managers that changed them, which identifies those.
   const losers = listOwners(live).filter(({ key, owned }) => !isDeepStrictEqual(owned, after.get(key)));
-  const managers = [...new Set(losers.map(({ manager }) => manager))].slice(0, mostNamed);
+  const managers = [...new Set(losers.map(({ manager }) => manager))].slice(0, maxNamed);
   return {
     object,
     fields: fields.map((field) => briefLine(field, 200)),

@@ -30,7 +30,7 @@ interface HoldDeps extends ApplyDeps {
 }
 
 const allowedLevels: Readonly<Record<string, PlanLevel>> = { DataLoss: 'disruption', Disruption: 'changes' };
-const mostLines = 50;
+const maxLines = 50;
 const longestLine = 400;
 
 /** Returns why the commit has to wait for approval, if it does. A commit whose plan cannot be computed waits too. */
@@ -90,7 +90,7 @@ function listLines({ objects }: Plan): string[] {
   return objects
     .flatMap((object) => object.effects.map((effect) => ({ object, effect })))
     .toSorted((a, b) => rankOf(b.effect.type) - rankOf(a.effect.type))
-    .slice(0, mostLines)
+    .slice(0, maxLines)
     .map(
       ({ object, effect }) =>
         `${describeRef(object)}: ${effectLabels[effect.type]}: ${describeEffect(effect)}`,

@@ -19,8 +19,8 @@ export interface ParsedCommit extends Pick<GitContent, 'isBuilt'> {
 }
 
 // The API's own limit for YAML. Parsing blocks this member from serving requests.
-const mostChars = 1024 * 1024;
-const mostObjects = 2_000;
+const maxChars = 1024 * 1024;
+const maxObjects = 2_000;
 // Git allows file names of any length, and each object is annotated with the name of its file.
 const longestPath = 4_096;
 
@@ -36,8 +36,8 @@ export async function parseCommit(
   for (const manifest of files) {
     const found = await parsePieces({ ...manifest, isChosen: isAsKubectl }, isBuilt, budget);
     count += 'nodes' in found ? found.nodes.length : 0;
-    if (count > mostObjects) {
-      const problem = `there are more than ${mostObjects} objects: split the directory among several GitRepositories`;
+    if (count > maxObjects) {
+      const problem = `there are more than ${maxObjects} objects: split the directory among several GitRepositories`;
       return { files: [{ file: manifest.file, problem }], isBuilt };
     }
     parsed.push(found);
@@ -68,7 +68,7 @@ async function parsePieces(
     return { file: file.slice(0, 200), problem: `its name has more than ${longestPath} characters` };
   const pieces: ManifestNodes[] = [];
   for (const piece of isBuilt ? text.split(/^---$/m) : [text]) {
-    if (piece.length > mostChars) return { file, problem: 'it has a document larger than 1 MiB' };
+    if (piece.length > maxChars) return { file, problem: 'it has a document larger than 1 MiB' };
     await letOthersWork();
     const parsed = parseManifest({ ...manifest, text: piece }, budget);
     if ('problem' in parsed) return parsed;

@@ -21,7 +21,7 @@ interface TakeDeps extends ApplyDeps {
 }
 
 // A refused commit is retried, because a missing permission or kind may appear at any time without an event.
-const retry = { firstMs: 1_000, mostMs: 300_000 };
+const retry = { firstMs: 1_000, maxMs: 300_000 };
 
 /** Makes the fetched commit the enforced one, or returns why not. A commit that is refused or held has changed nothing. */
 export async function takeCommit(
@@ -40,7 +40,7 @@ export async function takeCommit(
   const obstacle = await tryToStore(deps, repository, next, signal);
   if (obstacle !== undefined) {
     const tries = (before?.tries ?? 0) + 1;
-    const waitMs = Math.min(retry.mostMs, retry.firstMs * 2 ** (tries - 1));
+    const waitMs = Math.min(retry.maxMs, retry.firstMs * 2 ** (tries - 1));
     return { about, ...obstacle, tries, retryAtMs: deps.clock.monotonicMs() + waitMs };
   }
   // A commit that changes only other directories must not revert drift that is only to be reported.

@@ -6,7 +6,7 @@ import { formatKind, listDefined } from '../kinds.ts';
 import { applyPlanned, recall, toProblem, type ApplyDeps } from './apply-objects.ts';
 import type { PlannedObject } from './plan-commit.ts';
 
-const mostProblems = 50;
+const maxProblems = 50;
 
 /** Dry-runs every object that would be sent, and returns the problems. */
 export async function tryCommit(
@@ -31,7 +31,7 @@ export async function tryCommit(
       if (listLacking(planned.object, error).some((thing) => coming.has(thing))) expect(planned);
       else problems.push(toProblem(planned, error, signal));
     }
-    if (problems.length >= mostProblems) break;
+    if (problems.length >= maxProblems) break;
   }
   return problems;
 }

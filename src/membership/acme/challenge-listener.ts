@@ -9,7 +9,7 @@ export interface ChallengeListener {
 
 const challengePath = /^\/\.well-known\/acme-challenge\/([\w-]{22,128})$/;
 const requestMs = 5_000;
-const mostConnections = 256;
+const maxConnections = 256;
 
 /**
  * The response to a challenge is its token plus the account's thumbprint, which is useless without the account key. So
@@ -40,7 +40,7 @@ export function createChallengeListener(readThumbprint: () => string | undefined
           .writeHead(thumbprint === undefined ? 404 : 200, headers)
           .end(thumbprint && `${token}.${thumbprint}`);
       });
-      server.maxConnections = mostConnections;
+      server.maxConnections = maxConnections;
       server.timeout = requestMs;
       server.on('error', () => undefined); // a listen error is thrown below; a later error affects one connection only
       await once(server.listen(port), 'listening');

@@ -22,7 +22,7 @@ export interface AcmeSession {
 }
 
 const requestMs = 30_000;
-const mostBytes = 256 * 1_024;
+const maxBytes = 256 * 1_024;
 const unsaidLimitMs = 3_600_000;
 
 /**
@@ -48,7 +48,7 @@ export async function openAcmeClient(
       const { url = '', method = 'GET' } = sent;
       using deadline = createDeadline(clock, requestMs, `waiting for ${url}`, signal);
       const answer = await fetchOutbound(url, {
-        ...{ method, caBundle, mostBytes, gzip: true, redirect: 'manual', signal: deadline.signal },
+        ...{ method, caBundle, maxBytes, gzip: true, redirect: 'manual', signal: deadline.signal },
         headers: sent.headers.toJSON(true),
         body: typeof sent.data === 'string' ? sent.data : null,
       });

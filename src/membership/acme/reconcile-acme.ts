@@ -42,7 +42,7 @@ const fieldManager = 'muster-acme';
 // Periodic resync, to notice a deleted Secret or a clock jump.
 const lookEveryMs = 5 * 60_000;
 const passMs = 3_600_000;
-const mostSaidChars = 500;
+const maxOutputChars = 500;
 
 /** Runs on the leader. Keeps a certificate for `spec.acme` in the Secret from which every member loads it. */
 export async function reconcileAcme(deps: AcmeLoopDeps, signal: AbortSignal): Promise<void> {
@@ -114,7 +114,7 @@ async function attempt(
       throw new Error('the new certificate is already about to expire: check the clock');
   } catch (error) {
     if (isAborted(signal)) throw error;
-    const problem = briefLine(describeError(error), mostSaidChars);
+    const problem = briefLine(describeError(error), maxOutputChars);
     const retryAfterMs = error instanceof LimitedError ? error.retryAfterMs : undefined;
     await notify(deps, reportFailure(status, { problem, retryAfterMs }, directoryURL, clock.now()), signal);
   }

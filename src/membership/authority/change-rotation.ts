@@ -14,7 +14,7 @@ export interface ChangeRotationDeps {
   readonly clock: Pick<Clock, 'now'>;
 }
 
-const mostConflicts = 5;
+const maxConflicts = 5;
 const defaultEndsInSeconds = 30 * 24 * 3_600;
 
 /** Starts a CA rotation, or changes the end time of the one in progress. */
@@ -107,7 +107,7 @@ async function change(
   edit: (stored: CaRotation | undefined) => CaRotation | Promise<CaRotation>,
   signal: AbortSignal,
 ): Promise<CaRotation> {
-  for (let conflicts = 0; conflicts < mostConflicts; conflicts += 1) {
+  for (let conflicts = 0; conflicts < maxConflicts; conflicts += 1) {
     await record.refresh(signal);
     const { revision, exchange } = record.read();
     const next = await edit(exchange);

@@ -30,7 +30,7 @@ const lookEveryMs = 600_000;
 const retryMs = 500;
 const attemptMs = 10_000;
 // Each leak adds an operation to one transaction. The next pass handles the rest.
-const mostLeaks = 50;
+const maxLeaks = 50;
 
 /**
  * Rotates the cluster's keys once a compromised member has been removed. Any earlier, that member would receive the new
@@ -72,7 +72,7 @@ function findLeaks(store: StoreReader): readonly Leak[] {
     .range(tombstonesPrefix)
     .entries.map((entry) => ({ entry, tombstone: decodeTombstone(entry.value) }))
     .filter(({ tombstone }) => tombstone.hasKeys === true)
-    .slice(0, mostLeaks);
+    .slice(0, maxLeaks);
 }
 
 /**

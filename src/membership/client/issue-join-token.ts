@@ -36,7 +36,7 @@ interface IssueManner {
 }
 
 const lookAgainMs = 100;
-const mostLooks = 100;
+const maxChecks = 100;
 
 /** Creates the single join token for a member name, and revokes any earlier one. */
 export async function issueJoinToken(
@@ -105,7 +105,7 @@ async function listMembers(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<readonly Member[]> {
-  for (let look = 0; look < mostLooks; look += 1) {
+  for (let look = 0; look < maxChecks; look += 1) {
     // The kind may not be defined yet in the first second of a cluster.
     const { items = [] } =
       (await clusterApi.list(members, {}, signal).catch(ignoreReasons('NotFound'))) ?? {};

@@ -15,7 +15,7 @@ export interface LinkToken {
 }
 
 /** The maximum number of addresses of a linked cluster. Further members are not contacted. */
-export const mostLinkAddresses = 100;
+export const maxLinkAddresses = 100;
 
 const tokenType = 'Cluster link certificate';
 const sha256Pattern = /^[0-9a-f]{64}$/;
@@ -57,7 +57,7 @@ export function isLinkServerName(value: unknown): value is string {
 }
 
 export function isAddressList(value: unknown): value is readonly string[] {
-  return Array.isArray(value) && value.length <= mostLinkAddresses && value.every(isAddress);
+  return Array.isArray(value) && value.length <= maxLinkAddresses && value.every(isAddress);
 }
 
 function isAddress(value: unknown): boolean {

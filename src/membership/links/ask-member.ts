@@ -26,8 +26,8 @@ export type Reply =
   | { readonly kind: 'refused' | 'silent' | 'stranger'; readonly message: string; readonly isBusy?: boolean };
 
 const answerMs = 8_000;
-const mostBytes = 64 * 1_024;
-const mostSaidChars = 200;
+const maxBytes = 64 * 1_024;
+const maxOutputChars = 200;
 
 /** Sends one request to a member of another cluster, with bounded time and memory. Throws only if `signal` is aborted. */
 export async function askMember(
@@ -43,7 +43,7 @@ export async function askMember(
     signal.throwIfAborted();
     const message = briefLine(
       describeError(deadline.signal.aborted ? deadline.signal.reason : error),
-      mostSaidChars,
+      maxOutputChars,
     );
     return { kind: error instanceof UntrustedPeerError ? 'stranger' : 'silent', message };
   }
@@ -64,11 +64,11 @@ async function exchange(
     asked.on('error', () => undefined).end(content && JSON.stringify(content)); // errors surface below
     const [response] = (await once(asked, 'response', { signal })) as [IncomingMessage]; // the event's argument type
     const { statusCode: code = 0 } = response;
-    const said: unknown = JSON.parse(await readText(response, mostBytes));
+    const said: unknown = JSON.parse(await readText(response, maxBytes));
     const body = isJsonObject(said) ? said : {};
     if (code === 200) return { kind: 'answered', body, key };
     const message =
-      typeof body['message'] === 'string' ? briefLine(body['message'], mostSaidChars) : `it answers ${code}`;
+      typeof body['message'] === 'string' ? briefLine(body['message'], maxOutputChars) : `it answers ${code}`;
     return { kind: [400, 401, 403].includes(code) ? 'refused' : 'silent', message, isBusy: code === 429 };
   } finally {
     socket.destroy();

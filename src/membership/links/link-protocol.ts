@@ -4,7 +4,7 @@ import type { ClusterLink } from '../../api/generated/cluster-link.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { Estate } from '../../api/link/failover.ts';
 import type { LinkType } from '../../api/link/link.ts';
-import { mostLinkAddresses } from '../client/link-token.ts';
+import { maxLinkAddresses } from '../client/link-token.ts';
 
 /** GET probes a member, and POST redeems a token. Both work only on a TLS connection with a link's server name. */
 export const linkPath = '/muster/v1/link';
@@ -27,7 +27,7 @@ export interface Greeting {
 /** Returns the addresses at which other clusters reach this one, which are the members' client addresses. */
 export function listOwnAddresses(members: readonly Member[]): readonly string[] {
   const joined = members.filter(({ status }) => status?.id !== undefined);
-  return [...new Set(joined.map(clientAddressOf))].toSorted().slice(0, mostLinkAddresses);
+  return [...new Set(joined.map(clientAddressOf))].toSorted().slice(0, maxLinkAddresses);
 }
 
 export function tokenEndMs({ metadata, spec }: ClusterLink): number {

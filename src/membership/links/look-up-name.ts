@@ -4,14 +4,14 @@ import { isIP } from 'node:net';
 import { resolveName } from '../../base/net/resolve-name.ts';
 
 // Per address family. No more could be tried within the connect timeout.
-const mostOfFamily = 4;
+const maxPerFamily = 4;
 
 /** Resolves a name that another cluster sent, from /etc/hosts or else from DNS. Search domains are not used. */
 export async function lookUpName(name: string, signal: AbortSignal): Promise<readonly LookupAddress[]> {
   const listed = findInHosts(await readFile('/etc/hosts', 'utf8').catch(() => ''), name);
   if (listed.length > 0) return listed.map((address) => ({ address, family: isIP(address) }));
   const found = await resolveName(name, signal);
-  return [4, 6].flatMap((wanted) => found.filter(({ family }) => family === wanted).slice(0, mostOfFamily));
+  return [4, 6].flatMap((wanted) => found.filter(({ family }) => family === wanted).slice(0, maxPerFamily));
 }
 
 export function findInHosts(hosts: string, name: string): readonly string[] {

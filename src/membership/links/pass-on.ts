@@ -13,7 +13,7 @@ import { headersBack, headersOn, pathBehind } from './proxied-head.ts';
 // The idle timeout, longer than the other cluster's request timeout. A request with a body has no limit on its total time.
 const silenceMs = 150_000;
 // Large enough for the longest lists. A watch that exceeds it is restarted.
-const mostKeptBytes = 64 * 2 ** 20;
+const maxKeptBytes = 64 * 2 ** 20;
 
 export interface Target {
   readonly name: string;
@@ -94,7 +94,7 @@ async function passAnswer(answer: IncomingMessage, asked: SubresourceRequest): P
   if (statusCode === 401) throw apiError('ServiceUnavailable', 'the other cluster does not know this link');
   response.writeHead(statusCode >= 200 && statusCode < 600 ? statusCode : 502, headersBack(answer.headers));
   response.flushHeaders();
-  await pipeline(answer, limitTo(isKeptWhole(asked, statusCode) ? mostKeptBytes : Infinity), response, {
+  await pipeline(answer, limitTo(isKeptWhole(asked, statusCode) ? maxKeptBytes : Infinity), response, {
     signal,
     end: false,
   });
@@ -109,12 +109,12 @@ function isKeptWhole({ user, request: { headers } }: SubresourceRequest, code: n
   return isOwn && (headers.accept === 'application/json' || code !== 200);
 }
 
-function limitTo(mostBytes: number) {
+function limitTo(maxBytes: number) {
   return async function* (chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     let bytes = 0;
     for await (const chunk of chunks) {
       bytes += chunk.length;
-      if (bytes > mostBytes) throw new Error(`the response is longer than ${mostBytes} bytes`);
+      if (bytes > maxBytes) throw new Error(`the response is longer than ${maxBytes} bytes`);
       yield chunk;
     }
   };

@@ -11,7 +11,7 @@ import type { LinkPass } from './link-pass.ts';
 import { describeFailure } from './probe-peer.ts';
 
 // One CA, plus a second one during a rotation.
-const mostAuthorities = 2;
+const maxAuthorities = 2;
 
 /** Probes a public link. The other cluster does not know the link, and is verified by its CA, as its own clients do. */
 export async function probeSite(pass: LinkPass): Promise<Asked | Pending> {
@@ -75,7 +75,7 @@ async function confirm({ link, clock, signal }: LinkPass): Promise<Pending | Pub
 }
 
 function readAuthorities(told: unknown): readonly string[] | undefined {
-  if (!Array.isArray(told) || told.length === 0 || told.length > mostAuthorities) return undefined;
+  if (!Array.isArray(told) || told.length === 0 || told.length > maxAuthorities) return undefined;
   try {
     return told.map((pem) => new X509Certificate(String(pem)).toString());
   } catch {

@@ -34,7 +34,7 @@ const barrierLimitMs = 5_000;
 const renameLimitMs = 15_000;
 const referencesLimitMs = 60_000;
 const lookMs = 100;
-const mostLooks = 100;
+const maxChecks = 100;
 
 /**
  * Watches for a request to rename this member, and carries it out. Stops the member's work and resolves with the name under
@@ -91,7 +91,7 @@ async function settle(deps: NameDeps, changes: Changes, signal: AbortSignal): Pr
 async function waitForReferences(deps: NameDeps, signal: AbortSignal): Promise<void> {
   const { peers, self, clock, logger } = deps;
   const isOver = (): boolean => peers.findById(self.id)?.formerName === undefined;
-  for (let look = 0; look < mostLooks && !isOver(); look += 1) {
+  for (let look = 0; look < maxChecks && !isOver(); look += 1) {
     if (!(await pause(clock, lookMs, signal))) return;
   }
   if (isOver()) return;

@@ -74,7 +74,7 @@ interface NewName {
 
 export const fieldManager = 'muster-rename';
 // Enough to keep the store busy without starving other writers.
-const mostAtOnce = 16;
+const maxAtOnce = 16;
 
 /**
  * Replaces a member's old name in every object, with ordinary updates, and then releases the old name. It may be
@@ -92,7 +92,7 @@ export async function renameReferences(deps: RenamingDeps, id: string, signal: A
       const { items } = await clusterApi.list(resource, {}, signal);
       const named = items.filter((item) => renameMemberIn(item, { from, to }) !== item);
       while (named.length > 0 && !isOver()) {
-        const some = named.splice(0, mostAtOnce);
+        const some = named.splice(0, maxAtOnce);
         const rename = (object: KubernetesObject): Promise<boolean> =>
           renameOne(deps, { resource, object, name: { from, to } }, signal);
         changes += (await Promise.all(some.map(rename))).filter(Boolean).length;

@@ -80,7 +80,7 @@ export interface AllNames extends RenamingDeps {
 }
 
 const lookMs = 20;
-const mostLooks = 250;
+const maxChecks = 250;
 
 /**
  * Runs the leader's cluster-wide work, and pauses it during a rename. The leader completes the rename itself, because a
@@ -95,7 +95,7 @@ export function runBetweenRenamings(deps: AllNames, run: Run, signal: AbortSigna
     for (const { id } of renamed) await renameReferences(deps, id, until);
     // Wait for the cache to have the new name, or the controllers would assign instances to the old one.
     const isKnown = (): boolean => renamed.every(({ name }) => members.get(name) !== undefined);
-    for (let look = 0; look < mostLooks && !isKnown(); look += 1) {
+    for (let look = 0; look < maxChecks && !isKnown(); look += 1) {
       if (!(await pause(clock, lookMs, until))) return;
     }
   };

@@ -17,7 +17,7 @@ const freeFailures = 3;
 const firstWaitMs = 1_000;
 const longestWaitMs = 15 * 60_000;
 const forgetMs = 60 * 60_000;
-const mostAddresses = 1_000;
+const maxAddresses = 1_000;
 const overall = { failures: 20, withinMs: 60_000 };
 
 export function createAttemptLimit(clock: Pick<Clock, 'monotonicMs'>): AttemptLimit {
@@ -51,7 +51,7 @@ export function createAttemptLimit(clock: Pick<Clock, 'monotonicMs'>): AttemptLi
       byAddress.set(address, { count: isOld ? 1 : before.count + 1, lastMs: nowMs });
       // Evict the address whose last failure is the oldest.
       const [quietest] = byAddress.keys();
-      if (byAddress.size > mostAddresses && quietest !== undefined) byAddress.delete(quietest);
+      if (byAddress.size > maxAddresses && quietest !== undefined) byAddress.delete(quietest);
       recent.push(nowMs);
     },
     succeeded(address) {

@@ -22,7 +22,7 @@ import { isRunning, restartFor } from './instance-effects.ts';
 export type SendAsController = (request: ApiRequest) => Promise<void>;
 
 // Each is an object in the plan's memory.
-const mostReplicas = 10_000;
+const maxReplicas = 10_000;
 
 /** Carries out the end state of each set's rollout. Without `send`, writes skip admission and nothing is created. */
 export async function followSets(
@@ -31,10 +31,10 @@ export async function followSets(
 ): Promise<InPlaceUpdates> {
   const inPlace = new Map<string, InstanceSet>();
   const sets = listConcernedSets(scenario);
-  if (sets.reduce((sum, { spec }) => sum + spec.replicas, 0) > mostReplicas)
+  if (sets.reduce((sum, { spec }) => sum + spec.replicas, 0) > maxReplicas)
     throw apiError(
       'BadRequest',
-      `the changed sets have more than ${mostReplicas} replicas together; plan them in parts`,
+      `the changed sets have more than ${maxReplicas} replicas together; plan them in parts`,
     );
   for (const set of sets) {
     const writer = new ReplicaWriter(scenario, set, send);

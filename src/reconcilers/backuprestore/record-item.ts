@@ -10,7 +10,7 @@ const longestMs: Partial<Record<Progress['state'], number>> = {
 // Enough for a member that has just joined to create its pools and networks.
 const patienceMs = 2 * minuteMs;
 // A member retries indefinitely, which would block the items that are queued behind this one.
-const mostFailures = 3;
+const maxFailures = 3;
 // Keeps a status with 1,000 failed items well below the size limit of an object.
 const longestMessage = 400;
 
@@ -27,7 +27,7 @@ export function recordItem(
   const failures = next.state === 'Retrying' && !isSame ? (before?.failures ?? 0) + 1 : before?.failures;
   const entry = { ...next, message: next.message?.slice(0, longestMessage), since, failures };
   const isLate = nowMs - Date.parse(since) > (longestMs[next.state] ?? patienceMs);
-  if (!isLate && failures !== mostFailures) return entry;
+  if (!isLate && failures !== maxFailures) return entry;
   const message = next.state === 'AwaitingUpload' ? noUploadMessage : `no progress: ${entry.message ?? ''}`;
   return { ...entry, state: 'Failed', since: formatTimestamp(nowMs), message };
 }

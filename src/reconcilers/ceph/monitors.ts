@@ -11,7 +11,7 @@ import { findReport, type CephDeps } from './ceph-view.ts';
 
 type Seat = CephClusterStatusMonitor;
 
-const mostSeats = 3;
+const maxSeats = 3;
 /** The time that Ceph itself waits for an OSD that is down. A reboot takes less. */
 const patienceMs = 10 * 60_000;
 
@@ -49,7 +49,7 @@ function changeOne(seats: Seat[], members: readonly Member[], nowMs: number): Se
     const rest = seats.filter((seat) => seat !== leaving);
     if (isMajority(countIn(rest), rest.length)) return rest;
   }
-  const mayGrow = seats.length < mostSeats && countIn(seats) === seats.length;
+  const mayGrow = seats.length < maxSeats && countIn(seats) === seats.length;
   return mayGrow && spare !== undefined ? [...seats, { ...spare, outSince: formatTimestamp(nowMs) }] : seats;
 }
 

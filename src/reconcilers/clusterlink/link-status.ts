@@ -1,6 +1,6 @@
 import { setCondition, type ConditionText } from '../../api/conditions.ts';
 import type { ClusterLink } from '../../api/generated/cluster-link.ts';
-import { mostLinkedMembers, type Estate } from '../../api/link/failover.ts';
+import { maxLinkedMembers, type Estate } from '../../api/link/failover.ts';
 import { linkTypeOf } from '../../api/link/link.ts';
 
 type Status = NonNullable<ClusterLink['status']>;
@@ -47,7 +47,7 @@ const pendingRecheckMs = {
   TokenExpired: seldomMs,
 };
 const expectedReasons = new Set(['Active', 'Accepted', 'TokenIssued', 'Unconfirmed', 'Waiting']);
-const mostNamed = 5;
+const maxNamed = 5;
 
 export function describeLink(link: ClusterLink, finding: Finding, nowMs: number): LinkReport {
   const { saying, recheckMs, ...facts } = evaluate(finding);
@@ -85,7 +85,7 @@ function followEstate({ status }: ClusterLink, finding: Finding): Pick<Status, '
   if (first === undefined) return status?.estate === undefined || isRefused ? {} : { estate: status.estate };
   const namespaces = first.namespaces.filter((name) => others.every((one) => one.namespaces.includes(name)));
   const members = [...new Set([first, ...others].flatMap((one) => one.members))].toSorted();
-  return namespaces.length === 0 || members.length > mostLinkedMembers
+  return namespaces.length === 0 || members.length > maxLinkedMembers
     ? {}
     : { estate: { namespaces, members } };
 }
@@ -114,7 +114,7 @@ function evaluate(finding: Finding): Status & { readonly saying: ConditionText; 
 
 function evaluateMembers(count: number, failing: readonly RemoteMember[]): ConditionText {
   const named = failing
-    .slice(0, mostNamed)
+    .slice(0, maxNamed)
     .map(({ address, state }) => `${address} is ${state}`)
     .join(', ');
   if (failing.length < count) {

@@ -13,7 +13,7 @@ export interface TakeOverDeps {
 }
 
 const recheckMs = 1_000;
-const mostNameLength = 253;
+const maxNameLength = 253;
 
 /** Places an instance that takes over another one's disk on the member with that disk, regardless of its placement. */
 export const takeOver: Step<Draft<Instance>, TakeOverDeps> = {
@@ -78,7 +78,7 @@ export function renameSnapshot(
   const prefix = `${spec.of.name}.`;
   const short = name.startsWith(prefix) ? name.slice(prefix.length) : name;
   const usual = `${heir}.${short}`;
-  const free = used.has(usual) || usual.length > mostNameLength ? `${heir}.${uid}` : usual;
+  const free = used.has(usual) || usual.length > maxNameLength ? `${heir}.${uid}` : usual;
   return {
     apiVersion,
     kind,

@@ -5,7 +5,7 @@ import { hashTemplate, readTemplateHash } from '../../api/instance/instance-set.
 import { rolloutSettings } from '../../api/instance/rollout.ts';
 
 const changeCauseAnnotation = 'kubernetes.io/change-cause';
-const mostBytes = 256 * 1024;
+const maxBytes = 256 * 1024;
 
 /** Returns the history with the current template last. A template that a replica has, or may be rolled back to, is never dropped. */
 export function recordRevisions(
@@ -40,7 +40,7 @@ export function recordRevisions(
     .toReversed()
     .filter((one, index) => {
       bytes += Buffer.byteLength(JSON.stringify(one.template));
-      return needed.has(one.hash) || (index < historyLimit && bytes <= mostBytes);
+      return needed.has(one.hash) || (index < historyLimit && bytes <= maxBytes);
     });
   return [...former.toReversed(), current];
 }

@@ -13,7 +13,7 @@ import { families, familyOf, hashOf, matchAny, pairs, present, row, type Row } f
 const actions = { Allow: 'allow-related', Drop: 'drop', Reject: 'reject' } as const;
 const firstPriority = 30_000;
 /** The limit for one NIC and direction, after the network's rules are multiplied by the namespace's. */
-const mostRules = 5_000;
+const maxRules = 5_000;
 const longestName = 63;
 
 /**
@@ -79,10 +79,10 @@ export function renderAddressSets(prefix: string, subnets: readonly string[]): r
 
 function listRules(group: NicGroup, direction: Direction, problems: string[]): readonly FlatRule[] {
   const tiers = group[direction];
-  if (tiers.reduce((product, tier) => product * tier.length, 1) <= mostRules) return flattenTiers(tiers);
+  if (tiers.reduce((product, tier) => product * tier.length, 1) <= maxRules) return flattenTiers(tiers);
   const origin = tiers.at(-1)?.at(-1)?.origin ?? '';
   problems.push(
-    `the network's rules multiplied by those up to ${origin} exceed ${mostRules}, so those NICs drop all traffic`,
+    `the network's rules multiplied by those up to ${origin} exceed ${maxRules}, so those NICs drop all traffic`,
   );
   return [{ action: 'Drop', isLogged: false, origin: 'too many rules', matches: [] }];
 }

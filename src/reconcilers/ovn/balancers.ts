@@ -5,9 +5,9 @@ import { gatewaysOf, proberOf, type LogicalNetwork } from './logical-network.ts'
 import { familyOf, pairs, row, type Row } from './rows.ts';
 
 /** OVN has no port ranges: each port is an entry with all targets. */
-const mostEntries = 10_000;
+const maxEntries = 10_000;
 /** The limit per namespace. Forwards that share an address could otherwise add 100,000 entries for each address. */
-const mostOfNamespace = 50_000;
+const maxPerNamespace = 50_000;
 const droppedAddresses = { ip4: '0.0.0.1', ip6: 'ff0e::1' } as const;
 
 /** Returns one load balancer for each forward and protocol. */
@@ -24,17 +24,17 @@ export function renderBalancers(logical: LogicalNetwork, problems: string[]): re
       );
     const count = ports.reduce((sum, { first, last }) => sum + last - first + 1, 0);
     const entries = count * Math.max(1, targets.length);
-    if (entries > mostEntries) {
+    if (entries > maxEntries) {
       problems.push(
-        `NetworkForward ${key} is skipped: its ports multiplied by its targets exceed ${mostEntries}; forward all ports instead`,
+        `NetworkForward ${key} is skipped: its ports multiplied by its targets exceed ${maxEntries}; forward all ports instead`,
       );
       return [];
     }
     const { namespace } = parseKey(key);
     const total = (spent.get(namespace) ?? 0) + entries;
-    if (total > mostOfNamespace) {
+    if (total > maxPerNamespace) {
       problems.push(
-        `NetworkForward ${key} is skipped: ports multiplied by targets exceed ${mostOfNamespace} in its namespace; forward all ports instead`,
+        `NetworkForward ${key} is skipped: ports multiplied by targets exceed ${maxPerNamespace} in its namespace; forward all ports instead`,
       );
       return [];
     }

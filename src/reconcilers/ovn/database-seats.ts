@@ -22,7 +22,7 @@ export interface SeatPlan {
   readonly isFounding: boolean;
 }
 
-const mostSeats = 3;
+const maxSeats = 3;
 
 export function findHolder(seat: Seat, members: readonly Member[]): Member | undefined {
   return members.find(({ status }) => status?.ovn?.databaseAddress === seat.address);
@@ -66,14 +66,12 @@ export function planSeats({ seats, members, isLost, isAnswering, now }: SeatFact
     if (holder === undefined) return true;
     // A server that stays disconnected although its member is online is removed, and starts again with empty databases.
     if (!isConnected(seat, members)) return isLost(seat) && (isOnline(holder) || spares.length > 0);
-    return connected.length === mostSeats && unavailability(holder) !== undefined && spares.length > 0;
+    return connected.length === maxSeats && unavailability(holder) !== undefined && spares.length > 0;
   });
   if (leaving !== undefined) return planOf(present.filter((seat) => seat !== leaving));
   const [next] = byPreference(spares, members);
   const mayGrow =
-    connected.length === seats.length &&
-    seats.length < mostSeats &&
-    seats.length + spares.length >= mostSeats;
+    connected.length === seats.length && seats.length < maxSeats && seats.length + spares.length >= maxSeats;
   return planOf(mayGrow && next !== undefined ? [...present, next] : present);
 }
 

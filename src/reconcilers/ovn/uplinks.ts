@@ -23,7 +23,7 @@ export interface Way {
 export type WayVerdict = Way | { readonly problem: string };
 
 // Limited because each chassis monitors every gateway of its networks.
-const mostGateways = 5;
+const maxGateways = 5;
 
 export function routerHwaddr(network: Network): string {
   const bytes = hashOf(network.metadata.uid ?? '', 'router').match(/../g) ?? [];
@@ -120,6 +120,6 @@ function chooseGateways({ metadata }: Network, uplink: string, members: readonly
         : [];
     })
     .toSorted((a, b) => compareText(a.rank, b.rank))
-    .slice(0, mostGateways)
+    .slice(0, maxGateways)
     .map(({ member, chassis }) => ({ member, chassis }));
 }

@@ -31,8 +31,8 @@ export interface Sifted {
 }
 
 // Limited because verdicts are stored in the instance's status.
-const mostNames = 32;
-const mostReasons = 16;
+const maxNames = 32;
+const maxReasons = 16;
 
 export function applyFilter(sifted: Sifted, filter: Filter): Sifted {
   // Most filters reject no member, and then need no new list.
@@ -43,7 +43,7 @@ export function applyFilter(sifted: Sifted, filter: Filter): Sifted {
     const found = index < first ? undefined : filter(host);
     if (found === undefined) return true;
     const reason =
-      verdicts.size < mostReasons || verdicts.has(found) ? found : 'is unsuitable for other reasons';
+      verdicts.size < maxReasons || verdicts.has(found) ? found : 'is unsuitable for other reasons';
     const verdict = verdicts.get(reason) ?? { reason, suitable: false, members: [], count: 0 };
     if (verdict.count === 0) verdicts.set(reason, verdict);
     add(verdict, host);
@@ -77,7 +77,7 @@ export function buildNoWorseFilter(present: Host, scores: readonly Score[]): Fil
 }
 
 function add(verdict: Verdict, { name }: Host): void {
-  if (verdict.count < mostNames) verdict.members.push(name);
+  if (verdict.count < maxNames) verdict.members.push(name);
   verdict.count += 1;
 }
 
@@ -87,7 +87,7 @@ function nameOthers(all: readonly Host[], kept: readonly Host[]): string[] {
   let next = 0;
   for (const host of all) {
     if (host === kept[next]) next += 1;
-    else if (names.push(host.name) === mostNames) break;
+    else if (names.push(host.name) === maxNames) break;
   }
   return names;
 }

@@ -2,7 +2,7 @@ import type { NetworkACL } from '../../api/generated/network-acl.ts';
 import type { NetworkAddressSet } from '../../api/generated/network-address-set.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { countMatches, mostMatches } from '../../api/policy/compile-policy.ts';
+import { countMatches, maxMatches } from '../../api/policy/compile-policy.ts';
 import { listRules } from '../../api/policy/compile-tier.ts';
 import { findBadEntry } from '../../api/policy/peer-sets.ts';
 import type { Draft } from '../draft.ts';
@@ -25,9 +25,9 @@ const directions = ['ingress', 'egress'] as const;
 export const aclReady: Step<Draft<NetworkACL>, AclDeps> = {
   condition: 'Ready',
   run(draft, { getAddressSet }) {
-    const large = directions.find((direction) => countMatches([draft], direction) > mostMatches);
+    const large = directions.find((direction) => countMatches([draft], direction) > maxMatches);
     if (large !== undefined) {
-      const message = `its ${large} has more than ${mostMatches} pairs of peers and ports, so all traffic is dropped; use address sets to need fewer`;
+      const message = `its ${large} has more than ${maxMatches} pairs of peers and ports, so all traffic is dropped; use address sets to need fewer`;
       return blocked('TooManyRules', message, true);
     }
     const rules = directions.flatMap((direction) => listRules(draft, direction));

@@ -10,7 +10,7 @@ export interface DrainingDeps {
 
 type Draining = Pick<NetworkForwardStatus, 'acknowledged' | 'draining' | 'members' | 'revision'>;
 
-const mostDraining = 200;
+const maxDraining = 200;
 
 /**
  * Lists each former target until it has stopped or is a target again, with the revision that members must acknowledge before
@@ -27,7 +27,7 @@ export function planDraining(
     up.has(instance) && !targets.has(instance);
   const revision = (status.revision ?? 0) + 1;
   const removed = before.filter(isDraining).map(({ instance, address }) => ({ instance, address, revision }));
-  const draining = [...(status.draining ?? []).filter(isDraining), ...removed].slice(-mostDraining);
+  const draining = [...(status.draining ?? []).filter(isDraining), ...removed].slice(-maxDraining);
   const members = draining.length === 0 ? undefined : listForwardingMembers()?.toSorted();
   if (members === undefined) return { draining: undefined, members, acknowledged: undefined };
   return { draining, members, ...(removed.length > 0 && { revision }) };

@@ -15,7 +15,7 @@ export interface TargetsDeps extends DrainingDeps {
   readonly addressesOf: (instance: Instance) => readonly string[];
 }
 
-const mostTargets = 100;
+const maxTargets = 100;
 
 /** Reports the instances that are a forward's current targets. */
 export const targets: Step<Draft<NetworkForward>, TargetsDeps> = {
@@ -31,9 +31,7 @@ export const targets: Step<Draft<NetworkForward>, TargetsDeps> = {
         ? { instance, address, member }
         : [];
     });
-    draft.status.targets = found
-      .toSorted((a, b) => compareText(a.instance, b.instance))
-      .slice(0, mostTargets);
+    draft.status.targets = found.toSorted((a, b) => compareText(a.instance, b.instance)).slice(0, maxTargets);
     Object.assign(draft.status, planDraining(before, draft.status, deps));
     if (found.length > 0)
       return {

@@ -18,7 +18,7 @@ export interface ComplianceDeps extends Omit<RestrictionContext, 'allowed'> {
   readonly listObjects: () => readonly KubernetesObject[];
 }
 
-const mostListed = 100;
+const maxListed = 100;
 
 /** Reports the violations by objects that predate the Restriction or its tightening. It does not change those objects. */
 export const compliance: Step<Draft<Restriction>, ComplianceDeps> = {
@@ -34,7 +34,7 @@ export const compliance: Step<Draft<Restriction>, ComplianceDeps> = {
         })),
       );
     status.violationCount = found.length;
-    status.violations = found.slice(0, mostListed).map(({ kind, name, violation }) => ({
+    status.violations = found.slice(0, maxListed).map(({ kind, name, violation }) => ({
       ...{ kind, name, rule: violation.rule },
       message: describeViolation(violation, allowed),
     }));

@@ -320,7 +320,7 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
       'cd "$(mktemp -d)"; mkdir rootfs; head -c 40M /dev/zero >rootfs/a; tar -czf "$0" rootfs; rm -r "$PWD"';
     run('sh', '-ec', pack, path);
     const unpackWithin = (mib: number): StorageStep => {
-      const image = { path, compression: 'gzip', mostBytes: mib * 1024 ** 2 } as const;
+      const image = { path, compression: 'gzip', maxBytes: mib * 1024 ** 2 } as const;
       const from = { kind: 'image', digest: `sha256:${'b'.repeat(64)}`, image } as const;
       return { action: 'createVolume', volume: { name: 'default_bomb_1', from } };
     };

@@ -44,9 +44,9 @@ describe('host: a virtual machine', () => {
   });
 
   /** Answers how to end it. */
-  async function beginCopy(mostMs = copyMs): Promise<() => Promise<boolean>> {
+  async function beginCopy(maxMs = copyMs): Promise<() => Promise<boolean>> {
     const begun = Promise.withResolvers<() => void>();
-    const copied = here.driver.whileStill(name, mostMs, () => new Promise((end) => begun.resolve(end)));
+    const copied = here.driver.whileStill(name, maxMs, () => new Promise((end) => begun.resolve(end)));
     copied.catch(begun.reject);
     const end = await begun.promise;
     return () => {
@@ -215,12 +215,12 @@ describe('host: a virtual machine', () => {
   });
 
   it('knows what it has after a change that failed in part', async () => {
-    const mostBytes = machineLimits.memoryBytes + 32 * 1024 * mebibyte;
+    const maxBytes = machineLimits.memoryBytes + 32 * 1024 * mebibyte;
     await here.desired();
-    await here.desired({ limits: { ...machineLimits, memoryBytes: mostBytes } });
-    const limits = { cpuCount: 2, memoryBytes: mostBytes + 128 * mebibyte, diskBytes: 4 * mebibyte };
+    await here.desired({ limits: { ...machineLimits, memoryBytes: maxBytes } });
+    const limits = { cpuCount: 2, memoryBytes: maxBytes + 128 * mebibyte, diskBytes: 4 * mebibyte };
     const failure = await here.desired({ limits }).catch(String);
-    assert.deepEqual((await here.observe())?.runsWith?.limits, { ...limits, memoryBytes: mostBytes });
+    assert.deepEqual((await here.observe())?.runsWith?.limits, { ...limits, memoryBytes: maxBytes });
     assert.match(failure ?? '', /at the next start/);
   });
 

@@ -22,7 +22,7 @@ interface DesiredAddress {
   readonly from?: TestRegistry;
   readonly caBundle?: string;
   readonly credentials?: object;
-  readonly mostBytes?: number;
+  readonly maxBytes?: number;
   readonly status?: Image['status'];
   readonly digest?: string;
   readonly signal?: AbortSignal;
@@ -56,7 +56,7 @@ describe('host: images of a registry', () => {
   });
 
   function find(alias: string, desired: DesiredAddress = {}) {
-    const { from = registry, caBundle, credentials, mostBytes, status, digest } = desired;
+    const { from = registry, caBundle, credentials, maxBytes, status, digest } = desired;
     const sessions = createSessionRunner(commands, join(directory, 'shells.sock'));
     const about = { apiVersion: '', kind: '', metadata: { name: 'ours' } };
     const server = { ...about, spec: { url: from.url, protocol: 'oci' as const, caBundle } };
@@ -66,7 +66,7 @@ describe('host: images of a registry', () => {
         sessions,
         clock,
         directory: join(directory, 'pulls'),
-        ...(mostBytes && { mostBytes }),
+        ...(maxBytes && { maxBytes }),
       }),
       readCredentials: () =>
         Promise.resolve(credentials && JSON.stringify({ auths: { [from.url]: credentials } })),
@@ -306,7 +306,7 @@ describe('host: images of a registry', () => {
         layers: [[{ name: 'zeros', content: Buffer.alloc(40 << 20) }]],
         form: 'zstd',
       });
-      await assert.rejects(bring('bomb', { mostBytes: 32 << 20 }), /file too large|needs more than/);
+      await assert.rejects(bring('bomb', { maxBytes: 32 << 20 }), /file too large|needs more than/);
     });
 
     it('refuses a config that is none, and owners that no container has', async () => {

@@ -14,7 +14,7 @@ import { translateAjvErrors } from '../../../src/apiserver/schema/translate-ajv-
 import { createValueValidator } from '../../../src/apiserver/schema/value-validator.ts';
 import { parseFieldSelector } from '../../../src/apiserver/selectors/field-selector.ts';
 import { parseLabelSelector } from '../../../src/apiserver/selectors/label-selector.ts';
-import { measureGrowth, mostLinearGrowth } from '../../support/measure-growth.ts';
+import { measureGrowth, maxLinearGrowth } from '../../support/measure-growth.ts';
 
 interface Case {
   readonly name: string;
@@ -219,7 +219,7 @@ describe('apiserver: the cost of what clients send', function () {
   for (const { name, size, prepare } of [...decoders, ...patches, ...texts, ...validators, ...rules]) {
     it(`is in proportion to the size of ${name}`, () => {
       const growth = measureGrowth(prepare, size);
-      assert(growth < mostLinearGrowth, `in one piece it costs ${Math.round(growth)} times as much`);
+      assert(growth < maxLinearGrowth, `in one piece it costs ${Math.round(growth)} times as much`);
     });
   }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { ConsensusError } from '../../../src/consensus/consensus-error.ts';
-import { mostPerOwner } from '../../../src/apiserver/web/session-store.ts';
+import { maxPerOwner } from '../../../src/apiserver/web/session-store.ts';
 import { signClientCertificate } from '../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem, publicKeyPemOf } from '../../../src/membership/pki/keys.ts';
 import { createTestClient } from '../../support/apiserver/api-client.ts';
@@ -239,10 +239,9 @@ describe('apiserver: sessions of the web page', function () {
 
   it('keeps only so many for the accounts of one namespace', async () => {
     const tokens = [await bench.tokenFor('one'), await bench.tokenFor('two')];
-    for (let count = 0; count < mostPerOwner + 3; count += 1)
-      await bench.signIn({ token: tokens[count % 2] });
+    for (let count = 0; count < maxPerOwner + 3; count += 1) await bench.signIn({ token: tokens[count % 2] });
     const { items } = (await bench.admin.send('GET', sessions)).body;
-    assert.equal(items.filter(({ spec }) => spec['by'] === 'Token').length, mostPerOwner);
+    assert.equal(items.filter(({ spec }) => spec['by'] === 'Token').length, maxPerOwner);
   });
 
   it('goes on without a quorum, but lets nobody new in', async () => {

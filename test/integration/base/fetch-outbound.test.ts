@@ -55,7 +55,7 @@ describe('base/net/fetchOutbound', () => {
     assert.deepEqual(Buffer.from(await (await fetchOutbound(server.url)).arrayBuffer()), packed);
     assert.equal((await (await fetchOutbound(server.url, { gzip: true })).text()).length, 1_000_000);
     assert.match(
-      await readFailure(server.url, { gzip: true, mostBytes: 999_999 }),
+      await readFailure(server.url, { gzip: true, maxBytes: 999_999 }),
       /larger than 999999 bytes/,
     );
     assert.match(await readFailure(`${server.url}/bad`, { gzip: true }), /not valid gzip/);

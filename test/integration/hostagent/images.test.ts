@@ -233,7 +233,7 @@ describe('hostagent/image', () => {
       const cached: { image: Image } = { image };
       const store = openStore(member);
       const told: string[] = [];
-      const jobs = createJobs({ mostAtOnce: 2, signal });
+      const jobs = createJobs({ maxAtOnce: 2, signal });
       const uploads = createUploads(systemClock);
       const others: Image[] = [];
       const hooks = { keepTemplates: () => Promise.resolve() };

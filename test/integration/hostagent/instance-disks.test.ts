@@ -32,7 +32,7 @@ describe('hostagent/instance/instance-disks', () => {
       drivers: { dir: driver, btrfs: driver },
       records,
       store: { find: () => Promise.resolve(undefined) },
-      jobs: createJobs({ mostAtOnce: 1, signal }),
+      jobs: createJobs({ maxAtOnce: 1, signal }),
     });
     assert.deepEqual(await disks.listOf(hostName, signal), [own]);
   });

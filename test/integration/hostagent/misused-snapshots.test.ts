@@ -65,7 +65,7 @@ describe('hostagent: snapshots that a tenant misuses', () => {
     const driver = createSimStorageDriver('dir', openSimStore(join(directory, 'sim.json')), clock);
     const records = createRecordStore<PoolRecord>(join(directory, 'pools'));
     await records.put('local', { uid: 'p1', source: join(directory, 'local'), driver: 'dir' });
-    const jobs = createJobs({ mostAtOnce: 1, signal });
+    const jobs = createJobs({ maxAtOnce: 1, signal });
     const store = { find: () => Promise.resolve(undefined) };
     return {
       ...{ clock, jobs, logger, random: Math.random, memberName: 'b', events: { record: ignore } },

@@ -40,7 +40,7 @@ describe('hostagent/instance/prepare-disk: a wish that changes while its job is 
       await pools.put(name, { ...pool, driver: 'dir' });
       await driver.apply(pool, { action: 'createPool' }, signal);
     }
-    const jobs = createJobs({ mostAtOnce: 1, signal });
+    const jobs = createJobs({ maxAtOnce: 1, signal });
     const image = { digest: 'sha256:1', architecture: '', sizeBytes: 1, properties: {} };
     const store = {
       find: () =>

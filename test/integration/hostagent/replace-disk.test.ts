@@ -35,7 +35,7 @@ describe('hostagent/instance/prepare-disk: restored backups and pool moves', () 
       await pools.put(name, { ...pool, driver: 'dir' });
       await driver.apply(pool, { action: 'createPool' }, signal);
     }
-    const jobs = createJobs({ mostAtOnce: 1, signal });
+    const jobs = createJobs({ maxAtOnce: 1, signal });
     const image = {
       digest: 'sha256:1',
       architecture: '',

@@ -75,7 +75,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
     } as unknown as StorageDriver; // all that is asked of it
     const pools = createRecordStore<PoolRecord>(directory);
     await pools.put('local', { uid: 'p1', source: directory, driver: 'dir' });
-    const jobs = createJobs({ mostAtOnce: 1, signal });
+    const jobs = createJobs({ maxAtOnce: 1, signal });
     const store = { find: () => Promise.resolve(undefined) };
     const record = { pool: 'local', isMade: true };
     const driver = {

@@ -44,7 +44,7 @@ describe('hostagent/volume/volume-copies', () => {
       drivers: { dir: driver, btrfs: driver },
       records: pools,
       store: { find: () => Promise.resolve(undefined) },
-      jobs: createJobs({ mostAtOnce: 1, signal }),
+      jobs: createJobs({ maxAtOnce: 1, signal }),
     });
     const strays = new Set(['default_web']);
     const ignore = () => undefined;

@@ -46,7 +46,7 @@ describe('runtime cluster API over HTTPS', () => {
   });
 
   it("takes no answer of another party's that has so many values that they would fill the memory", async () => {
-    const wary = createClusterApi({ server: server.url, ...server.adminTls, mostAnswerBytes: 16_000 });
+    const wary = createClusterApi({ server: server.url, ...server.adminTls, maxAnswerBytes: 16_000 });
     await clusterApi.create(configMaps, buildSettings({ a: 'x'.repeat(5_000) }), signal);
     assert(await wary.get(configMaps, name, signal));
     const data = Object.fromEntries(Array.from({ length: 600 }, (_, key) => [key, '']));

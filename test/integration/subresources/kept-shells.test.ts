@@ -6,7 +6,7 @@ import { createInstanceSubresources } from '../../../src/subresources/instance-s
 import { replayedBytes } from '../../../src/subresources/kept-shell.ts';
 import { MemberConnections } from '../../../src/subresources/member-connections.ts';
 import { createUsageReader } from '../../../src/subresources/read-usage.ts';
-import { mostKeptPerUser } from '../../../src/subresources/shell-registry.ts';
+import { maxKeptPerUser } from '../../../src/subresources/shell-registry.ts';
 import {
   musterPath,
   openShellSocket,
@@ -148,7 +148,7 @@ describe('subresources: shells that wait', function () {
   it('refuses a bad id, a shell without a terminal, and one too many', async () => {
     for (const query of ['tty=true&keep=short', 'tty=true&keep=a/b/c/d/e/f', 'keep=abcdefgh'])
       await assert.rejects(open(query), /400/);
-    for (let count = 0; count < mostKeptPerUser; count += 1)
+    for (let count = 0; count < maxKeptPerUser; count += 1)
       (await keep(`number-${count}`)).socket.terminate();
     await assert.rejects(keep(), /429/);
     await waitOut();

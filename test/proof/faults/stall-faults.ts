@@ -15,7 +15,7 @@ export const stall: Fault = {
   },
 };
 
-const mostElections = 8;
+const maxElections = 8;
 const electionMs = 1_500;
 
 /**
@@ -34,7 +34,7 @@ export const asleepThroughTerms: Fault = {
       // Chance decides whom the others elect, so in one of some runs it is never the one that sleeps.
       let elections = 1;
       let isElected = !(await hasAnotherLeader(context));
-      for (; !isElected && elections < mostElections; elections += 1) {
+      for (; !isElected && elections < maxElections; elections += 1) {
         await deposeLeader({ ...context, leader: await findLeader(cluster) });
         isElected = !(await hasAnotherLeader(context));
       }

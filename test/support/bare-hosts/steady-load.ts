@@ -11,7 +11,7 @@ export interface Load {
 export interface LoadReport {
   /** They have the numbers from 0 on. */
   readonly requestCount: number;
-  readonly mostRetries: number;
+  readonly maxRetries: number;
   readonly longestMs: number;
   /** What those said that were retried, and those that ran out of patience. */
   readonly retried: readonly string[];
@@ -29,7 +29,7 @@ export async function pollApi(
 ): Promise<LoadReport> {
   const report = {
     requestCount: 0,
-    mostRetries: 0,
+    maxRetries: 0,
     longestMs: 0,
     retried: [] as string[],
     failed: [] as string[],
@@ -39,7 +39,7 @@ export async function pollApi(
     for (let retries = 0; ; retries += 1) {
       const server = servers[(report.requestCount + retries) % servers.length] ?? '';
       const problem = await load.request(server, report.requestCount).then(() => undefined, describeError);
-      report.mostRetries = Math.max(report.mostRetries, retries);
+      report.maxRetries = Math.max(report.maxRetries, retries);
       if (problem === undefined) break;
       const isLate = performance.now() - startMs > load.patienceMs;
       (isLate ? report.failed : report.retried).push(problem);

@@ -32,10 +32,10 @@ export function describeMachineDisk(title: string, open: () => TransferEnd): voi
       execFileSync('qemu-img', ['create', '-f', 'qcow2', image.path, '8M']);
       execFileSync('qemu-io', ['-c', 'write -P 1 1M 64k', image.path]);
       const sizeBytes = spaceForDisk({ diskBytes: 8 * mib });
-      const createWithin = (mostBytes: number) =>
+      const createWithin = (maxBytes: number) =>
         apply({
           action: 'createVolume',
-          volume: { name, from: { kind: 'image', digest, image: { ...image, mostBytes } }, sizeBytes },
+          volume: { name, from: { kind: 'image', digest, image: { ...image, maxBytes } }, sizeBytes },
         });
       await assert.rejects(createWithin(4 * mib), /the size of the disk allows, namely 8.0MiB/);
       await createWithin(sizeBytes);

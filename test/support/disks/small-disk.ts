@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 const run = promisify(execFile);
 const limitMs = 20_000;
 const ballast = 'ballast';
-const mostTries = 5;
+const maxTries = 5;
 
 /** Mounts a file system of this size, which lives in memory, and answers how to take it away. Needs root. */
 export async function mountSmallDisk(directory: string, mebibytes: number): Promise<() => Promise<void>> {
@@ -29,7 +29,7 @@ export async function fillDisk(directory: string, leaveMebibytes: number): Promi
       return;
     } catch (error) {
       // The member writes too, and may have taken some of it between the look and the call.
-      if (tries === mostTries) throw error;
+      if (tries === maxTries) throw error;
       await freeDisk(directory);
     }
   }

@@ -5,9 +5,9 @@ import { FakeClock } from '../../support/fake-clock.ts';
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Work that the test ends, and what the agents are told. */
-function open(mostAtOnce = 2) {
+function open(maxAtOnce = 2) {
   const stop = new AbortController();
-  const jobs: Jobs = createJobs({ mostAtOnce, signal: stop.signal });
+  const jobs: Jobs = createJobs({ maxAtOnce, signal: stop.signal });
   const woken: string[] = [];
   const begun: string[] = [];
   const ends = new Map<string, (error?: Error) => void>();
@@ -111,7 +111,7 @@ describe('hostagent/jobs', () => {
 
   it('pauses longer and longer before it tries again what fails, however often it is asked', async () => {
     const clock = new FakeClock(0);
-    const jobs = createJobs({ mostAtOnce: 1, clock, signal: new AbortController().signal });
+    const jobs = createJobs({ maxAtOnce: 1, clock, signal: new AbortController().signal });
     const triedAtMs: number[] = [];
     const fail = (): Promise<void> => {
       triedAtMs.push(clock.now());

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { isApiError } from '../../../src/api/api-error.ts';
-import { mostSessions, SessionSlots } from '../../../src/subresources/session-slots.ts';
+import { maxSessions, SessionSlots } from '../../../src/subresources/session-slots.ts';
 
 describe('subresources/session-slots', () => {
   /** Takes as much as there is, and answers how much that was. */
@@ -16,13 +16,13 @@ describe('subresources/session-slots', () => {
 
   it('leaves room to others, however many sessions a namespace wants', () => {
     const capacity = new SessionSlots();
-    assert.equal(fill(capacity, 'blue').length, mostSessions / 2);
-    assert.equal(fill(capacity, 'red').length, mostSessions / 4);
+    assert.equal(fill(capacity, 'blue').length, maxSessions / 2);
+    assert.equal(fill(capacity, 'red').length, maxSessions / 4);
   });
 
   it('has the room of those that are over', () => {
     const capacity = new SessionSlots();
     for (const leave of fill(capacity, 'blue')) leave();
-    assert.equal(fill(capacity, 'red').length, mostSessions / 2);
+    assert.equal(fill(capacity, 'red').length, maxSessions / 2);
   });
 });

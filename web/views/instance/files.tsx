@@ -134,7 +134,7 @@ export function Files({ instance }: { readonly instance: Instance }) {
           heads={['Name', 'Size', 'Mode', 'Modified', 'Delete']}
           rows={entries.map(drawEntry)}
           empty="This directory is empty."
-          mostRows={1_000}
+          maxRows={1_000}
         />
       )}
     </Card>

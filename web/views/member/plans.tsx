@@ -46,7 +46,7 @@ function PlanTable({ entries }: { readonly entries: Entries }) {
         message,
       ])}
       empty="No instances are affected."
-      mostRows={1_000}
+      maxRows={1_000}
     />
   );
 }

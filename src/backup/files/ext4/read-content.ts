@@ -11,7 +11,7 @@ interface Run {
 
 const flags = { encrypted: 0x800, extents: 0x8_0000, inline: 0x1000_0000 } as const;
 const pieceBytes = 1024 ** 2;
-const mostDepth = 5;
+const maxDepth = 5;
 const longestWrittenRun = 32_768;
 const directBlocks = 12;
 
@@ -39,7 +39,7 @@ export async function* readContent(fileSystem: FileSystem, inode: Inode): AsyncG
 async function* readExtents(fileSystem: FileSystem, node: Buffer, parentDepth?: number): AsyncGenerator<Run> {
   const [count, depth] = [node.readUInt16LE(2), node.readUInt16LE(6)];
   // Each level is lower and has entries, so a cycle or a repeated node ends in an error.
-  const fits = parentDepth === undefined ? depth <= mostDepth : depth === parentDepth - 1 && count > 0;
+  const fits = parentDepth === undefined ? depth <= maxDepth : depth === parentDepth - 1 && count > 0;
   if (node.readUInt16LE(0) !== 0xf30a || !fits || 12 * (count + 1) > node.length)
     throw corrupt('an extent tree is invalid');
   const { read, blockBytes } = fileSystem;

@@ -5,7 +5,7 @@ import { readContent } from './read-content.ts';
 
 const rootInode = 2;
 const longestName = 4_096;
-const mostFileBytes = 16 * 1024 ** 4;
+const maxFileBytes = 16 * 1024 ** 4;
 /** By the upper bits of the mode. Sockets are left out, as in the backup of a container. */
 const types = new Map<number, Entry['type']>([
   [0x1, 'fifo'],
@@ -51,7 +51,7 @@ async function describe(fileSystem: FileSystem, name: string, inode: Inode): Pro
   const type = types.get(mode >> 12);
   if (type === undefined) return undefined;
   const entry = { ...describeFile(name, 0, []), type, mode: mode & 0o7777, uid, gid, mtime: String(mtime) };
-  if (sizeBytes > (type === 'symlink' ? longestName : mostFileBytes))
+  if (sizeBytes > (type === 'symlink' ? longestName : maxFileBytes))
     throw corrupt(`/${showName(name)} claims to have ${sizeBytes} bytes`);
   if (type === 'file') return { ...entry, sizeBytes, content: readContent(fileSystem, inode) };
   return type === 'symlink' ? { ...entry, target: await readTarget(fileSystem, inode) } : entry;

@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { systemClock } from '../../clock.ts';
 
 const staggerMs = 250;
-const mostAddresses = 16;
+const maxAddresses = 16;
 
 /**
  * Connects to the address that answers first (RFC 8305). Node's `autoSelectFamily` abandons an attempt when it starts the
@@ -51,5 +51,5 @@ function alternateFamilies(addresses: readonly LookupAddress[]): readonly Lookup
   return addresses
     .flatMap((_, index) => [preferred[index], others[index]])
     .filter((address) => address !== undefined)
-    .slice(0, mostAddresses);
+    .slice(0, maxAddresses);
 }

@@ -9,7 +9,7 @@ export type OutboundInit = OutboundLimits &
   };
 
 export const redirectStatuses: readonly number[] = [301, 302, 303, 307, 308];
-export const mostRedirects = 5;
+export const maxRedirects = 5;
 
 /**
  * `fetch` for servers outside the cluster that an administrator has named: it uses the proxy settings and the host's CAs.
@@ -42,7 +42,7 @@ async function follow(
   const headers = new Headers(init.headers);
   const body = await encodeBody(init.body, headers);
   let url = first;
-  for (let hops = 0; hops <= mostRedirects; hops += 1) {
+  for (let hops = 0; hops <= maxRedirects; hops += 1) {
     const answer = await sendRequest(url, {
       ...init,
       body,
@@ -57,7 +57,7 @@ async function follow(
     if (next.origin !== url.origin) for (const name of ['authorization', 'cookie']) headers.delete(name);
     url = next;
   }
-  throw new Error(`the server redirects more than ${mostRedirects} times`);
+  throw new Error(`the server redirects more than ${maxRedirects} times`);
 }
 
 function findRedirect(from: URL, { headers: { location } }: OutboundResponse): URL {

@@ -14,7 +14,7 @@ export interface OutboundLimits {
   /** Requests gzip and decodes it. Without it the body is byte-exact, whatever its Content-Encoding. */
   readonly gzip?: boolean;
   /** Limit of the body after decoding. Default none, for callers that stream it and count. */
-  readonly mostBytes?: number;
+  readonly maxBytes?: number;
   /** How long the server may be silent, and how long connecting may take. Default 30 s. */
   readonly idleMs?: number;
 }
@@ -105,13 +105,13 @@ async function connect(url: URL, request: OutboundRequest, idleMs: number): Prom
   }
 }
 
-function limit(source: Readable, { mostBytes = Infinity }: OutboundLimits, idleMs: number): Readable {
+function limit(source: Readable, { maxBytes = Infinity }: OutboundLimits, idleMs: number): Readable {
   let bytes = 0;
   const limited = new Transform({
     transform(chunk: Buffer, _, done) {
       bytes += chunk.length;
       done(
-        bytes > mostBytes ? new TooLongError(`the response is larger than ${mostBytes} bytes`) : null,
+        bytes > maxBytes ? new TooLongError(`the response is larger than ${maxBytes} bytes`) : null,
         chunk,
       );
     },

@@ -12,7 +12,7 @@ export interface MaasRequest {
   readonly form?: readonly (readonly [string, string])[];
 }
 
-const mostBytes = 8 * 1024 * 1024;
+const maxBytes = 8 * 1024 * 1024;
 
 /** Calls MAAS's API 2.0, and returns the parsed JSON. */
 export async function askMaas(server: MaasServer, request: MaasRequest, limitMs = 120_000): Promise<unknown> {
@@ -42,7 +42,7 @@ async function exchange(server: MaasServer, { path, form }: MaasRequest, limitMs
     // The signature is the secret itself, so neither a redirect nor a proxy may get it.
     redirect: 'manual',
     isDirect: true,
-    ...{ signal: AbortSignal.timeout(limitMs), idleMs: limitMs, gzip: true, mostBytes },
+    ...{ signal: AbortSignal.timeout(limitMs), idleMs: limitMs, gzip: true, maxBytes },
   });
   return { status: response.status, text: await response.text() };
 }

@@ -26,7 +26,7 @@ interface Machine {
 
 /** Machines in these states may still have their `agent_name`, but no longer belong to this cluster. */
 const leaving = ['Releasing', 'Disk erasing', 'Ready'];
-const mostEvents = 15;
+const maxEvents = 15;
 
 /** Machines are allocated under the claim as `agent_name`, by which MAAS finds them again. */
 export async function openMaasSource(
@@ -125,10 +125,10 @@ async function explainMachine(
   server: MaasServer,
   { id, hostname, status }: Machine,
 ): Promise<readonly string[]> {
-  const answer = await askMaas(server, { path: `events/?op=query&id=${id}&limit=${mostEvents}` });
+  const answer = await askMaas(server, { path: `events/?op=query&id=${id}&limit=${maxEvents}` });
   const events = isJsonObject(answer) && Array.isArray(answer['events']) ? answer['events'] : [];
   const lines = events
-    .slice(0, mostEvents)
+    .slice(0, maxEvents)
     .filter(isJsonObject)
     .map(({ created, type, description }) =>
       [created, type, description]

@@ -10,8 +10,8 @@ import { sendContent } from '../../../runtime/send-content.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 
 const logFile = '/var/log/cloud-init-output.log';
-const mostLines = 25;
-const mostChars = 16_384;
+const maxLines = 25;
+const maxChars = 16_384;
 const readMs = 30_000;
 
 /** Returns the tail of cloud-init's output, or of the console log if the VM's agent does not answer. */
@@ -23,11 +23,11 @@ export async function readBootLog(
   let text = '';
   const sink = new Writable({
     write(chunk: Buffer, _encoding, done) {
-      text = (text + chunk.toString()).slice(-mostChars);
+      text = (text + chunk.toString()).slice(-maxChars);
       done();
     },
   });
-  const command = ['tail', `-n${mostLines}`, logFile].map((word) => `command=${encodeURIComponent(word)}`);
+  const command = ['tail', `-n${maxLines}`, logFile].map((word) => `command=${encodeURIComponent(word)}`);
   const isRead = await runRemote(endpoint, `${path}/exec?${command.join('&')}&stdout=true&stderr=true`, {
     stdout: sink,
     stderr: sink,
@@ -39,9 +39,9 @@ export async function readBootLog(
     );
   if (!isRead) {
     text = '';
-    const asked = { method: 'GET', path: `${path}/log?tailLines=${mostLines}` } as const;
+    const asked = { method: 'GET', path: `${path}/log?tailLines=${maxLines}` } as const;
     await pipeline(await sendContent(endpoint, asked, AbortSignal.timeout(readMs)), sink);
   }
-  const lines = stripVTControlCharacters(text).trimEnd().split('\n').slice(-mostLines);
+  const lines = stripVTControlCharacters(text).trimEnd().split('\n').slice(-maxLines);
   return [`the end of ${isRead ? logFile : 'its console'}:`, ...lines.map((line) => briefLine(line, 200))];
 }

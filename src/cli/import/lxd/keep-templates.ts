@@ -3,8 +3,8 @@ import type { LeaveOut } from '../tree-writer.ts';
 import { fieldsOf, listOf, parseFields, textOf } from './parse-index.ts';
 
 // The limits that members accept.
-export const mostTemplateBytes = 65_536;
-const mostTemplates = 32;
+export const maxTemplateBytes = 65_536;
+const maxTemplates = 32;
 const templateName = /^\w[\w.+@-]{0,88}$/;
 
 /**
@@ -20,7 +20,7 @@ export function keepTemplates(files: ReadonlyMap<string, string>, hasRun: boolea
     const template = fieldsOf(said);
     const file = textOf(template['template']);
     const text = files.get(`templates/${file}`);
-    if (text === undefined || !templateName.test(file) || kept.length === mostTemplates) {
+    if (text === undefined || !templateName.test(file) || kept.length === maxTemplates) {
       leaveOut('templates', `that for ${showText(path)}`);
       continue;
     }

@@ -3,7 +3,7 @@ import { openContent, type Source } from '../open-content.ts';
 import { readText, type Entry } from '../../../base/tar/entry.ts';
 import { readEntries } from '../../../base/tar/read-entries.ts';
 import { findLayout } from './layout.ts';
-import { mostYamlBytes, parseLxdIndex, type LxdIndex } from './parse-index.ts';
+import { maxYamlBytes, parseLxdIndex, type LxdIndex } from './parse-index.ts';
 import { receiveStreams, requireReceiver } from './receive-streams.ts';
 import { splitDisks } from './split-disks.ts';
 
@@ -55,7 +55,7 @@ async function completeIndex(source: Source, text: string): Promise<LxdIndex> {
   const wanted = `${findLayout(index).directories.get('') ?? ''}/backup.yaml`;
   for await (const entry of readEntries(content.reader)) {
     if (entry.name !== wanted) continue;
-    const whole = parseLxdIndex(text, await readText(entry, mostYamlBytes));
+    const whole = parseLxdIndex(text, await readText(entry, maxYamlBytes));
     if (whole.instance !== undefined) return whole;
   }
   throw new Error(

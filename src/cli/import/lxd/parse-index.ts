@@ -16,8 +16,8 @@ export interface LxdIndex {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-export const mostYamlBytes = 16 * 1024 ** 2;
-const mostSnapshots = 10_000;
+export const maxYamlBytes = 16 * 1024 ** 2;
+const maxSnapshots = 10_000;
 
 /** Versions 1 and 2. `backupYaml` stands in for a `config` that the index lacks. */
 export function parseLxdIndex(text: string, backupYaml?: string): LxdIndex {
@@ -78,7 +78,7 @@ function readInstance(said: Fields, name: string): LxdInstance {
 /** The index lists the snapshots that are in the file. The configuration may describe more. */
 function readSnapshots(index: Fields, described: unknown): readonly LxdSnapshot[] {
   const names = listOf(index['snapshots']).map(textOf);
-  if (names.length > mostSnapshots) throw new Error(`it has more than ${mostSnapshots} snapshots`);
+  if (names.length > maxSnapshots) throw new Error(`it has more than ${maxSnapshots} snapshots`);
   if (new Set(names).size < names.length || names.some((name) => !/^[^/]+$/.test(name)))
     throw new Error('its index has a duplicate or invalid snapshot name');
   const known = new Map(

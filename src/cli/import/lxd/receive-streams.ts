@@ -5,7 +5,7 @@ import { createByteReader } from '../../../base/tar/byte-reader.ts';
 import { readText, showName, showText, type Entry } from '../../../base/tar/entry.ts';
 import { cleanName, readEntries } from '../../../base/tar/read-entries.ts';
 import { toBytes, type Layout } from './layout.ts';
-import { fieldsOf, listOf, mostYamlBytes, parseFields, textOf } from './parse-index.ts';
+import { fieldsOf, listOf, maxYamlBytes, parseFields, textOf } from './parse-index.ts';
 import { openBtrfs, openZfsDatasets, openZfsVolumes, type OpenReceiver } from './receivers.ts';
 
 interface Receiving extends Reading {
@@ -15,7 +15,7 @@ interface Receiving extends Reading {
 }
 
 const headerEntry = 'backup/optimized_header.yaml';
-const mostStreams = 100_000;
+const maxStreams = 100_000;
 const plainWay = 'export it without --optimized-storage';
 
 export function requireReceiver(optimizedFor: string, { isBlock }: Layout): OpenReceiver {
@@ -40,10 +40,10 @@ export async function* receiveStreams(
   const streams = new Map<string, Range>();
   let header = '{}';
   for await (const entry of entries) {
-    if (entry.name === headerEntry) header = await readText(entry, mostYamlBytes);
+    if (entry.name === headerEntry) header = await readText(entry, maxYamlBytes);
     else if (entry.type !== 'file' || !entry.name.endsWith('.bin')) yield entry;
     else if (streams.has(entry.name)) throw new Error(`it has ${showName(entry.name)} twice`);
-    else if (streams.size === mostStreams) throw new Error(`it has more than ${mostStreams} streams`);
+    else if (streams.size === maxStreams) throw new Error(`it has more than ${maxStreams} streams`);
     else streams.set(entry.name, await spoolAll(spool, bytesOf(entry)));
   }
   const nested = listNested(header);

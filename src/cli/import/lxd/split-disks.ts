@@ -4,11 +4,11 @@ import type { Range } from '../../../base/nameless-file.ts';
 import { describeFile, readText, showName, showText, type Entry } from '../../../base/tar/entry.ts';
 import { unshift, type IdRange } from '../owners.ts';
 import { createTreeWriter, type TreeWriter } from '../tree-writer.ts';
-import { keepTemplates, mostTemplateBytes } from './keep-templates.ts';
+import { keepTemplates, maxTemplateBytes } from './keep-templates.ts';
 import { findLayout, within, type Layout } from './layout.ts';
 import { readIdRanges, type LxdIndex } from './parse-index.ts';
 
-const mostSideFiles = 256;
+const maxSideFiles = 256;
 
 /** Builds an image of each disk in one pass over the entries of an export. */
 export async function splitDisks(
@@ -25,8 +25,8 @@ export async function splitDisks(
     if (found?.entry !== undefined) await trees.add(found.disk, found.entry);
     else if (found === undefined && entry.type !== 'directory')
       reading.leaveOut('files that belong to none of its disks', showName(entry.name));
-    else if (found?.disk === '' && isSideFile(found.name, entry) && sideFiles.size < mostSideFiles)
-      sideFiles.set(found.name, await readText(entry, mostTemplateBytes));
+    else if (found?.disk === '' && isSideFile(found.name, entry) && sideFiles.size < maxSideFiles)
+      sideFiles.set(found.name, await readText(entry, maxTemplateBytes));
   }
   const packed = await trees.end();
   const metadata = describeDisks(index, sideFiles, reading);
@@ -78,9 +78,7 @@ function nameDisk(disk: string): string {
 }
 
 function isSideFile(name: string, { type, sizeBytes }: Entry): boolean {
-  return (
-    type === 'file' && sizeBytes <= mostTemplateBytes && /^(metadata\.yaml|templates\/[^/]+)$/.test(name)
-  );
+  return type === 'file' && sizeBytes <= maxTemplateBytes && /^(metadata\.yaml|templates\/[^/]+)$/.test(name);
 }
 
 interface Placed {

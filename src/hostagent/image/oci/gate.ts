@@ -39,7 +39,7 @@ interface Far {
 }
 
 const stalledMs = 30_000;
-const mostConnections = 32;
+const maxConnections = 32;
 const ignore = (): undefined => undefined;
 
 export async function openGate(order: GateOrder): Promise<Gate> {
@@ -102,7 +102,7 @@ export async function openGate(order: GateOrder): Promise<Gate> {
   try {
     for (const [port, server] of listeners) {
       const path = `/proc/self/fd/${place.fd}/door-${port}`;
-      server.maxConnections = mostConnections;
+      server.maxConnections = maxConnections;
       await once(server.on('connection', keep).on('error', ignore).listen(path), 'listening');
       await chown(path, user, user);
     }

@@ -1,9 +1,5 @@
 import { Readable } from 'node:stream';
-import {
-  applicationFile,
-  mostApplicationBytes,
-  parseApplication,
-} from '../../../api/instance/application.ts';
+import { applicationFile, maxApplicationBytes, parseApplication } from '../../../api/instance/application.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { asObject } from '../../../base/json-object.ts';
 import { findProxy } from '../../../base/net/outbound/find-proxy.ts';
@@ -182,8 +178,8 @@ function describeImage(image: unknown, name: string, manifest: string) {
   const kept = { User, Env, Entrypoint, Cmd, WorkingDir, StopSignal };
   parseApplication(kept);
   const config = JSON.stringify(kept);
-  if (Buffer.byteLength(config) > mostApplicationBytes)
-    throw new Error(`its command and environment have more than ${mostApplicationBytes} bytes`);
+  if (Buffer.byteLength(config) > maxApplicationBytes)
+    throw new Error(`its command and environment have more than ${maxApplicationBytes} bytes`);
   const metadata = {
     architecture: toArchitecture(architecture, variant),
     creation_date: Math.floor(Date.parse(typeof created === 'string' ? created : '') / 1_000),

@@ -20,7 +20,7 @@ export interface WorkshopDeps {
   /** Must be traversable by all users. */
   readonly directory: string;
   /** The space that one image may use, downloaded and unpacked. */
-  readonly mostBytes?: number;
+  readonly maxBytes?: number;
 }
 
 export interface Registry {
@@ -48,7 +48,7 @@ const idBlocks = { first: 23_000, end: 30_000, size: 65_536 };
 const authorities = '/etc/ssl/certs/ca-certificates.crt';
 const keptFreeBytes = 1024 ** 3;
 const keptFreeFiles = 10_000;
-const mostMemoryBytes = 1024 ** 3;
+const maxMemoryBytes = 1024 ** 3;
 const lookEveryMs = 200;
 
 export async function openWorkshop(deps: WorkshopDeps, registry: Registry): Promise<Workshop> {
@@ -115,7 +115,7 @@ interface Watched {
 
 /** Enforces the space limits while the command runs: a 1 MB layer can unpack to 1 TB, and the database may share the disk. */
 async function runWatched(
-  { clock, commands, directory, mostBytes = 32 * 1024 ** 3 }: WorkshopDeps,
+  { clock, commands, directory, maxBytes = 32 * 1024 ** 3 }: WorkshopDeps,
   { doing, command, gate, freeBytes }: Watched,
   signal: AbortSignal,
 ): Promise<string> {
@@ -126,15 +126,15 @@ async function runWatched(
       const { bavail, bsize, ffree, files } = await statfs(directory);
       if (bavail * bsize < keptFreeBytes || (files > 0 && ffree < keptFreeFiles))
         throw new HostError('NoSpace', `${doing}: the disk of ${directory} is almost full`);
-      if (Math.max(gate.countBytes(), freeBytes - bavail * bsize) > mostBytes)
-        throw new HostError('NotSupported', `${doing}: it needs more than ${mostBytes} bytes`);
+      if (Math.max(gate.countBytes(), freeBytes - bavail * bsize) > maxBytes)
+        throw new HostError('NotSupported', `${doing}: it needs more than ${maxBytes} bytes`);
       await clock.sleep(lookEveryMs, until);
     }
   };
   watch().catch((error: unknown) => over.abort(error));
   const args = [
-    `--data=${mostMemoryBytes}`,
-    `--fsize=${mostBytes}`,
+    `--data=${maxMemoryBytes}`,
+    `--fsize=${maxBytes}`,
     '--core=0',
     '--',
     command.program,

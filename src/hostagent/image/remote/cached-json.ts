@@ -21,7 +21,7 @@ interface Copy<T> {
 }
 
 /** The size limit after decompression. */
-const mostBytes = 128 * mebibyte;
+const maxBytes = 128 * mebibyte;
 const trustedMs = 60_000;
 const keptMs = 3_600_000;
 
@@ -63,7 +63,7 @@ async function fetchCopy<T>(
   const headers = known?.headers ?? {};
   const isTrusted = !isFresh && Object.keys(headers).length === 0;
   if (known !== undefined && isTrusted && fetchedAtMs - known.fetchedAtMs < trustedMs) return known;
-  const answer = await openUrl(web, url, { headers, gzip: true, mostBytes, signal });
+  const answer = await openUrl(web, url, { headers, gzip: true, maxBytes, signal });
   if (known !== undefined && answer.status === 304) {
     answer.body.destroy();
     return known;

@@ -9,12 +9,12 @@ export interface WantedFile {
   /** The exact size, if it is known. */
   readonly sizeBytes?: number;
   /** The maximum size. */
-  readonly mostBytes: number;
+  readonly maxBytes: number;
   /** Receives what `identifyFile` would return. */
   readonly onIdentified?: (identity: string) => void;
 }
 
-const mostCuts = 20;
+const maxCuts = 20;
 const resumeMs = 1_000;
 
 interface Place {
@@ -41,7 +41,7 @@ export async function* download(
     } catch (cause) {
       signal.throwIfAborted();
       if (isHostError(cause, 'NotSupported')) throw cause;
-      if (place.mark === undefined || cuts === mostCuts) {
+      if (place.mark === undefined || cuts === maxCuts) {
         const doing = `fetching ${wanted.url}: the connection closed after ${place.received} bytes`;
         throw place.received === 0 ? cause : new HostError('Unavailable', doing, { cause });
       }
@@ -57,7 +57,7 @@ async function* receive(
   { place, report }: { readonly place: Place; readonly report: ReportProgress },
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
-  const { url, sizeBytes, mostBytes } = wanted;
+  const { url, sizeBytes, maxBytes } = wanted;
   const { received, mark } = place;
   const headers = received === 0 ? {} : { range: `bytes=${received}-`, 'if-range': mark ?? '' };
   const answer = await openUrl(web, url, { headers, signal });
@@ -71,10 +71,10 @@ async function* receive(
   const totalBytes = sizeBytes ?? received + Number(answer.headers['content-length'] ?? Number.NaN);
   for await (const chunk of answer.body as AsyncIterable<Buffer>) {
     place.received += chunk.length;
-    if (totalBytes > mostBytes || place.received > Math.min(sizeBytes ?? mostBytes, mostBytes)) {
+    if (totalBytes > maxBytes || place.received > Math.min(sizeBytes ?? maxBytes, maxBytes)) {
       throw new HostError(
         'NotSupported',
-        `fetching ${url}: it is longer than ${sizeBytes ?? mostBytes} bytes`,
+        `fetching ${url}: it is longer than ${sizeBytes ?? maxBytes} bytes`,
       );
     }
     report(describeProgress(place.received, totalBytes));

@@ -4,7 +4,7 @@ import { createCachedJson } from './cached-json.ts';
 import { directoryUrl, isBelow, type Web } from './open-url.ts';
 import { findProductPaths, readProducts, type ImageType, type RemoteImage } from './simplestreams.ts';
 
-const mostLists = 32;
+const maxLists = 32;
 
 const readIndex = createCachedJson(findProductPaths);
 const readList = createCachedJson((products) => ({
@@ -26,10 +26,10 @@ export async function listRemoteImages(
     );
   const request = (path: string) => ({ url: findFile(remote, path), isFresh: web.isFresh ?? false, signal });
   const paths = await readIndex(web, request('streams/v1/index.json'));
-  if (paths.length > mostLists)
+  if (paths.length > maxLists)
     throw new HostError(
       'NotSupported',
-      `reading remote ${remote.metadata.name}: its index has more than ${mostLists} lists of images`,
+      `reading remote ${remote.metadata.name}: its index has more than ${maxLists} lists of images`,
     );
   const lists = [];
   for (const path of paths) lists.push((await readList(web, request(path)))[type]);

@@ -1,7 +1,7 @@
 import type { ImageRemote } from '../../../api/generated/image-remote.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
-import { mostRedirects, redirectStatuses } from '../../../base/net/outbound/fetch-outbound.ts';
+import { maxRedirects, redirectStatuses } from '../../../base/net/outbound/fetch-outbound.ts';
 import type { OutboundRequest, OutboundResponse } from '../../../base/net/outbound/send-request.ts';
 import { findProxy } from '../../../base/net/outbound/find-proxy.ts';
 import { HostError } from '../../exec/host-error.ts';
@@ -13,7 +13,7 @@ export interface Web {
   readonly listRemotes: () => readonly ImageRemote[];
 }
 
-export type UrlRequest = Pick<OutboundRequest, 'gzip' | 'headers' | 'mostBytes' | 'signal'>;
+export type UrlRequest = Pick<OutboundRequest, 'gzip' | 'headers' | 'maxBytes' | 'signal'>;
 
 const answerMs = 60_000;
 const missing: readonly number[] = [401, 403, 404, 410];
@@ -25,7 +25,7 @@ const missing: readonly number[] = [401, 403, 404, 410];
 export async function openUrl(web: Web, wanted: string, request: UrlRequest): Promise<OutboundResponse> {
   let url = new URL(wanted);
   const chooser = findRemote(web, url) === undefined ? 'tenant' : 'remote';
-  for (let hops = 0; hops <= mostRedirects; hops += 1) {
+  for (let hops = 0; hops <= maxRedirects; hops += 1) {
     const answer = await ask(web, url, chooser, request);
     if (isExpected(answer, request)) return answer;
     answer.body.destroy();

@@ -42,7 +42,7 @@ const rootTypes = {
   ],
 } as const;
 
-const mostRequirements = 32;
+const maxRequirements = 32;
 
 export type ImageType = keyof typeof rootTypes;
 
@@ -83,7 +83,7 @@ function readRequirements(requirements: unknown): Pick<RemoteImage, 'properties'
   const entries = Object.entries(fieldsOf(requirements))
     .map(([key, value]) => [key, typeof value === 'boolean' ? String(value) : asText(value)] as const)
     .filter(([key, value]) => /^[\w.-]{1,64}$/.test(key) && /^.{1,64}$/.test(value))
-    .slice(0, mostRequirements)
+    .slice(0, maxRequirements)
     .map(([key, value]) => [`${requirementPrefix}${key}`, value] as const);
   return entries.length === 0 ? {} : { properties: Object.fromEntries(entries) };
 }

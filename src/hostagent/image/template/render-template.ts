@@ -23,7 +23,7 @@ interface Reading {
 
 // Limits rendering to a few milliseconds, because it runs in musterd and any user who can write an Image chooses
 // the template.
-const mostCharacters = 2_000_000;
+const maxCharacters = 2_000_000;
 const charactersPerStep = 50;
 const deepest = 32;
 const closings: Readonly<Record<string, string>> = { '{{': '}}', '{%': '%}', '{#': '#}' };
@@ -33,7 +33,7 @@ export function renderTemplate(text: string, variables: Variables): string {
   let spent = 0;
   const charge = (value: TemplateValue): TemplateValue => {
     spent += charactersPerStep + toText(value).length;
-    if (spent > mostCharacters) throw new TemplateError('filling it in takes too many steps');
+    if (spent > maxCharacters) throw new TemplateError('filling it in takes too many steps');
     return value;
   };
   return parseBlock({ pieces: split(text).toReversed(), charge }, [], 0).render(variables);

@@ -211,8 +211,8 @@ class LxcDriver implements InstanceDriver {
     }
   }
 
-  whileStill(name: string, mostMs: number, work: () => Promise<void>): Promise<boolean> {
-    return this.#running.whileStill(name, mostMs, work);
+  whileStill(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean> {
+    return this.#running.whileStill(name, maxMs, work);
   }
 
   async connect(name: string, port: number, signal: AbortSignal): Promise<Session | undefined> {

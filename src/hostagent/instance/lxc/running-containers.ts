@@ -133,8 +133,8 @@ export class RunningContainers {
     await thawBelow(this.#deps.commands, await this.listCgroups(name), signal).catch(() => undefined);
   }
 
-  async whileStill(name: string, mostMs: number, work: () => Promise<void>): Promise<boolean> {
-    if (await this.#isUp(name)) return this.#still.keep(name, await this.listCgroups(name), mostMs, work);
+  async whileStill(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean> {
+    if (await this.#isUp(name)) return this.#still.keep(name, await this.listCgroups(name), maxMs, work);
     await work();
     return true;
   }

@@ -41,10 +41,10 @@ export class StillMoments {
   async keep(
     name: string,
     cgroups: readonly string[],
-    mostMs: number,
+    maxMs: number,
     work: () => Promise<void>,
   ): Promise<boolean> {
-    const moment = await this.#turns.run(name, () => this.#join(name, cgroups, mostMs));
+    const moment = await this.#turns.run(name, () => this.#join(name, cgroups, maxMs));
     if (moment === undefined) return work().then(() => true);
     try {
       const untilMs = this.#clock.monotonicMs() + restPatienceMs;
@@ -61,7 +61,7 @@ export class StillMoments {
   }
 
   /** Returns undefined if the container is already frozen on request. */
-  async #join(name: string, cgroups: readonly string[], mostMs: number): Promise<Moment | undefined> {
+  async #join(name: string, cgroups: readonly string[], maxMs: number): Promise<Moment | undefined> {
     const known = this.#moments.get(name);
     if (known !== undefined) {
       known.copyCount += 1;
@@ -69,7 +69,7 @@ export class StillMoments {
     }
     if (await isFrozen(cgroups)) return undefined;
     const cancelTimer = this.#clock.after(
-      mostMs,
+      maxMs,
       () => void this.#turns.run(name, () => this.#end(name, moment)),
     );
     const moment: Moment = { cgroups, cancelTimer, copyCount: 1 };

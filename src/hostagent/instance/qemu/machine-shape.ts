@@ -1,4 +1,4 @@
-import { machineDefaults, mostMachineNics } from '../../../api/instance/machines.ts';
+import { machineDefaults, maxMachineNics } from '../../../api/instance/machines.ts';
 import { mebibyte } from '../../../base/sizes.ts';
 import type { NicSpec } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
@@ -33,7 +33,7 @@ export function fitHotplugMib(memoryMib: number, addressBits: number): number {
 export function assignSlots(
   before: Slots,
   devices: readonly Pick<NicSpec, 'id' | 'name'>[],
-  count = mostMachineNics,
+  count = maxMachineNics,
   what = 'a NIC',
 ): Slots {
   const waiting = devices

@@ -13,7 +13,7 @@ import { acceptIn, connectIn } from './connect-in.ts';
 
 const answerMs = 30_000;
 // Responses are limited, because a guest may have compromised its QEMU.
-const mostBytes = 256 * 1024;
+const maxBytes = 256 * 1024;
 const longestComplaint = 500;
 
 /** A QMP client. Each command uses its own connection, so no state has to be restored after musterd restarts. */
@@ -110,7 +110,7 @@ export class Monitor {
     const socket = addAbortSignal(signal, await connectIn(this.#home, 'monitor')).setEncoding('utf8');
     let rest = '';
     for await (const chunk of socket as AsyncIterable<string>) {
-      if (socket.bytesRead > mostBytes) break;
+      if (socket.bytesRead > maxBytes) break;
       const lines = (rest + chunk).split('\n');
       rest = lines.pop() ?? '';
       for (const message of lines.map((line): unknown => JSON.parse(line)).filter(isJsonObject)) {

@@ -72,11 +72,11 @@ export class Pauses {
   }
 
   /** See `InstanceDriver.whileStill`. It also keeps a VM paused that is started during the work. */
-  async whileStill(mostMs: number, work: () => Promise<void>): Promise<boolean> {
+  async whileStill(maxMs: number, work: () => Promise<void>): Promise<boolean> {
     const { signal } = new AbortController();
     let ended: Promise<void> | undefined;
     const end = (): Promise<void> => (ended ??= this.#inTurn(() => this.#endCopy(signal)));
-    const cancel = this.#clock.after(mostMs, () => void end());
+    const cancel = this.#clock.after(maxMs, () => void end());
     try {
       await this.#inTurn(() => this.#beginCopy(signal));
       await work();

@@ -145,12 +145,12 @@ class QemuDriver implements MachineDriver {
     return { ...usage, ...told, interfaces: Object.fromEntries(interfaces) };
   }
 
-  async whileStill(name: string, mostMs: number, work: () => Promise<void>): Promise<boolean> {
+  async whileStill(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean> {
     const machine = this.#find(name);
-    const paused = (): Promise<boolean> => machine.pauses.whileStill(mostMs, work);
+    const paused = (): Promise<boolean> => machine.pauses.whileStill(maxMs, work);
     if ((await machine.findRun()) === undefined || (await isAtRest(machine))) return paused();
     // qemu-guest-agent comes first, because it runs the guest's own hooks. Muster's agent skips frozen file systems.
-    return machine.qemuAgent.whileFrozen(mostMs, () => machine.agent.whileFrozen(mostMs, paused));
+    return machine.qemuAgent.whileFrozen(maxMs, () => machine.agent.whileFrozen(maxMs, paused));
   }
 
   async open(name: string, program: InstanceProgram, signal: AbortSignal): Promise<Session> {

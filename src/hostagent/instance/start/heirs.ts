@@ -12,7 +12,7 @@ export type FindHeirObstacle = (namespace: KubernetesObject | undefined) => Prom
 
 // Responses are cached, because hundreds of instances may be waiting for an unreachable heir.
 const askEveryMs = 10_000;
-const mostSaidChars = 300;
+const maxOutputChars = 300;
 
 export function createHeirCheck(ask: AskLinked, memberName: string, clock: Clock): FindHeirObstacle {
   // Permission lasts as long as this process, because the heir takes over only after it has powered this host off.
@@ -31,7 +31,7 @@ export function createHeirCheck(ask: AskLinked, memberName: string, clock: Clock
     if (heir === undefined || allowed.has(`${heir} ${name}`)) return undefined;
     const answer = await hear(heir);
     if (typeof answer === 'string')
-      return `its failover target (heir), cluster ${heir}, is unreachable and may have taken over; if you are sure that it has not, run "muster project promote-replica ${name} --no-heir": ${briefLine(answer, mostSaidChars)}`;
+      return `its failover target (heir), cluster ${heir}, is unreachable and may have taken over; if you are sure that it has not, run "muster project promote-replica ${name} --no-heir": ${briefLine(answer, maxOutputChars)}`;
     if (!answer.namespaces.includes(name))
       return `its failover target (heir), cluster ${heir}, is not a standby for namespace ${name}: it may have taken over`;
     if (!answer.members.includes(memberName))

@@ -30,7 +30,7 @@ interface Probe {
 const noAnswer = -1;
 const pauseMs = 1_000;
 // A tenant with many hung probes delays other probes, but cannot use more of the host.
-const mostAtOnce = 8;
+const maxAtOnce = 8;
 
 /** `wake` is called with an instance's name when the result of one of its probes changes. */
 export function createReadyProbes(
@@ -68,7 +68,7 @@ export function createReadyProbes(
       if (probe.dueMs <= clock.monotonicMs()) {
         probe.dueMs = Infinity;
         waiting.add(probe);
-        if (workers.count < mostAtOnce) void work();
+        if (workers.count < maxAtOnce) void work();
       }
       return probe.exitCode;
     },

@@ -83,11 +83,11 @@ async function requireModest(
   signal: AbortSignal,
 ): Promise<void> {
   if (sizeBytes <= hugeBytes) return;
-  const mostBytes = Math.max(hugeBytes, chooseSize(pool), (await devices.measure(pool, signal)).totalBytes);
-  if (sizeBytes > mostBytes)
+  const maxBytes = Math.max(hugeBytes, chooseSize(pool), (await devices.measure(pool, signal)).totalBytes);
+  if (sizeBytes > maxBytes)
     throw new HostError(
       'NoSpace',
-      `resizing a volume to ${humanizeBytes(sizeBytes)}: pool ${pool.name} is smaller; request at most ${humanizeBytes(mostBytes)}`,
+      `resizing a volume to ${humanizeBytes(sizeBytes)}: pool ${pool.name} is smaller; request at most ${humanizeBytes(maxBytes)}`,
     );
 }
 

@@ -12,7 +12,7 @@ const forgetClientMs = 40_000;
 const retryMs = 2_000;
 const depthKey = 'muster.depth';
 // Linux maps no image with more than 16 ancestors. A restore is flattened early, so that later snapshots need not be.
-const mostAncestors = { ofRestore: 8, ofAny: 14 };
+const maxAncestors = { ofRestore: 8, ofAny: 14 };
 
 /** "@" is stored as "+", because RBD uses "@" for its own snapshots. */
 export function describeDisk(nameOrImage: string): Disk {
@@ -32,7 +32,7 @@ export async function cloneImage(tools: CephTools, from: Disk, image: string): P
     tools.rbd(['image-meta', 'get', from.id, depthKey]),
   );
   const depth = Number(inherited ?? 1) + 1;
-  const isTooDeep = depth > (isAtRest ? mostAncestors.ofRestore : mostAncestors.ofAny);
+  const isTooDeep = depth > (isAtRest ? maxAncestors.ofRestore : maxAncestors.ofAny);
   if (isTooDeep) await tools.rbd(['flatten', '--no-progress', image], wholeDiskMs);
   await tools.rbd(['image-meta', 'set', image, depthKey, `${isTooDeep ? 0 : depth}`]);
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Command } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { fewestIds, mostIds } from '../../id-map.ts';
+import { fewestIds, maxIds } from '../../id-map.ts';
 import { borrowedDirectory, diskProgram, withBorrowed } from '../disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { OwnedTree } from './as-root-of.ts';
@@ -25,7 +25,7 @@ export async function auditTree(files: PoolFiles, tree: OwnedTree, signal: Abort
   // cp and rsync tolerate the nodes in /dev, but tar fails on them.
   const kinds = isShifted ? [] : [...privilegedKinds, ...(needsArchive ? ['dev'] : [])];
   const privileged = kinds.find((kind) => found.has(kind));
-  const isAboveMap = !isShifted && highestId >= (owner === 0 ? mostIds : ids.count);
+  const isAboveMap = !isShifted && highestId >= (owner === 0 ? maxIds : ids.count);
   return {
     highestId: isShifted ? Math.min(highestId, ids.count - 1) : highestId,
     isPrivileged: privileged !== undefined || isAboveMap,

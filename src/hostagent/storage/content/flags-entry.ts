@@ -3,7 +3,7 @@ import { formatPax } from '../../../base/tar/pax.ts';
 
 /** Holds the output of `muster-disk list-flags` in base64. Other programs ignore it. */
 export const flagsKey = 'MUSTER.flags';
-export const mostFlagBytes = 4 * 1024 * 1024;
+export const maxFlagBytes = 4 * 1024 * 1024;
 
 /** The timestamp of the entries that Muster adds to an archive. GNU tar warns about the time 0. */
 export const addedAtMs = 1_000;

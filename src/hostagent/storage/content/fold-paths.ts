@@ -11,11 +11,11 @@ import {
 } from '../../../base/tar/header.ts';
 import { formatPax, readExtensions, type PaxRecord } from '../../../base/tar/pax.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { addedAtMs, flagsKey, mostFlagBytes } from './flags-entry.ts';
+import { addedAtMs, flagsKey, maxFlagBytes } from './flags-entry.ts';
 
 const longestFoldedPath = 3_000;
 const longestPath = 2 * 65_536;
-const mostHeaderBytes = 2 * mostFlagBytes;
+const maxHeaderBytes = 2 * maxFlagBytes;
 
 export interface Folding {
   /** A name that does not occur in the archive. */
@@ -42,7 +42,7 @@ export async function* foldPaths(archive: AsyncIterable<Buffer>, folding: Foldin
 
 async function* foldEntries(reader: ByteReader, folding: Folding): AsyncGenerator<Buffer> {
   for (;;) {
-    const { blocks: extensions, records } = await readExtensions(reader, mostHeaderBytes);
+    const { blocks: extensions, records } = await readExtensions(reader, maxHeaderBytes);
     // The end marker, or damage that tar reports.
     if (!isTarHeader(await reader.peek(tarBlockBytes))) break;
     const header = await reader.exactly(tarBlockBytes);

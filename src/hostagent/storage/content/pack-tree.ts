@@ -7,7 +7,7 @@ import { readCommand, type StreamedCommand } from '../../exec/stream-command.ts'
 import { diskProgram } from '../disk-program.ts';
 import type { Packing } from '../driver.ts';
 import { asRootOf, type OwnedTree } from './as-root-of.ts';
-import { encodeFlags, mostFlagBytes } from './flags-entry.ts';
+import { encodeFlags, maxFlagBytes } from './flags-entry.ts';
 
 /** Works around a bug of Linux 6.1: see `native/muster-acl/muster-acl.c`. */
 const aclLibrary = join(dirname(diskProgram), 'muster-acl');
@@ -82,7 +82,7 @@ async function readFlags(
   )) {
     chunks.push(chunk);
     bytes += chunk.length;
-    if (bytes > mostFlagBytes)
+    if (bytes > maxFlagBytes)
       throw new HostError(
         'NotSupported',
         'cannot pack the disk: it has too many immutable or append-only files',

@@ -10,5 +10,5 @@ export interface TreeNeeds {
   readonly cause: string;
 }
 
-/** A user namespace with the IDs of the tree's container, one with `mostIds` IDs, or no user namespace. */
+/** A user namespace with the IDs of the tree's container, one with `maxIds` IDs, or no user namespace. */
 export type Rights = 'hostRoot' | 'usual' | 'wide';

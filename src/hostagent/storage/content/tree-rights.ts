@@ -1,5 +1,5 @@
 import { HostError } from '../../exec/host-error.ts';
-import { fewestIds, mostIds, type IdMap } from '../../id-map.ts';
+import { fewestIds, maxIds, type IdMap } from '../../id-map.ts';
 import type { OwnedTree } from './as-root-of.ts';
 import type { Rights, TreeNeeds } from './tree-needs.ts';
 
@@ -17,7 +17,7 @@ const wideBase = 30_000 * fewestIds;
 
 /** Returns the allowance of a volume with these IDs. Containers with any map size write to a shared volume. */
 export function allowanceOf(own: IdMap, isPrivileged: boolean): Allowance {
-  return { idCount: own.base === 0 ? mostIds : own.count, isPrivileged };
+  return { idCount: own.base === 0 ? maxIds : own.count, isPrivileged };
 }
 
 export function exceedsUsual({ idCount, isPrivileged }: Allowance): boolean {
@@ -32,7 +32,7 @@ export function rightsFor({ isPrivileged, highestId }: TreeNeeds): Rights {
 /** Returns the tree with the rights to read it. A container's own IDs cover whatever it can create unprivileged. */
 export function equipReader(tree: OwnedTree, rights: Rights): OwnedTree {
   if (rights === 'hostRoot' && tree.storedAs === 0) return { ...tree, isHostRoot: true };
-  return rights === 'wide' && tree.owner === 0 ? widen(tree, mostIds) : tree;
+  return rights === 'wide' && tree.owner === 0 ? widen(tree, maxIds) : tree;
 }
 
 /** Returns the tree with the least rights that can write such files to it. Throws `NotSupported` if they are not allowed. */

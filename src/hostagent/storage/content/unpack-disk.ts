@@ -14,8 +14,8 @@ export const machineDiskFile = 'root.img';
 export const imageDiskFile = 'rootfs.img';
 
 const convertMs = 60 * 60_000;
-const mostMemoryBytes = 1024 ** 3;
-const mostDiskBytes = 2n ** 40n;
+const maxMemoryBytes = 1024 ** 3;
+const maxDiskBytes = 2n ** 40n;
 const externalDataFile = 4n;
 const notAlone = 'it refers to a backing or data file; flatten it with "qemu-img convert -O qcow2"';
 const tooLarge = 'it is larger than 1 TiB';
@@ -24,7 +24,7 @@ const tooLarge = 'it is larger than 1 TiB';
 export async function unpackDisk(
   commands: CommandRunner,
   jail: Jail,
-  { path: file, mostBytes }: Pick<VolumeImage, 'mostBytes' | 'path'>,
+  { path: file, maxBytes }: Pick<VolumeImage, 'maxBytes' | 'path'>,
   report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
@@ -34,10 +34,10 @@ export async function unpackDisk(
   const digits = await run('od', '-An', '-v', '-tx1', `-N${diskHeaderBytes}`, source);
   const format = checkDisk(Buffer.from(digits.replaceAll(/\s/g, ''), 'hex'));
   const qemuImg = (verb: string, ...words: readonly string[]): Promise<string> =>
-    run('prlimit', `--data=${mostMemoryBytes}`, 'qemu-img', verb, '-f', format, ...words);
+    run('prlimit', `--data=${maxMemoryBytes}`, 'qemu-img', verb, '-f', format, ...words);
   // For the other formats, and to check the size limit, the header is not enough.
-  if (mostBytes !== undefined || (format !== 'qcow2' && format !== 'raw'))
-    checkDescription(await qemuImg('info', '--output=json', source), mostBytes);
+  if (maxBytes !== undefined || (format !== 'qcow2' && format !== 'raw'))
+    checkDescription(await qemuImg('info', '--output=json', source), maxBytes);
   report('converting the disk of its image');
   await qemuImg('convert', '-O', 'raw', source, machineDiskFile);
 }
@@ -59,19 +59,19 @@ export function checkDisk(header: Buffer): DiskFormat {
   if (format !== 'qcow2') return format;
   const features = header.readUInt32BE(4) > 2 ? header.readBigUInt64BE(72) : 0n;
   if (header.readBigUInt64BE(8) !== 0n || (features & externalDataFile) !== 0n) throw refusal(notAlone);
-  if (header.readBigUInt64BE(24) > mostDiskBytes) throw refusal(tooLarge);
+  if (header.readBigUInt64BE(24) > maxDiskBytes) throw refusal(tooLarge);
   return format;
 }
 
 /** Checks the output of `qemu-img info`, which opens no backing file. */
-function checkDescription(json: string, mostBytes = Infinity): void {
+function checkDescription(json: string, maxBytes = Infinity): void {
   const said = JSON.parse(json) as DiskDescription; // any other shape fails the checks below
   const kind = said['format-specific']?.data?.['create-type'];
   const isWhole = kind === undefined || ['monolithicSparse', 'streamOptimized'].includes(kind);
   if (said['backing-filename'] !== undefined || !isWhole) throw refusal(notAlone);
   const bytes = said['virtual-size'];
-  if (!(bytes <= mostDiskBytes)) throw refusal(tooLarge);
-  if (bytes > mostBytes) throw exceedsSize(mostBytes, `namely ${humanizeBytes(bytes)}`);
+  if (!(bytes <= maxDiskBytes)) throw refusal(tooLarge);
+  if (bytes > maxBytes) throw exceedsSize(maxBytes, `namely ${humanizeBytes(bytes)}`);
 }
 
 interface DiskDescription {

@@ -15,19 +15,18 @@ export function withUnpackLimit<T extends { readonly kind: string; readonly imag
 ): T {
   const { image } = origin;
   if (image === undefined || size === undefined || image.isOfOneHost === true) return origin;
-  return { ...origin, image: { ...image, mostBytes: spaceForDisk(size) } };
+  return { ...origin, image: { ...image, maxBytes: spaceForDisk(size) } };
 }
 
 /** Runs `unpack` under the file system's own quota, where it has one. The disk of a VM is checked before it is converted. */
 export async function unpackWithinLimit(
-  { compression, mostBytes }: VolumeImage,
+  { compression, maxBytes }: VolumeImage,
   limit: (sizeBytes: number | undefined) => Promise<void>,
   unpack: () => Promise<void>,
 ): Promise<void> {
-  if (mostBytes === undefined || compression === 'disk' || !(await tryLimit(limit(mostBytes))))
-    return unpack();
+  if (maxBytes === undefined || compression === 'disk' || !(await tryLimit(limit(maxBytes)))) return unpack();
   await unpack().catch((cause: unknown) => {
-    throw isHostError(cause, 'NoSpace') ? exceedsSize(mostBytes, 'or the pool is full', cause) : cause;
+    throw isHostError(cause, 'NoSpace') ? exceedsSize(maxBytes, 'or the pool is full', cause) : cause;
   });
   // The limit is removed again, because clones would inherit it.
   await limit(undefined);
@@ -41,19 +40,19 @@ const measureScript = 'du -sxB1 -- "$0" && find "$0" -maxdepth 1 -name root.img 
 export async function findExcess(
   files: Pick<PoolFiles, 'run'>,
   directory: string,
-  { mostBytes }: VolumeImage,
+  { maxBytes }: VolumeImage,
   signal: AbortSignal,
 ): Promise<HostError | undefined> {
-  if (mostBytes === undefined) return undefined;
+  if (maxBytes === undefined) return undefined;
   const output = await files.run('sh', ['-c', measureScript, join(directory, 'rootfs')], signal, measureMs);
   const bytes = Math.max(...output.split('\n').map((line) => Number.parseInt(line, 10) || 0));
-  return bytes > mostBytes ? exceedsSize(mostBytes, `namely ${humanizeBytes(bytes)}`) : undefined;
+  return bytes > maxBytes ? exceedsSize(maxBytes, `namely ${humanizeBytes(bytes)}`) : undefined;
 }
 
-export function exceedsSize(mostBytes: number, detail: string, cause?: unknown): HostError {
+export function exceedsSize(maxBytes: number, detail: string, cause?: unknown): HostError {
   return new HostError(
     'NoSpace',
-    `unpacking an image: it needs more than the ${humanizeBytes(mostBytes)} that the size of the disk allows, ${detail}; give the disk a larger size`,
+    `unpacking an image: it needs more than the ${humanizeBytes(maxBytes)} that the size of the disk allows, ${detail}; give the disk a larger size`,
     { cause },
   );
 }

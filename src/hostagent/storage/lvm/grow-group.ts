@@ -4,7 +4,7 @@ import { change, report, type Group } from './lvm-commands.ts';
 
 // The estimate of lvmthin(7), and a cap below LVM's maximum.
 const metadataBytesPerChunk = 64;
-const mostMetadataBytes = 15 * 1024 ** 3;
+const maxMetadataBytes = 15 * 1024 ** 3;
 
 /** Each step checks the current state, so an interrupted attempt is resumed. Disks that an operator added are left alone. */
 export async function growGroup(group: Group, sizeBytes: number): Promise<void> {
@@ -25,7 +25,7 @@ async function growMetadata(group: Group, thinPool: string): Promise<void> {
   const [thin] = await report(group, 'lvs', 'lv_size,lv_metadata_size,chunk_size,vg_extent_size', thinPool);
   const read = (field: string): number => Number(thin?.[field]);
   const chunks = (read('lv_size') + freeBytes) / read('chunk_size');
-  const lacking = Math.min(chunks * metadataBytesPerChunk, mostMetadataBytes) - read('lv_metadata_size');
+  const lacking = Math.min(chunks * metadataBytesPerChunk, maxMetadataBytes) - read('lv_metadata_size');
   const moreBytes = Math.ceil(lacking / read('vg_extent_size')) * read('vg_extent_size');
   // LVM keeps a spare of the same size.
   if (moreBytes > 0 && 2 * moreBytes <= freeBytes)

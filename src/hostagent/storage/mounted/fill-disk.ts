@@ -1,5 +1,5 @@
 import { isHostError } from '../../exec/host-error.ts';
-import { mostIds, roundIdCount } from '../../id-map.ts';
+import { maxIds, roundIdCount } from '../../id-map.ts';
 import type { Disk } from '../block/block-devices.ts';
 import { nameImage, nameSnapshot } from '../content/tree-entries.ts';
 import { giveTo, readIds, readMark, sharedIds, workerOf } from '../content/tree-owners.ts';
@@ -43,7 +43,7 @@ export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, wan
     const kept = await findKept(turn, from, shape);
     if (kept === undefined) return unpack(turn, name, from.image, shape);
     const disk = await clone(turn, kept, name);
-    if (from.image.mostBytes !== undefined) {
+    if (from.image.maxBytes !== undefined) {
       const excess = await findExcess(turn.files, await mount(turn, disk), from.image, turn.signal);
       if (excess !== undefined) throw excess;
     } else if (disk.raw !== undefined) {
@@ -101,7 +101,7 @@ export async function markOwner(work: PoolWork, disk: Disk, shape: Shape): Promi
 }
 
 export function allowanceOfShape({ isShared, idCount }: Shape, isPrivileged: boolean): Allowance {
-  return { idCount: isShared === true ? mostIds : roundIdCount(idCount), isPrivileged };
+  return { idCount: isShared === true ? maxIds : roundIdCount(idCount), isPrivileged };
 }
 
 /** An image's disk must not be larger than the volume could hold as a file, because no quota has counted that space. */
@@ -111,8 +111,8 @@ function requireCounted(
   shape: Shape,
 ): void {
   if (capacity.kind === 'quotas' || shape.sizeBytes === undefined) return;
-  const mostBytes = Math.max(capacity.choose(pool, shape.sizeBytes), capacity.choose(pool));
-  if (diskBytes > roundRawBytes(mostBytes)) throw exceedsRawLimit(diskBytes);
+  const maxBytes = Math.max(capacity.choose(pool, shape.sizeBytes), capacity.choose(pool));
+  if (diskBytes > roundRawBytes(maxBytes)) throw exceedsRawLimit(diskBytes);
 }
 
 async function unpack(turn: Turn, name: string, image: VolumeImage | undefined, shape: Shape): Promise<Disk> {

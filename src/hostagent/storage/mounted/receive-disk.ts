@@ -109,14 +109,14 @@ async function receiveFitting(
   turn: Turn,
   { name, raw }: Disk,
   receive: (isRepeated: boolean) => Promise<void>,
-  mostBytes = Infinity,
+  maxBytes = Infinity,
 ): Promise<void> {
   if (raw === undefined) return receive(false);
   const hadBytes = await readRawBytes(turn, raw);
   const fit = async (): Promise<boolean> => {
     const file = join(directoryOf(turn, name), 'rootfs', machineDiskFile);
     const diskBytes = Number(await turn.files.run('stat', ['--format=%s', '--', file], turn.signal));
-    if (diskBytes > Math.max(hadBytes, mostBytes)) throw exceedsRawLimit(diskBytes);
+    if (diskBytes > Math.max(hadBytes, maxBytes)) throw exceedsRawLimit(diskBytes);
     if (roundRawBytes(diskBytes) !== hadBytes) await resizeRawDisk(turn, raw, diskBytes);
     return diskBytes > hadBytes;
   };

@@ -1,11 +1,11 @@
-const mostBytes = 255;
+const maxBytes = 255;
 const packedPrefix = '=';
 const plainDigits = 'abcdefghijklmnopqrstuvwxyz0123456789._-@';
 const packedDigits = `${plainDigits}ABCDEFGHIJKLMNOPQRSTUVWXYZ!#$%&'()+,;=[]^{}~`;
 
 /** Returns the directory entry of a disk. A name of up to 300 characters that is too long for one is rewritten in a larger base. */
 export function encodeName(name: string): string {
-  return name.length <= mostBytes ? name : packedPrefix + convert(name, plainDigits, packedDigits);
+  return name.length <= maxBytes ? name : packedPrefix + convert(name, plainDigits, packedDigits);
 }
 
 /** Returns undefined for an entry that is not a disk, such as the `.nfs` file of an open deleted file, or a NAS's `@eaDir`. */

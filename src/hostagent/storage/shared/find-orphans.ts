@@ -2,7 +2,7 @@ import { instances, members } from '../../../api/generated/resources.ts';
 import { isUnheard } from '../../../api/healing/is-unheard.ts';
 import { uidOf, type AgentTools } from '../../agent-tools.ts';
 import { hostNameOf, ownerOfVolume, parseInstanceHostName, volumeName } from '../../instance/names.ts';
-import { mostStrays } from '../../member/describe-strays.ts';
+import { maxStrays } from '../../member/describe-strays.ts';
 
 /**
  * Returns the root disks of a shared pool that no instance and no other member accounts for, as after a member's
@@ -40,7 +40,7 @@ export async function isForsaken(
     const { strays = [] } = member.status ?? {};
     return (
       member.metadata.name === memberName ||
-      (!isUnheard(member) && strays.length < mostStrays && strays.every(({ id }) => id !== volume))
+      (!isUnheard(member) && strays.length < maxStrays && strays.every(({ id }) => id !== volume))
     );
   });
 }

@@ -7,29 +7,29 @@ export interface Upload {
   readonly type?: 'virtual-machine';
 }
 
-const mostMetadataBytes = 16 * 1_024 * 1_024;
-const mostHeaderBytes = 8_192;
+const maxMetadataBytes = 16 * 1_024 * 1_024;
+const maxHeaderBytes = 8_192;
 
 /** Reads the two files of a split image from `multipart/form-data`. Only the metadata is held in memory. */
 export async function readSplitUpload(body: AsyncIterable<Buffer>, boundary: string): Promise<Upload> {
   const readUntil = createScanner(body);
   const delimiter = `\r\n--${boundary}`;
-  const collect = async (end: string, mostBytes: number): Promise<Buffer> => {
+  const collect = async (end: string, maxBytes: number): Promise<Buffer> => {
     const chunks: Buffer[] = [];
     let bytes = 0;
     for await (const chunk of readUntil(end)) {
       bytes += chunk.length;
-      if (bytes > mostBytes)
-        throw new LxdError(413, `Invalid multipart image: a part exceeds ${mostBytes} bytes`);
+      if (bytes > maxBytes)
+        throw new LxdError(413, `Invalid multipart image: a part exceeds ${maxBytes} bytes`);
       chunks.push(chunk);
     }
     return Buffer.concat(chunks);
   };
   const readPartName = async (): Promise<string | undefined> =>
-    /[; ]name="?([\w.]+)/.exec((await collect('\r\n\r\n', mostHeaderBytes)).toString())?.[1];
-  await collect(`--${boundary}`, mostHeaderBytes);
+    /[; ]name="?([\w.]+)/.exec((await collect('\r\n\r\n', maxHeaderBytes)).toString())?.[1];
+  await collect(`--${boundary}`, maxHeaderBytes);
   if ((await readPartName()) !== 'metadata') throw new LxdError(400, 'Invalid multipart image');
-  const metadata = await collect(delimiter, mostMetadataBytes);
+  const metadata = await collect(delimiter, maxMetadataBytes);
   const name = await readPartName();
   if (name !== 'rootfs' && name !== 'rootfs.img') throw new LxdError(400, 'Invalid multipart image');
   async function* readBoth(): AsyncGenerator<Buffer> {

@@ -24,7 +24,7 @@ class World {
   nowMs = 0;
   passes = 0;
   reason = '';
-  mostUnready = 0;
+  maxUnready = 0;
 
   constructor(spec: Partial<InstanceSetSpec> = {}) {
     this.set = buildSet({ updateStrategy: { type: 'InPlace' }, progressDeadlineSeconds: 5, ...spec });
@@ -99,7 +99,7 @@ class World {
         status: { ...replica.status, observedGeneration: 1, conditions },
       });
     }
-    this.mostUnready = Math.max(this.mostUnready, unready);
+    this.maxUnready = Math.max(this.maxUnready, unready);
   }
 }
 
@@ -127,7 +127,7 @@ describe('reconcilers/instanceset, in place', () => {
   it('changes no more replicas than maxUnavailable with a change that never works', () => {
     const world = new World({ updateStrategy: { type: 'InPlace', maxUnavailable: 2 } });
     world.findTrouble = (_name, release) => (release === 'new' ? 'NotReady' : undefined);
-    assert.deepEqual([world.run(30).describe(), world.mostUnready], [rolledBack, 2]);
+    assert.deepEqual([world.run(30).describe(), world.maxUnready], [rolledBack, 2]);
   });
 
   it('rolls back a replica that is ready only for moments', () => {

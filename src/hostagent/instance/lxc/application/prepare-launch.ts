@@ -2,7 +2,7 @@ import { chmod, chown, mkdir, realpath, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import {
   applicationFile,
-  mostApplicationBytes,
+  maxApplicationBytes,
   parseApplication,
   type Application,
 } from '../../../../api/instance/application.ts';
@@ -34,7 +34,7 @@ async function readApplication(
   rootfs: string,
   signal: AbortSignal,
 ): Promise<Application | undefined> {
-  const how = ['iflag=nofollow,nonblock,noctty,fullblock', `bs=${mostApplicationBytes}`, 'count=1'];
+  const how = ['iflag=nofollow,nonblock,noctty,fullblock', `bs=${maxApplicationBytes}`, 'count=1'];
   const args = [`if=${join(rootfs, applicationFile)}`, ...how, 'status=none'];
   const text = await commands.run({ program: 'dd', args }, signal).catch((error: unknown) => {
     if (isHostError(error) && error.failed?.stderrTail.includes('No such file') === true) return undefined;

@@ -24,7 +24,7 @@ export interface CpuChoice {
 /** Intel's and AMD's virtualization extensions. QEMU turns the features that depend on them off too. */
 export const nestingFlags = ['vmx', 'svm'] as const;
 const numberNames = ['family', 'model', 'stepping', 'min-level', 'min-xlevel'];
-const mostFlags = 1_000;
+const maxFlags = 1_000;
 
 /** Returns the value of `-cpu`. */
 export function describeCpu({ accelerator, baseline, isNesting = false, own, resumed }: CpuChoice): string {
@@ -76,7 +76,7 @@ export function parseExpansion(output: string): ExpandedCpu | undefined {
 export function parseExpandedCpu(value: unknown): ExpandedCpu | undefined {
   const { vendor, flags, numbers } = asObject(value);
   const isName = (name: unknown): name is string => typeof name === 'string' && /^[\w. -]{1,64}$/.test(name);
-  if (!isName(vendor) || !Array.isArray(flags) || flags.length > mostFlags || !flags.every(isName))
+  if (!isName(vendor) || !Array.isArray(flags) || flags.length > maxFlags || !flags.every(isName))
     return undefined;
   const known = numberNames.map((name) => [name, asObject(numbers)[name]] as const);
   const isWhole = known.every(([, number]) => Number.isSafeInteger(number) && Number(number) >= 0);

@@ -1,4 +1,4 @@
-import { mostSataDrives } from '../../../../api/instance/machines.ts';
+import { maxSataDrives } from '../../../../api/instance/machines.ts';
 import type { DeviceSpec } from '../../../device/driver.ts';
 import type { InstanceSpec } from '../../driver.ts';
 import { assignSlots, type Slots } from '../machine-shape.ts';
@@ -42,7 +42,7 @@ export function assignBays(
 
 /** In a Windows VM, the first bays of `drives` are its SATA CD drives. */
 export function countSataBays(machine: InstanceSpec['machine']): number {
-  return machine?.isWindows === true ? mostSataDrives : 0;
+  return machine?.isWindows === true ? maxSataDrives : 0;
 }
 
 export function portOf({ cards }: Bays, id: string): string {

@@ -13,7 +13,7 @@ import { isPlugged, removeDevice } from './plugging.ts';
 // Linux processes a loss of carrier at most once a second.
 const cableMs = 1_100;
 const releaseMs = 3_000;
-const mostDescriptors = 8;
+const maxDescriptors = 8;
 
 export async function plugNic(
   tools: MachineTools,
@@ -81,7 +81,7 @@ export async function unplugNic(tools: MachineTools, id: string, signal: AbortSi
 
 async function dropTap(monitor: Monitor, id: string, signal: AbortSignal): Promise<void> {
   await monitor.ask('netdev_del', { id }, signal).catch(ignoreRefusal);
-  for (const fdname of nameDescriptors(id, mostDescriptors))
+  for (const fdname of nameDescriptors(id, maxDescriptors))
     await monitor.ask('closefd', { fdname }, signal).catch(ignoreRefusal);
 }
 

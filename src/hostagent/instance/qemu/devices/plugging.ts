@@ -28,19 +28,19 @@ export async function removeDevice(
   tools: MachineTools,
   id: string,
   signal: AbortSignal,
-  mostMs?: number,
+  maxMs?: number,
 ): Promise<void> {
   await tools.monitor.ask('device_del', { id }, signal).catch(ignoreRefusal);
-  await awaitRelease(tools, () => isPlugged(tools, id, signal), signal, mostMs);
+  await awaitRelease(tools, () => isPlugged(tools, id, signal), signal, maxMs);
 }
 
 export async function awaitRelease(
   { clock }: MachineTools,
   isHeld: () => Promise<boolean>,
   signal: AbortSignal,
-  mostMs = releaseMs,
+  maxMs = releaseMs,
 ): Promise<void> {
-  const untilMs = clock.monotonicMs() + mostMs;
+  const untilMs = clock.monotonicMs() + maxMs;
   while (await isHeld()) {
     if (clock.monotonicMs() > untilMs)
       throw new HostError('Busy', 'removing a device: the guest has not released it yet');

@@ -3,9 +3,9 @@ import type { Duplex } from 'node:stream';
 import { isJsonObject } from '../../../../base/json-object.ts';
 import { HostError } from '../../../exec/host-error.ts';
 
-const mostBytes = 256 * 1024;
+const maxBytes = 256 * 1024;
 // The whole buffer is searched after each chunk, which a guest could exploit by sending one byte at a time.
-const mostChunks = 256;
+const maxChunks = 256;
 
 /**
  * Sends one command to qemu-guest-agent, and then closes the connection. The port may hold the rest of an
@@ -19,7 +19,7 @@ export async function askQemuAgent(socket: Duplex, execute: string): Promise<unk
   socket.write(`\xff${JSON.stringify({ execute: 'guest-sync-delimited', arguments: { id } })}\n`, 'latin1');
   for await (const chunk of socket as AsyncIterable<Buffer>) {
     text += chunk.toString('latin1');
-    if (text.length > mostBytes || (chunkCount += 1) > mostChunks) break;
+    if (text.length > maxBytes || (chunkCount += 1) > maxChunks) break;
     const [, rest] = text.split(echo, 2);
     if (rest === undefined) continue;
     if (!isSent) socket.write(`${JSON.stringify({ execute })}\n`);

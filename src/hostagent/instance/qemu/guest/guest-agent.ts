@@ -24,7 +24,7 @@ const usageMs = 1_000;
 // The guest has to write out its page cache.
 const freezeMs = 20_000;
 // Listening sockets come first in the kernel's tables.
-const mostTableBytes = 256 * 1024;
+const maxTableBytes = 256 * 1024;
 
 /** The client for Muster's guest agent in one VM, which may not have one. */
 export class GuestAgent {
@@ -80,10 +80,10 @@ export class GuestAgent {
   }
 
   /**
-   * Freezes the guest's file systems during the work, if an agent can. The guest thaws them itself after `mostMs`, or when this
+   * Freezes the guest's file systems during the work, if an agent can. The guest thaws them itself after `maxMs`, or when this
    * process exits. An agent of an earlier release exits at once.
    */
-  async whileFrozen<T>(mostMs: number, work: () => Promise<T>): Promise<T> {
+  async whileFrozen<T>(maxMs: number, work: () => Promise<T>): Promise<T> {
     const link = await this.#connect();
     if (link?.isUp !== true) return work();
     const end = new AbortController();
@@ -93,11 +93,7 @@ export class GuestAgent {
       'freezing the file systems of a guest',
       end.signal,
     );
-    const session = new GuestSession(
-      link,
-      { isFiles: true, words: ['freeze', `${mostMs}`] },
-      deadline.signal,
-    );
+    const session = new GuestSession(link, { isFiles: true, words: ['freeze', `${maxMs}`] }, deadline.signal);
     session.stderr.resume();
     await Promise.race([once(session.stdout, 'data'), session.ended]).catch(() => undefined);
     deadline.lift();
@@ -139,7 +135,7 @@ export class GuestAgent {
     const tables = await this.#readTcpTables();
     const [ipv4 = ''] = tables;
     // The file's header is stripped, so a truncated table may be slightly shorter than the limit.
-    return ipv4 === '' || tables.some(({ length }) => length > mostTableBytes / 2)
+    return ipv4 === '' || tables.some(({ length }) => length > maxTableBytes / 2)
       ? undefined
       : tables.join('');
   }
@@ -193,7 +189,7 @@ async function readStart(link: GuestLink, path: string, signal: AbortSignal): Pr
   let text = '';
   for await (const chunk of session.stdout as AsyncIterable<Buffer>) {
     text += chunk.toString();
-    if (text.length > mostTableBytes) break;
+    if (text.length > maxTableBytes) break;
   }
   session.stdin.destroy();
   // Strips the header with the file's attributes.

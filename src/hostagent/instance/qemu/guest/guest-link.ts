@@ -20,8 +20,8 @@ export const chunkBytes = 49_152;
 export const messageBytes = 4 * chunkBytes;
 
 const longestLine = 2 * chunkBytes;
-const mostUnsentBytes = 16 * 1024 * 1024;
-const mostUnsentMessages = 4_096;
+const maxUnsentBytes = 16 * 1024 * 1024;
+const maxUnsentMessages = 4_096;
 // The delay that a guest is charged for its input. It is many times the processing time, because musterd has
 // only one thread.
 const priceMs = { read: 0.2, line: 0.2, byte: 1 / 2 ** 17, junk: 10, endlessLine: 1_000 };
@@ -81,7 +81,7 @@ export class GuestLink {
 
   #send(type: string, id: number, bytes?: Buffer): void {
     this.#unsentCount += 1;
-    if (this.#socket.writableLength > mostUnsentBytes || this.#unsentCount > mostUnsentMessages)
+    if (this.#socket.writableLength > maxUnsentBytes || this.#unsentCount > maxUnsentMessages)
       this.#socket.destroy();
     else
       this.#socket.write(

@@ -8,7 +8,7 @@ import { leasesFile, parseLeases } from '../../../network/bridge/dnsmasq-config.
 import { networkInterfaceName } from '../../../network/names.ts';
 import type { InstanceAddress } from '../../driver.ts';
 
-const mostLines = 256;
+const maxLines = 256;
 
 /** A guest chooses its own interface names, so NICs that Muster attached are reported under their device names instead. */
 export function parseGuestAddresses(lines: string, nics: readonly NicSpec[]): readonly InstanceAddress[] {
@@ -32,7 +32,7 @@ export function toAddressLines(answer: unknown): string | undefined {
       .filter((address) => !/^(127\.|::1$)/.test(address))
       .map((address) => `${word(one['hardware-address'], 17)} ${word(one['name'], 15)} ${address}`),
   );
-  return lines.slice(0, mostLines).join('\n');
+  return lines.slice(0, maxLines).join('\n');
 }
 
 /** Returns the lines of the DHCP lease files for these NICs. A line changes each time the guest requests its lease. */

@@ -66,8 +66,8 @@ export class QemuAgent {
     this.#ask('guest-shutdown').catch(() => undefined);
   }
 
-  /** Flushes and freezes the guest's file systems until the work is done or `mostMs` have passed. */
-  async whileFrozen<T>(mostMs: number, work: () => Promise<T>): Promise<T> {
+  /** Flushes and freezes the guest's file systems until the work is done or `maxMs` have passed. */
+  async whileFrozen<T>(maxMs: number, work: () => Promise<T>): Promise<T> {
     this.#snapshotCount += 1;
     await this.#ask('guest-fsfreeze-freeze').catch(() => undefined);
     using release = new DisposableStack();
@@ -77,7 +77,7 @@ export class QemuAgent {
       this.#mayBeFrozen = true;
       this.ensureThawed();
     });
-    release.defer(this.#clock.after(mostMs, () => release.dispose()));
+    release.defer(this.#clock.after(maxMs, () => release.dispose()));
     return await work();
   }
 

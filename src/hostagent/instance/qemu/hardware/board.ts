@@ -50,14 +50,14 @@ export function describeBoard(
 ): readonly string[] {
   const { hasSecureBoot = false, isWindows = false } = spec.machine ?? {};
   const { cpuCount } = sizeOf(spec.limits);
-  const mostCpus = Math.max(cpuCount, hotplugLimits.cpuCount);
+  const maxCpus = Math.max(cpuCount, hotplugLimits.cpuCount);
   const onOff = (isOn: boolean): string => (isOn ? 'on' : 'off');
   return [
     // The machine type of the oldest supported QEMU, so that an upgrade changes nothing that the guest sees.
     ...['-machine', `pc-q35-7.2,sata=${onOff(isWindows)},vmport=off,smm=${onOff(hasSecureBoot)}`],
     ...['-accel', accelerator === 'kvm' ? 'kvm' : 'tcg,tb-size=256'],
     ...['-cpu', [cpuOption, ...(isWindows && accelerator === 'kvm' ? enlightenments : [])].join(',')],
-    ...['-smp', `${cpuCount},maxcpus=${mostCpus},sockets=1,cores=${mostCpus},threads=1`],
+    ...['-smp', `${cpuCount},maxcpus=${maxCpus},sockets=1,cores=${maxCpus},threads=1`],
     ...['-global', 'ICH9-LPC.disable_s3=1', '-global', 'ICH9-LPC.disable_s4=1', '-boot', 'strict=on'],
     ...(isWindows ? ['-rtc', `base=${formatLocalTime(nowMs)},driftfix=slew`] : []),
     ...(spec.machine?.hasBios === true ? ['-bios', seabios.code] : describeUefi(spec)),

@@ -1,4 +1,4 @@
-import { mostSataDrives } from '../../../../api/instance/machines.ts';
+import { maxSataDrives } from '../../../../api/instance/machines.ts';
 import type { InstanceSpec } from '../../driver.ts';
 import { bayCounts, bootIndexOf } from '../devices/bays.ts';
 import { describeVga } from './board.ts';
@@ -68,7 +68,7 @@ const loaderMedia = [
 
 /** The devices that Windows' installer has drivers for. SATA drives cannot be hot-plugged, so only their media change. */
 const windowsDevices = toWords([
-  ...Array.from({ length: mostSataDrives }, (_, port) => `ide-cd,id=cd${port},bus=ide.${port}`),
+  ...Array.from({ length: maxSataDrives }, (_, port) => `ide-cd,id=cd${port},bus=ide.${port}`),
   'qemu-xhci,id=input,addr=7',
   'usb-tablet,bus=input.0',
 ]);

@@ -1,4 +1,4 @@
-import { mostMachineNics } from '../../../../api/instance/machines.ts';
+import { maxMachineNics } from '../../../../api/instance/machines.ts';
 import { asObject, isJsonObject, parseJson } from '../../../../base/json-object.ts';
 import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import { mebibyte } from '../../../../base/sizes.ts';
@@ -120,7 +120,7 @@ export function parseLayout(text: string): Layout | undefined {
     (cpu !== undefined || rest['cpu'] === undefined) &&
     (hotplugMib === undefined || hotplugMib === 0 || isCount(hotplugMib)) &&
     isList(features, 1_000, isWord) &&
-    isList(slots, mostMachineNics, isWord) &&
+    isList(slots, maxMachineNics, isWord) &&
     isList(addedMib, hotplugLimits.memorySlots, isCount) &&
     (drives === undefined || isList(drives, bayCounts.drives, isWord)) &&
     isCount(diskBytes);

@@ -16,7 +16,7 @@ import { awaitMigration, beginReceiving, beginSending, pourMemory } from './migr
 // only until the guest runs again, so "memory.json" is written last, and removed before the guest resumes.
 
 const copyMs = 60 * 60_000;
-const mostLayoutBytes = 65_536;
+const maxLayoutBytes = 65_536;
 
 /** The VM must be paused, and stays paused. */
 export async function saveMemory(
@@ -114,7 +114,7 @@ async function readSaved(
   spec: InstanceSpec,
   signal: AbortSignal,
 ): Promise<Layout | undefined> {
-  const script = `[ ! -f memory.json ] || head -c ${mostLayoutBytes} memory.json`;
+  const script = `[ ! -f memory.json ] || head -c ${maxLayoutBytes} memory.json`;
   return parseLayout(
     await tools.commands.run(inJail(await findJail(tools, spec, signal), ['sh', '-c', script]), signal),
   );

@@ -113,14 +113,14 @@ async function send(
 /** Waits until QEMU pauses the guest, and returns the last time at which the guest was known to run. */
 async function awaitPause(
   tools: MachineTools,
-  mostMs: number,
+  maxMs: number,
   report: ReportProgress,
   signal: AbortSignal,
 ): Promise<number> {
   for (;;) {
     const ranMs = tools.clock.monotonicMs();
     // After pausing the guest, QEMU does not respond until the mirror's writes are confirmed or its connection is closed.
-    using deadline = createDeadline(tools.clock, mostMs, pausing, signal);
+    using deadline = createDeadline(tools.clock, maxMs, pausing, signal);
     await tools.clock.sleep(lookMs, signal);
     const { status, progress } = await readMigration(tools, deadline.signal);
     if (status === 'pre-switchover') return ranMs;
