@@ -53,8 +53,11 @@ await fillInstances(await leaderTarget(muster), 'few', fewObjects);
 await waitUntilIdle(muster, report);
 const fewLists = [
   await measure({
-    ...{ what: `list of ${fewObjects}, no others`, wanted: wanted.list },
-    ...{ call: 'list', clients: 1, run: 'lists' },
+    what: `list of ${fewObjects}, no others`,
+    wanted: wanted.list,
+    call: 'list',
+    clients: 1,
+    run: 'lists',
   }),
 ];
 const fewCommands = [await measureCommand('get instances -A', `${fewObjects} Instances`, wanted.few)];
@@ -80,7 +83,9 @@ for (const call of changes) {
       await measure({
         what: call === 'create-plain' ? 'create a ConfigMap' : call,
         ...(call.startsWith('create') && clients === 64 ? { wanted: wanted.create } : {}),
-        ...{ call, clients, run: `${call}-${clients}` },
+        call,
+        clients,
+        run: `${call}-${clients}`,
       }),
     );
   }
@@ -148,7 +153,8 @@ async function measureLists(): Promise<CallFigures[]> {
 async function readMemory(when: string, aim = ''): Promise<MemoryFigures> {
   const usages = await Promise.all(muster.members.map((member) => muster.usage(member)));
   return {
-    ...{ when, wanted: aim },
+    when,
+    wanted: aim,
     rssBytes: usages.map(({ rssBytes }) => rssBytes),
     cpuSeconds: usages.map(({ cpuSeconds }) => cpuSeconds),
   };

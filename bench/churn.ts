@@ -32,26 +32,32 @@ const writes = number(values.writes);
 const command = `node bench/churn.ts --writes ${writes}`;
 
 await using cluster = await startBenchCluster({
-  ...{ name: 'bchurn', subnet: 92, members: 3, report: console.log },
+  name: 'bchurn',
+  subnet: 92,
+  members: 3,
+  report: console.log,
 });
 const { members } = cluster;
 await waitUntilSettled(cluster);
 const order: ChurnOrder = {
-  ...{ targets: members.map(targetOf), writes, keys: number(values.keys) },
-  ...{ clients: number(values.clients), valueBytes: number(values.bytes) },
+  targets: members.map(targetOf),
+  writes,
+  keys: number(values.keys),
+  clients: number(values.clients),
+  valueBytes: number(values.bytes),
 };
 const { stretches, last } = await run(order);
 const names = members.map(({ name }) => name);
 const result: ChurnResult = {
-  ...{
-    command,
-    members: names,
-    writes,
-    keys: order.keys,
-    clients: order.clients,
-    valueBytes: order.valueBytes,
-  },
-  ...{ failures: last.failures, stretches, growth: evaluateGrowth(names, stretches) },
+  command,
+  members: names,
+  writes,
+  keys: order.keys,
+  clients: order.clients,
+  valueBytes: order.valueBytes,
+  failures: last.failures,
+  stretches,
+  growth: evaluateGrowth(names, stretches),
   ...(last.firstFailure === undefined ? {} : { firstFailure: last.firstFailure }),
 };
 const report = writeReport(result);

@@ -30,7 +30,10 @@ interface Round {
 
 const values = readFlags({ rounds: { type: 'string', default: '20' }, out: { type: 'string' } });
 await using cluster = await startBenchCluster({
-  ...{ name: 'bfail', subnet: 91, members: 3, report: console.log },
+  name: 'bfail',
+  subnet: 91,
+  members: 3,
+  report: console.log,
 });
 const former: { leader?: LabMember } = {};
 const kills = await runRounds('kill -9 of the leader', Number(values.rounds), kill);

@@ -43,7 +43,9 @@ const ownAnswer = '/apis/muster.dev/v1alpha1/clusters/cluster?resourceVersion=0'
 const leadersAnswer = '/apis/muster.dev/v1alpha1/clusters/cluster';
 
 const lab = createLab({
-  ...{ name: 'fifty', subnet: 61, directory: describeTestDirectory('bench-fifty') },
+  name: 'fifty',
+  subnet: 61,
+  directory: describeTestDirectory('bench-fifty'),
   runArguments: () => drivers,
 });
 const members = Array.from({ length: count }, (_, index) => lab.member(index + 1));

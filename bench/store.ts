@@ -21,13 +21,25 @@ const full = {
     { valueBytes: 1_024, clients },
     { valueBytes: 2_048, clients: [1, 64] },
   ],
-  ...{ rounds: 3, durationMs: 4_000, warmUpMs: 700 },
-  ...{ watchers: [1, 100], watchMs: 8_000, lists: 5, kills: 3, usageMs: 20_000 },
+  rounds: 3,
+  durationMs: 4_000,
+  warmUpMs: 700,
+  watchers: [1, 100],
+  watchMs: 8_000,
+  lists: 5,
+  kills: 3,
+  usageMs: 20_000,
 };
 const quick = {
   series: [{ valueBytes: 1_024, clients: [1, 64] }],
-  ...{ rounds: 3, durationMs: 2_000, warmUpMs: 500 },
-  ...{ watchers: [1, 100], watchMs: 3_000, lists: 3, kills: 1, usageMs: 10_000 },
+  rounds: 3,
+  durationMs: 2_000,
+  warmUpMs: 500,
+  watchers: [1, 100],
+  watchMs: 3_000,
+  lists: 3,
+  kills: 1,
+  usageMs: 10_000,
 };
 const plan = flags.quick ? quick : full;
 const report = (line: string): void => console.log(line);

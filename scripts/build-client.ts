@@ -9,8 +9,14 @@ import { root } from './root.ts';
 const outDir = path.join(root, 'build', 'client');
 await rm(outDir, { recursive: true, force: true });
 const program = ts.createProgram([path.join(root, 'src', 'client', 'index.ts')], {
-  ...{ outDir, rootDir: path.join(root, 'src'), declaration: true, strict: true, skipLibCheck: true },
-  ...{ module: ts.ModuleKind.NodeNext, target: ts.ScriptTarget.ES2023, types: ['node'] },
+  outDir,
+  rootDir: path.join(root, 'src'),
+  declaration: true,
+  strict: true,
+  skipLibCheck: true,
+  module: ts.ModuleKind.NodeNext,
+  target: ts.ScriptTarget.ES2023,
+  types: ['node'],
   rewriteRelativeImportExtensions: true,
   // `npm run check` checks the types.
   noCheck: true,

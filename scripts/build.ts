@@ -60,7 +60,9 @@ async function buildProgram(name: ProgramName): Promise<void> {
     ...bundleOptions,
     plugins: [lazyBuiltins],
     // V8 keeps the source in memory. Names stay, for stack traces.
-    ...{ minifyWhitespace: true, minifySyntax: true, lineLimit: 240 },
+    minifyWhitespace: true,
+    minifySyntax: true,
+    lineLimit: 240,
     absWorkingDir: root,
     outdir: appDirectory,
     entryPoints: { ...entries },

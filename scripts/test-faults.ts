@@ -39,7 +39,13 @@ async function runLong(): Promise<boolean> {
   const cluster = await openFaultCluster({ name: 'faults', subnet: 30, memberCount });
   try {
     const result = await runFaults({
-      ...{ cluster, random, faults, durationMs, calmMs: [500, 2_000], clientsPerMember: 2, report },
+      cluster,
+      random,
+      faults,
+      durationMs,
+      calmMs: [500, 2_000],
+      clientsPerMember: 2,
+      report,
     });
     report(explainResult(result, seed));
     const shortcomings = findShortcomings(result);

@@ -201,7 +201,10 @@ const fullStatus = {
   ],
   imageDigest: `sha256:${'0123456789abcdef'.repeat(4)}`,
   conditions: ['Prepared', 'Running', 'Ready'].map((type) => ({
-    ...{ type, status: 'True', reason: type, message: 'the host matches what is wanted' },
+    type,
+    status: 'True',
+    reason: type,
+    message: 'the host matches what is wanted',
     lastTransitionTime: '2026-01-01T00:00:00Z',
   })),
 };

@@ -56,7 +56,9 @@ async function churn(order: ChurnOrder): Promise<void> {
 
 function report({ writes, failures, firstFailure }: Done, isOver: boolean): void {
   const progress: ChurnProgress = {
-    ...{ writes, failures, isOver },
+    writes,
+    failures,
+    isOver,
     ...(firstFailure === undefined ? {} : { firstFailure }),
   };
   process.send?.(progress, () => {

@@ -37,7 +37,9 @@ export function evaluateGrowth(members: readonly string[], stretches: readonly S
     of.reduce<readonly MemberUse[]>((peaks, stretch) => raisePeaks(peaks, stretch.peaks), []);
   const [first, last] = [highest(stretches.slice(0, half)), highest(stretches.slice(half))];
   const compare = (what: Growth['what'], firstBytes = 0, lastBytes = 0) => ({
-    ...{ what, firstBytes, lastBytes },
+    what,
+    firstBytes,
+    lastBytes,
     isBounded: lastBytes <= firstBytes * tolerated,
   });
   return members.flatMap((member, index) => [

@@ -36,7 +36,10 @@ const restMs = 500;
 /** The timeline of the median launch, from the logs of a cluster of its own that logs everything. */
 export async function traceLaunch(launch: Launch, imageFile: string, isQuick: boolean): Promise<string> {
   const cluster = await startBenchCluster({
-    ...{ name: 'btrace', subnet: 232, members: 3, report: () => undefined },
+    name: 'btrace',
+    subnet: 232,
+    members: 3,
+    report: () => undefined,
     runArguments: ['--log-level', 'debug'],
   });
   await using muster = new MusterSystem(cluster);

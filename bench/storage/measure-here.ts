@@ -28,7 +28,9 @@ export async function measureHere(
   for (const system of [ours, theirs]) await system.addImage(image, imageFile);
   const logFiles = ours.members.map(({ logFile }) => logFile);
   const trial = {
-    ...{ ours, theirs, samples },
+    ours,
+    theirs,
+    samples,
     profile: isProfiled ? (work: TimedWork) => printLogged(logFiles, work) : undefined,
     prepareTransfers: () => Promise.resolve({ member: 'n2' }),
     // Of all file systems: LXD's btrfs is mounted where only LXD sees it.

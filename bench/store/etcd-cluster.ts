@@ -60,8 +60,11 @@ export async function startEtcdCluster(
     const { ipAddress, name, dataDirectory } = memberAt(index);
     const read = (base: string): string => readFileSync(path.join(dataDirectory, base), 'utf8');
     return {
-      ...{ url: `https://${ipAddress}:${clientPort}`, serverName: name },
-      ...{ caPem: read('cluster.crt'), certPem: read('member.crt'), keyPem: read('member.key') },
+      url: `https://${ipAddress}:${clientPort}`,
+      serverName: name,
+      caPem: read('cluster.crt'),
+      certPem: read('member.crt'),
+      keyPem: read('member.key'),
     };
   };
   const start = (index: number): void => {

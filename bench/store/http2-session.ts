@@ -27,7 +27,10 @@ export class Http2Session {
 
   constructor({ url, serverName, caPem, certPem, keyPem }: TlsTarget) {
     this.#session = connect(url, {
-      ...{ ca: caPem, cert: certPem, key: keyPem, servername: serverName },
+      ca: caPem,
+      cert: certPem,
+      key: keyPem,
+      servername: serverName,
       settings: { initialWindowSize: 4 * 1024 * 1024 },
     });
     this.#session.setMaxListeners(0);

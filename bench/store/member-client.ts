@@ -31,7 +31,9 @@ export class MemberClient {
     const ignore = (): void => undefined;
     const handlers = {
       answer: () => Promise.reject(new Error('a benchmark answers nothing')),
-      ...{ push: ignore, heard: ignore, closed: ignore },
+      push: ignore,
+      heard: ignore,
+      closed: ignore,
     };
     return new MemberClient(
       new PeerConnection(stream, {

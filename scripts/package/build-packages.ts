@@ -81,8 +81,12 @@ async function packMuster({ tree, target, edition, directory, stage }: Build): P
 /** The control fields that are the same for every target. */
 export function describeMuster(version: string, maintainer: string) {
   return {
-    ...{ Package: 'muster', Version: version, Maintainer: maintainer },
-    ...{ Section: 'admin', Priority: 'optional', Suggests: suggested.join(', ') },
+    Package: 'muster',
+    Version: version,
+    Maintainer: maintainer,
+    Section: 'admin',
+    Priority: 'optional',
+    Suggests: suggested.join(', '),
     Description: musterDescription,
   };
 }
@@ -90,8 +94,12 @@ export function describeMuster(version: string, maintainer: string) {
 async function packCloud({ edition, directory, stage }: Build): Promise<string> {
   await stageNotices(stage, { ...edition, name: 'muster-cloud' }, ownCopyright);
   const fields = {
-    ...{ Package: 'muster-cloud', Version: edition.version, Architecture: 'all' },
-    ...{ Maintainer: edition.maintainer, Section: 'metapackages', Priority: 'optional' },
+    Package: 'muster-cloud',
+    Version: edition.version,
+    Architecture: 'all',
+    Maintainer: edition.maintainer,
+    Section: 'metapackages',
+    Priority: 'optional',
     Depends: [`muster (>= ${edition.version})`, ...cloudPrograms].join(', '),
     Description: cloudDescription,
   };

@@ -25,11 +25,11 @@ const objects = [
   build('StorageVolume', 'uploads', { pool: 'local', member: 'n1' }),
   build('Identity', 'ana', { groups: ['ops'] }),
   {
-    ...{ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRoleBinding', metadata: { name: 'ops' } },
-    ...{
-      subjects: [{ kind: 'Group', name: 'ops' }],
-      roleRef: { kind: 'ClusterRole', name: 'muster:operator' },
-    },
+    apiVersion: 'rbac.authorization.k8s.io/v1',
+    kind: 'ClusterRoleBinding',
+    metadata: { name: 'ops' },
+    subjects: [{ kind: 'Group', name: 'ops' }],
+    roleRef: { kind: 'ClusterRole', name: 'muster:operator' },
   },
 ];
 // Bursts of different lengths, so that the charts have something to show.

@@ -232,7 +232,10 @@ function exposeCertificates(
 > {
   const { showCustom, showIssued, showPinned, readDefault: readDefaultCertificate } = shown;
   return {
-    ...{ showCustom, showIssued, showPinned, readDefaultCertificate },
+    showCustom,
+    showIssued,
+    showPinned,
+    readDefaultCertificate,
     replaceCertificate(tls, outward) {
       shown.replaceMember(tls, outward);
       replaced();
@@ -355,7 +358,11 @@ function buildLogins(deps: ApiServerDeps, links: Links, registry: KindRegistry) 
   const oidcSettings = createOidcSettings(store);
   const oidc = createOidcIssuer({ settings: oidcSettings, clock, logger });
   const logins = {
-    ...{ identities, tokens, oidcSettings, oidc, seals: createSeals(tokenKeys, clock) },
+    identities,
+    tokens,
+    oidcSettings,
+    oidc,
+    seals: createSeals(tokenKeys, clock),
     authenticate: admitLinks(
       links,
       admitTrusted({ store, clock, identities }, createCertificateAuthenticator({ ...deps, identities })),

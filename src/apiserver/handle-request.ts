@@ -186,7 +186,10 @@ async function answerResource(
   if (kind === undefined || !isScopeRight(kind, info)) return unknownPath;
   if (showsInstanceStatus(info, user)) await deps.awaitInstanceStatus?.(exchange.signal);
   const context: ResourceContext = {
-    ...{ exchange, info, kind, user },
+    exchange,
+    info,
+    kind,
+    user,
     representation: chooseShape(exchange, info, isReview(kind)),
     term: readTerm(exchange),
     isStillAllowed: () => isStillAllowed(exchange, info, deps),

@@ -179,7 +179,13 @@ function open(
       );
   return {
     exchange: {
-      ...{ request, response, body, clock, method, url, info },
+      request,
+      response,
+      body,
+      clock,
+      method,
+      url,
+      info,
       signal: deadline?.signal ?? gone.signal,
       isClientGone: () => gone.signal.aborted || isDestroyed(response),
       isStream,

@@ -44,7 +44,12 @@ export async function reconcileBackups(deps: BackupDeps, signal: AbortSignal): P
   const { clusterApi, clock, random, logger } = deps;
   const informer = createInformer(resource, { clusterApi, clock, random, logger });
   const queue = createWorkQueue({
-    ...{ name: resource.plural, workers: 4, deadlineMs: longestRunMs, clock, random, logger },
+    name: resource.plural,
+    workers: 4,
+    deadlineMs: longestRunMs,
+    clock,
+    random,
+    logger,
     handle: (name, until) => reconcile(deps, name, until),
   });
   informer.start(signal);
@@ -96,7 +101,10 @@ async function run(
   const place = { ...(await openPlace(deps, stored, signal)), workDirectory };
   const label: BackupLabel = {
     format: labelFormats[status?.format ?? 'Full'],
-    ...{ id: running.id, clusterId, schedule: name, state: 'Unfinished' as const },
+    id: running.id,
+    clusterId,
+    schedule: name,
+    state: 'Unfinished' as const,
     // To the millisecond, because backups are ordered by it.
     startedAt: new Date(clock.now()).toISOString(),
     isEncrypted: place.key !== undefined,

@@ -38,7 +38,11 @@ export function createS3Fetch(
     // The content of an object is streamed, and may be anything.
     const isContent = method === 'GET' && url.search === '';
     const response = await fetchOutbound(url, {
-      ...{ method, headers, body, signal, redirect: 'manual' },
+      method,
+      headers,
+      body,
+      signal,
+      redirect: 'manual',
       idleMs: method === 'PUT' || method === 'POST' ? idleMs.writing : idleMs.reading,
       ...(isContent ? {} : { maxBytes: maxXmlBytes }),
     });

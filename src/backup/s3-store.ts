@@ -29,7 +29,10 @@ export function openS3Store(place: string, access: BucketAccess): BackupStore {
   const root = directories.map((directory) => `${decodeURIComponent(directory)}/`).join('');
   const connect = (signal: AbortSignal): S3mini =>
     new S3mini({
-      ...{ accessKeyId, secretAccessKey, region, endpoint: `${origin}/${bucket}` },
+      accessKeyId,
+      secretAccessKey,
+      region,
+      endpoint: `${origin}/${bucket}`,
       fetch: createS3Fetch(access, signal),
     });
   async function list(prefix: string, options: { delimiter?: string }, signal: AbortSignal) {

@@ -24,5 +24,5 @@ export async function waitForDeletion<T extends KubernetesObject>(
   const wait = async (until: AbortSignal): Promise<void> => {
     await waitFor({ clock: systemClock, clusterApi, signal: until }, resource, previous, () => message);
   };
-  return succeedsWithin(systemClock, deletionMs, wait, signal);
+  return await succeedsWithin(systemClock, deletionMs, wait, signal);
 }

@@ -81,7 +81,9 @@ class MemberConsensus implements Consensus {
     this.disk = gaugeOwnDisk({
       databaseDir: join(dataDir, databaseName),
       reserveFile: join(dataDir, reserveName),
-      ...{ helperPath, clock, logger },
+      helperPath,
+      clock,
+      logger,
     });
     this.#state = new StoreState(() => clock.monotonicMs());
     this.#departures = new Departures(clock);
@@ -89,7 +91,10 @@ class MemberConsensus implements Consensus {
     this.#targets = targets;
     targets.subscribe(() => this.#counters.noteLeader(targets.current?.leader));
     this.store = new ReplicatedStore({
-      ...{ clock, state: this.#state, targets, transactionIds: createTransactionIds() },
+      clock,
+      state: this.#state,
+      targets,
+      transactionIds: createTransactionIds(),
       readStatistics: () => this.#readStatistics(),
       leadership: createLeadershipView(this.#targets),
       leaderPatienceMs: timing?.leaderPatienceMs ?? defaultPatienceMs,
@@ -162,7 +167,13 @@ class MemberConsensus implements Consensus {
     const state = this.#state;
     const targets = this.#targets;
     const keeper = new LeadershipManager({
-      ...{ self, database, state, targets, clock, logger, counters: this.#counters },
+      self,
+      database,
+      state,
+      targets,
+      clock,
+      logger,
+      counters: this.#counters,
       leaseMs: chooseLeaseMs(this.#options.timing),
       compaction: this.#compactionLimits,
       findRefusal: (transaction, read) => this.#started.guard.findRefusal(transaction, read),
@@ -178,7 +189,13 @@ class MemberConsensus implements Consensus {
       }),
     );
     const server = createPeerServer({
-      ...{ tls, peers, state, clock, logger, timing, departures },
+      tls,
+      peers,
+      state,
+      clock,
+      logger,
+      timing,
+      departures,
       term: () => keeper.term,
       leader: () => targets.current?.leader ?? peers.findById(keeper.databaseLeaderId ?? '')?.name,
       lookForTerm: () => keeper.look(),
@@ -188,7 +205,15 @@ class MemberConsensus implements Consensus {
     });
     this.#onClose(() => server.close());
     const leaderLink: LeaderLink = new LeaderLink({
-      ...{ self, tls, peers, state, targets, clock, logger, timing, random: Math.random },
+      self,
+      tls,
+      peers,
+      state,
+      targets,
+      clock,
+      logger,
+      timing,
+      random: Math.random,
       isLeading: () => keeper.term !== undefined,
       leaderHint: () => keeper.databaseLeaderId,
       subscribe: (changed) => keeper.subscribe(changed),
@@ -207,13 +232,24 @@ class MemberConsensus implements Consensus {
     const { store } = this;
     const heardMs = (): PeerServer['heardMs'] => server.heardMs;
     const membership = new RaftMembership({
-      ...{ self, peers, store, database, keeper, departures, heardMs, clock, logger },
+      self,
+      peers,
+      store,
+      database,
+      keeper,
+      departures,
+      heardMs,
+      clock,
+      logger,
     });
     const guard = this.#guardSpace({ membership, keeper, server });
     this.#onClose(keeper.subscribe(() => guard.look()));
     this.#onClose(() => guard.close());
     const office = new LeaveOffice({
-      ...{ self, membership, clock, logger },
+      self,
+      membership,
+      clock,
+      logger,
       isLeading: () => store.leadership.leadingTerm !== undefined,
       followers: () => server.followers(),
       announce: (limitMs) => departures.announce(self.name, limitMs),
@@ -225,9 +261,15 @@ class MemberConsensus implements Consensus {
   async #startEngine(peers: PeerDirectory, networkLatencyMs: number): Promise<Engine> {
     const { dataDir, self, tls, helperPath, clock, logger } = this.#options;
     const engine = await startEngine({
-      ...{ helperPath, directory: join(dataDir, databaseName), id: self.id, clock, logger },
-      ...{ socketPath: join(dataDir, 'dqlite.sock'), raft: { tls, peers: peers.list() } },
-      ...{ failureDomain: self.failureDomain, timing: { networkLatencyMs } },
+      helperPath,
+      directory: join(dataDir, databaseName),
+      id: self.id,
+      clock,
+      logger,
+      socketPath: join(dataDir, 'dqlite.sock'),
+      raft: { tls, peers: peers.list() },
+      failureDomain: self.failureDomain,
+      timing: { networkLatencyMs },
       reserve: { file: join(dataDir, reserveName), onUse: () => this.disk.lookNow() },
     });
     this.#engine = engine;
@@ -293,7 +335,9 @@ class MemberConsensus implements Consensus {
 
   #readStatistics(): StoreStatistics {
     return readStatistics({
-      ...{ state: this.#state, counters: this.#counters, limits: this.#compactionLimits },
+      state: this.#state,
+      counters: this.#counters,
+      limits: this.#compactionLimits,
       nowMs: this.#options.clock.monotonicMs(),
       term: this.#targets.current?.term,
       disk: this.disk.report,
@@ -305,7 +349,10 @@ class MemberConsensus implements Consensus {
     const { self, clock, logger, keptPrefixes } = this.#options;
     const { vital = [], telling = [] } = keptPrefixes ?? {};
     return new SpaceGuard({
-      ...{ self, gauge: this.disk, clock, logger },
+      self,
+      gauge: this.disk,
+      clock,
+      logger,
       prefixes: { vital: [internalPrefix, ...vital], telling },
       leadingSinceMs: () => keeper.term?.startedMs,
       announce: (level) => keeper.term?.feed.announceSpace(level),

@@ -146,7 +146,9 @@ function buildUpload(
 ) {
   const ownerReferences = [{ apiVersion, kind, name: metadata.name, uid: metadata.uid ?? '' }];
   return {
-    ...{ apiVersion, kind: images.kind, spec: { source: { file: name, member }, digest, type } },
+    apiVersion,
+    kind: images.kind,
+    spec: { source: { file: name, member }, digest, type },
     metadata: { namespace: systemNamespace, name, labels: { [backupLabel]: uid }, ownerReferences },
   };
 }

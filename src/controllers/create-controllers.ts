@@ -110,7 +110,8 @@ export function createControllers(deps: ControllersDeps): Controllers {
       world,
       {
         remove: (name, signal, manner) => database.remove(name, signal, manner),
-        ...{ offerJoinToken, revokeJoinTokens },
+        offerJoinToken,
+        revokeJoinTokens,
       },
       tools,
     ),

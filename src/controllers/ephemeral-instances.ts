@@ -18,7 +18,12 @@ export function createEphemeralInstancesController(
   { clock, events, random, logger }: ControllerTools,
 ): Controller {
   const queue = createWorkQueue({
-    ...{ name, workers: 2, deadlineMs: 60_000, clock, random, logger },
+    name,
+    workers: 2,
+    deadlineMs: 60_000,
+    clock,
+    random,
+    logger,
     async handle(key, signal) {
       const stored = instances.get(key);
       if (!isDue(stored)) return undefined;

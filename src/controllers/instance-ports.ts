@@ -30,7 +30,12 @@ export function createInstancePortsController(
   const { instances, networkPorts, networks, profiles } = informers;
   const name = 'instance-ports';
   const queue = createWorkQueue({
-    ...{ name, workers: 8, deadlineMs: 60_000, clock, random, logger },
+    name,
+    workers: 8,
+    deadlineMs: 60_000,
+    clock,
+    random,
+    logger,
     handle: (key, signal) => reconcilePorts(world, clusterApi, key, signal),
   });
   const keys = mergeKeys(

@@ -22,7 +22,8 @@ export function createNetworkZoneController(
       informer: networkZones,
       statusSteps: [departedParts, published, ready],
       depsFor: (zone) => ({
-        ...{ hasMember, listOnlineMembers },
+        hasMember,
+        listOnlineMembers,
         buildContent: () => buildZoneContent(zone, networkZones.list(), networkPorts.list()),
         getNetwork: (name) => networks.get(name),
         nowMs: () => clock.now(),

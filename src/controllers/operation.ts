@@ -31,7 +31,12 @@ export function createOperationController(informers: ControllerInformers, tools:
   const { clock, random, logger } = tools;
   const { operations } = informers;
   const queue = createWorkQueue({
-    ...{ name: resource.plural, workers: 8, deadlineMs: 60_000, clock, random, logger },
+    name: resource.plural,
+    workers: 8,
+    deadlineMs: 60_000,
+    clock,
+    random,
+    logger,
     handle: (key, signal) => reconcile(tools, key, signal),
   });
   const onChangeOf = <T extends KubernetesObject>(informer: Informer<T>): KeyStream =>

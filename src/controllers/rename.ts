@@ -46,7 +46,12 @@ export function createRenameController(
   }
 
   const queue = createWorkQueue({
-    ...{ name, deadlineMs, clock, random, logger, workers: 1 },
+    name,
+    deadlineMs,
+    clock,
+    random,
+    logger,
+    workers: 1,
     async handle(key, signal) {
       const stored = instances.get(key);
       if (stored === undefined) return undefined;

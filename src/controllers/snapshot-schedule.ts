@@ -50,7 +50,12 @@ export function createSnapshotScheduleController(
   /** The due time of the last snapshot, by key, so that one that a user has deleted is not taken again. */
   const taken = new Map<string, number>();
   const queue = createWorkQueue({
-    ...{ name, deadlineMs, clock, random, logger, workers: 2 },
+    name,
+    deadlineMs,
+    clock,
+    random,
+    logger,
+    workers: 2,
     async handle(key, signal) {
       const source = sources.get(key);
       if (source === undefined || isDeleting(source.metadata)) {

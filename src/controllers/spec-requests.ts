@@ -19,7 +19,12 @@ export function createSpecRequestController(
 ): Controller {
   const { instances, storageVolumes } = informers;
   const queue = createWorkQueue({
-    ...{ name, workers: 2, deadlineMs: 60_000, clock, random, logger },
+    name,
+    workers: 2,
+    deadlineMs: 60_000,
+    clock,
+    random,
+    logger,
     async handle(key, signal) {
       const wanted = [instances.get(key), storageVolumes.get(key)].flatMap((target) =>
         target === undefined ? [] : listSpecOperations(target),

@@ -22,7 +22,11 @@ export function createUnknownInstancesController(
 ): Controller {
   const isDue = (instance: Instance): boolean => looksKnown(instance, (member) => members.get(member));
   const queue = createWorkQueue({
-    ...{ name, deadlineMs, clock, random, logger },
+    name,
+    deadlineMs,
+    clock,
+    random,
+    logger,
     // One write at a time, because a member may have thousands of instances and other writers must not be starved.
     workers: 1,
     async handle(key, signal) {

@@ -18,7 +18,12 @@ const lookEveryMs = 2_000;
 export function createUpgradeController(clusters: Informer<Cluster>, tools: Tools): Controller {
   const { clock, random, logger } = tools;
   const queue = createWorkQueue({
-    ...{ name: 'upgrade', workers: 1, deadlineMs: 60_000, clock, random, logger },
+    name: 'upgrade',
+    workers: 1,
+    deadlineMs: 60_000,
+    clock,
+    random,
+    logger,
     handle: (name, signal) =>
       isAtRest(clusters.get(name)) ? Promise.resolve(undefined) : reconcile(tools, name, signal),
   });

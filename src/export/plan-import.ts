@@ -73,7 +73,10 @@ export async function planImport(
     );
   }
   return {
-    ...{ index, resource, ...drafted, subject: withHardwareOf(admitted, drafted.subject) },
+    index,
+    resource,
+    ...drafted,
+    subject: withHardwareOf(admitted, drafted.subject),
     snapshots: fitted.map(({ one, expiresAt }) => ({ ...one, expiresAt })),
     notes: [...drafted.notes, ...fitted.flatMap(({ note }) => note ?? [])],
   };

@@ -92,8 +92,12 @@ export function createJobs({ maxAtOnce, clock, signal: stop }: JobsOptions): Job
     const last = jobs.get(on);
     const failedBefore = last?.doing === doing ? last.failedBefore + 1 : 0;
     const job: Job = {
-      ...{ doing, failedBefore, wakers, controller: new AbortController() },
-      ...{ progress: doing, ended: Promise.resolve() },
+      doing,
+      failedBefore,
+      wakers,
+      controller: new AbortController(),
+      progress: doing,
+      ended: Promise.resolve(),
     };
     for (const subject of [on, ...alsoOn]) jobs.set(subject, job);
     job.ended = carryOut(request, job, work);

@@ -224,7 +224,7 @@ function whatMatters(object: Parted<{ readonly name: string }>, memberName: stri
 function whatServes({ metadata, status = {} }: Parted<{ readonly name: string }>, memberName: string) {
   const { members = [], conditions: _conditions, ...own } = status;
   const { uid, generation } = metadata;
-  return { ...{ uid, generation, own }, part: members.find(({ name }) => name === memberName) };
+  return { uid, generation, own, part: members.find(({ name }) => name === memberName) };
 }
 
 function carrying(): HostError {

@@ -75,8 +75,18 @@ async function answer(
   });
   const started: Promise<void>[] = [];
   const call: Call = {
-    ...{ ...exchange, ...scope, server, clock, query, groups, operations, endpoint, clusterApi },
-    ...{ lasting: stopping, signal: gone.signal, collection: found.collection },
+    ...exchange,
+    ...scope,
+    server,
+    clock,
+    query,
+    groups,
+    operations,
+    endpoint,
+    clusterApi,
+    lasting: stopping,
+    signal: gone.signal,
+    collection: found.collection,
     param: (name) => found.params.get(name) ?? '',
     readBody: () => readBody(request, clock, caller.readBytes),
     startOperation(order) {

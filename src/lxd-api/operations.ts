@@ -72,7 +72,10 @@ export class Operations implements OperationRegistry {
       }
     };
     const tracked: Tracked = {
-      ...{ owner, project: call.namespace, connect: order.connect, shown },
+      owner,
+      project: call.namespace,
+      connect: order.connect,
+      shown,
       isOwnerValid: order.connect && call.caller.keepCredential?.(),
       cancel: () => cancelled.abort(new Error('Operation cancelled')),
       finished: Promise.resolve().then(work),
@@ -107,10 +110,18 @@ export class Operations implements OperationRegistry {
   #describe({ description, resources, metadata, mayCancel = false, connect }: OperationOrder): LxdOperation {
     const now = new Date(this.#clock.now()).toISOString();
     return {
-      ...{ id: randomUUID(), class: connect === undefined ? 'task' : 'websocket', description },
-      ...{ created_at: now, updated_at: now, status: 'Running', status_code: codes.Running },
-      ...{ resources: resources ?? null, metadata: metadata ?? null },
-      ...{ may_cancel: mayCancel, err: '', location: this.#location },
+      id: randomUUID(),
+      class: connect === undefined ? 'task' : 'websocket',
+      description,
+      created_at: now,
+      updated_at: now,
+      status: 'Running',
+      status_code: codes.Running,
+      resources: resources ?? null,
+      metadata: metadata ?? null,
+      may_cancel: mayCancel,
+      err: '',
+      location: this.#location,
     };
   }
 

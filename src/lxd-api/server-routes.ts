@@ -37,23 +37,33 @@ export const serverRoutes: RouteGroup = {
 async function describeServer(call: Call): Promise<Reply> {
   const common = {
     api_extensions: [...new Set(call.groups.flatMap(({ extensions }) => extensions))],
-    ...{ api_status: 'stable', api_version: '1.0', public: false, auth_methods: ['tls'] },
+    api_status: 'stable',
+    api_version: '1.0',
+    public: false,
+    auth_methods: ['tls'],
   };
   if (!isTrusted(call)) return sync({ ...common, auth: 'untrusted' });
   const config = showCluster(await findObject(call, clusters, clusterName).catch(ignoreReasons('Forbidden')));
   const { caller, server, namespace } = call;
   const { addresses = [], certificate = '', fingerprint = '' } = (await server.describeHttps()) ?? {};
   const environment = {
-    ...{ addresses, certificate, certificate_fingerprint: fingerprint },
-    ...{
-      architectures: [machine()],
-      kernel: 'Linux',
-      kernel_architecture: machine(),
-      kernel_version: release(),
-    },
-    ...{ driver: 'lxc | qemu', firewall: 'nftables', project: namespace },
-    ...{ server: 'lxd', server_version: lxdVersion, server_name: server.memberName, server_pid: process.pid },
-    ...{ server_clustered: true, server_event_mode: 'full-mesh', muster_version: server.version },
+    addresses,
+    certificate,
+    certificate_fingerprint: fingerprint,
+    architectures: [machine()],
+    kernel: 'Linux',
+    kernel_architecture: machine(),
+    kernel_version: release(),
+    driver: 'lxc | qemu',
+    firewall: 'nftables',
+    project: namespace,
+    server: 'lxd',
+    server_version: lxdVersion,
+    server_name: server.memberName,
+    server_pid: process.pid,
+    server_clustered: true,
+    server_event_mode: 'full-mesh',
+    muster_version: server.version,
   };
   const auth = { auth: 'trusted', auth_user_name: caller.name, auth_user_method: caller.protocol };
   return sync({ config, ...common, ...auth, environment }, etagOf(config));

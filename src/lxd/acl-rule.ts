@@ -75,7 +75,8 @@ function parsePorts(values: ReadonlyMap<string, string>): NetworkACLIngressRuleP
     ? splitList(values.get('destination_port') ?? '').map(parseRange)
     : [{}];
   return ranges.map((range) => ({
-    ...{ protocol, ...range },
+    protocol,
+    ...range,
     ...(icmpType === undefined ? {} : { icmpType }),
     ...(icmpCode === undefined ? {} : { icmpCode }),
   }));

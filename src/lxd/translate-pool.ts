@@ -51,7 +51,9 @@ export function translatePool(
   });
   return {
     spec: {
-      ...{ driver, ...describe(pool), ...spec },
+      driver,
+      ...describe(pool),
+      ...spec,
       ...(size !== undefined && ['btrfs', 'lvm', 'zfs'].includes(driver) && { size }),
       ...(driver === 'ceph' && { ceph: { ...spec.ceph, osdPool: `muster-${name}` } }),
       ...(driver === 'cephfs' && { cephfs: { ...spec.cephfs, path: `/muster-${name}` } }),

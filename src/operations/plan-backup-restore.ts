@@ -47,14 +47,18 @@ function planCreation(operation: Operation, point: RestorePoint | undefined): St
   if (status?.applied === true) return fail('Deleted', 'an administrator cancelled the restore');
   if (point === undefined) return fail('Deleted', `restore point ${spec.restorePoint ?? ''} was deleted`);
   const object: BackupRestore = {
-    ...{ apiVersion: backupRestores.apiVersion, kind: backupRestores.kind },
+    apiVersion: backupRestores.apiVersion,
+    kind: backupRestores.kind,
     metadata: { name: nameRestoreFor(operation) },
     spec: {
-      ...{ backup: point.metadata.name, schedule: point.spec.schedule },
+      backup: point.metadata.name,
+      schedule: point.spec.schedule,
       of: { ...spec.of, namespace: metadata.namespace ?? '' },
       diskID: spec.diskID,
       to: spec.to && { name: spec.to.name },
-      ...{ overwrite: spec.overwrite, keepVolumes: spec.keepVolumes, ttlSecondsAfterFinished: keptSeconds },
+      overwrite: spec.overwrite,
+      keepVolumes: spec.keepVolumes,
+      ttlSecondsAfterFinished: keptSeconds,
       // Without a user, it would write as its creator, the controller.
       user: status?.requester ?? { name: 'system:anonymous', groups: [] },
     },

@@ -95,7 +95,10 @@ export class Sandbox implements Disposable {
     const chunks = body === undefined ? [] : [Buffer.from(encodeJson(body))];
     const stream = Object.assign(Readable.from(chunks), { headers: { 'content-type': contentType } });
     const exchange: Exchange = {
-      ...{ ...this.#exchange, method, url, info },
+      ...this.#exchange,
+      method,
+      url,
+      info,
       request: stream as unknown as AnyRequest, // the verbs that write read only its body and headers
       // The body of the plan has been counted already.
       body: { ...this.#exchange.body, take: () => undefined },
@@ -103,7 +106,10 @@ export class Sandbox implements Disposable {
       log: { user: user.name },
     };
     await dispatch(this.#deps, {
-      ...{ exchange, info, kind, user },
+      exchange,
+      info,
+      kind,
+      user,
       representation: { shape: 'object', encoding: 'json', metaVersion: 'v1' },
       term: undefined,
       isStillAllowed: () => Promise.resolve(true),

@@ -73,7 +73,8 @@ export async function bindProjects(
     await clusterApi.apply(
       roleBindings,
       {
-        ...{ apiVersion: roleBindings.apiVersion, kind: roleBindings.kind },
+        apiVersion: roleBindings.apiVersion,
+        kind: roleBindings.kind,
         metadata: { name: bindingPrefix + name, namespace, labels, ownerReferences },
         roleRef: { apiGroup: rbacGroup, kind: 'ClusterRole', name: 'edit' },
         subjects: [{ apiGroup: rbacGroup, kind: 'User', name }],

@@ -46,7 +46,10 @@ export function createExportImport(deps: ExportImportDeps): readonly StreamedSub
     verb: 'get' | 'update',
     serve: Serve,
   ): StreamedSubresource => ({
-    ...{ group: musterGroup, plural: snapshotSources[kind].plural, name, verbs: [verb] },
+    group: musterGroup,
+    plural: snapshotSources[kind].plural,
+    name,
+    verbs: [verb],
     // An import has no object yet, and an export reads it with the caller's rights.
     find: (subject) => ({ name: subject }),
     async handle(asked) {

@@ -26,7 +26,10 @@ export interface ImageContentDeps extends ServingDeps {
  */
 export function createImageContent(deps: ImageContentDeps): StreamedSubresource {
   return {
-    ...{ group: musterGroup, plural: images.plural, name: 'content', verbs: ['get', 'update'] },
+    group: musterGroup,
+    plural: images.plural,
+    name: 'content',
+    verbs: ['get', 'update'],
     async handle(asked) {
       const image = asked.object as unknown as Image; // the API server has validated it
       await (asked.verb === 'get' ? send : receive)(deps, image, asked);

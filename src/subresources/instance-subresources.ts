@@ -33,7 +33,10 @@ export function createInstanceSubresources(deps: InstanceSubresourcesDeps): read
   const subresource =
     (group: string, plural: string) =>
     (name: string, verbs: StreamedSubresource['verbs'], serve: Serve): StreamedSubresource => ({
-      ...{ group, plural, name, verbs },
+      group,
+      plural,
+      name,
+      verbs,
       handle: (asked) => serveWhereItIs(asked, serve, deps),
     });
   const ofInstance = subresource(musterGroup, instances.plural);
@@ -58,7 +61,10 @@ export function createInstanceSubresources(deps: InstanceSubresourcesDeps): read
   const state: Serve = (asked) => serveInstanceState(asked, deps.usage);
   return [
     {
-      ...{ group: musterGroup, plural: members.plural, name: 'state', verbs: ['get'] },
+      group: musterGroup,
+      plural: members.plural,
+      name: 'state',
+      verbs: ['get'],
       handle: (asked) => serveAt((asked.object as unknown as Member).metadata.name, asked, memberState, deps),
     },
     ofInstance('state', ['get'], state),

@@ -45,7 +45,10 @@ export class KeptShell {
       write: (chunk: Buffer, _encoding, done) => void this.#type(chunk, signal).then(() => done()),
     });
     return {
-      ...{ stdin, stdout: output, stderr: Readable.from([]), ended: session.ended },
+      stdin,
+      stdout: output,
+      stderr: Readable.from([]),
+      ended: session.ended,
       resize: (size) => (signal.aborted ? undefined : session.resize(size)),
       signal: (number) => (signal.aborted ? undefined : session.signal(number)),
     };

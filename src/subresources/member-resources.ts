@@ -35,7 +35,10 @@ export function createMemberResources(deps: MemberResourcesDeps): StreamedSubres
     return await readResources(host, deadline.signal);
   }
   return {
-    ...{ group: musterGroup, plural: members.plural, name: 'resources', verbs: ['get', 'delete'] },
+    group: musterGroup,
+    plural: members.plural,
+    name: 'resources',
+    verbs: ['get', 'delete'],
     async handle(asked) {
       const { name } = (asked.object as unknown as Member).metadata; // the API server has validated it
       const { host, ...started } = requireStarted(deps);

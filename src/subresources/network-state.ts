@@ -15,7 +15,10 @@ const lookMs = 10_000;
 export function createNetworkState(deps: ServingDeps<{ readonly host: Host }>): StreamedSubresource {
   const { clock, memberName } = deps;
   return {
-    ...{ group: musterGroup, plural: networks.plural, name: 'state', verbs: ['get'] },
+    group: musterGroup,
+    plural: networks.plural,
+    name: 'state',
+    verbs: ['get'],
     async handle(asked) {
       const { metadata, spec, status } = asked.object as unknown as Network; // the API server has validated it
       const member = asked.query.get('member') ?? memberName;

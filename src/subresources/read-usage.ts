@@ -101,7 +101,10 @@ export function toSamples({ atMs, host, instances }: HostUsage): MemberSamples {
     const { read, written, received, sent } = bytesPerSecond;
     const { round } = Math;
     return {
-      ...{ atMs, cpuCount: round(cpuCount * 1_000) / 1_000, memoryBytes, processCount },
+      atMs,
+      cpuCount: round(cpuCount * 1_000) / 1_000,
+      memoryBytes,
+      processCount,
       bytesPerSecond: {
         read: round(read),
         written: round(written),

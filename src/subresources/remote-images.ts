@@ -35,7 +35,10 @@ export function createRemoteImages(clock: Clock): StreamedSubresource {
     return list;
   };
   return {
-    ...{ group: musterGroup, plural: imageRemotes.plural, name: 'images', verbs: ['get'] },
+    group: musterGroup,
+    plural: imageRemotes.plural,
+    name: 'images',
+    verbs: ['get'],
     async handle({ object, response }) {
       const remote = object as unknown as ImageRemote; // the API server has validated it
       const list = await ask(remote).catch((error: unknown) => {

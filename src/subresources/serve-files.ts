@@ -84,7 +84,9 @@ function readWork({ verb, query }: SubresourceRequest): FileWork {
     default:
       if (isArchive) return { action: 'unpack', path, owner: readOverrides(query) };
       return {
-        ...{ action: 'put', path, makesParents: isTrue(query.get('parents')) },
+        action: 'put',
+        path,
+        makesParents: isTrue(query.get('parents')),
         owner: { mode: readMode(query.get('mode') ?? '644'), user, group },
         required: readRequired(query.get('require') ?? ''),
       };

@@ -28,7 +28,10 @@ interface Filled {
 export function createFillSubresources(deps: FillServerDeps): readonly StreamedSubresource[] {
   const beingFilled = new Set<string>();
   return [instances, storageVolumes].map(({ plural }) => ({
-    ...{ group: musterGroup, plural, name: 'fill', verbs: ['update'] },
+    group: musterGroup,
+    plural,
+    name: 'fill',
+    verbs: ['update'],
     handle: (asked) => serve(deps, asked, beingFilled),
   }));
 }

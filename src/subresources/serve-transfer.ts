@@ -52,7 +52,10 @@ type Admit = (asked: SubresourceRequest, call: TransferCall) => Sending;
  */
 export function createTransferSubresources(deps: TransferDeps): readonly StreamedSubresource[] {
   const subresource = (plural: string, admit: Admit): StreamedSubresource => ({
-    ...{ group: musterGroup, plural, name: 'transfer', verbs: ['update'] },
+    group: musterGroup,
+    plural,
+    name: 'transfer',
+    verbs: ['update'],
     handle: (asked) => serve(deps, asked, admit),
   });
   return [

@@ -17,7 +17,10 @@ type SnapshotContentDeps = ServingDeps<{ readonly host: Host; readonly clusterAp
 /** Streams a snapshot's disk, compressing it on the fly. Any member accepts the request. */
 export function createSnapshotContent(deps: SnapshotContentDeps): StreamedSubresource {
   return {
-    ...{ group: musterGroup, plural: snapshots.plural, name: 'content', verbs: ['get'] },
+    group: musterGroup,
+    plural: snapshots.plural,
+    name: 'content',
+    verbs: ['get'],
     async handle(asked) {
       const { object, query, response, signal } = asked;
       const snapshot = object as unknown as Snapshot; // the API server has validated it

@@ -17,8 +17,13 @@ import { memberLog, poolSize, runScript, settle, type LoneSystem } from './lone-
 const apiVersion = 'muster.dev/v1alpha1';
 const namespace = 'default';
 const member = {
-  ...{ name: 'n1', dataDirectory: '/tmp/member', logFile: memberLog, pidFile: '', namespace: '' },
-  ...{ ipAddress: '127.0.0.1', address: '127.0.0.1:8443' },
+  name: 'n1',
+  dataDirectory: '/tmp/member',
+  logFile: memberLog,
+  pidFile: '',
+  namespace: '',
+  ipAddress: '127.0.0.1',
+  address: '127.0.0.1:8443',
 };
 const musterd = '/mnt/build/bin/musterd';
 const inTime = (): AbortSignal => AbortSignal.timeout(patienceMs);

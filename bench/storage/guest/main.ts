@@ -43,7 +43,10 @@ describe('beside LXD:', () => {
       await addPool(driver);
       const kind = driver === 'cephfs' ? 'volumes' : 'instances';
       const rows = await measureDriver({
-        ...{ driver, ours: ours[kind], theirs: theirs[kind], settle },
+        driver,
+        ours: ours[kind],
+        theirs: theirs[kind],
+        settle,
         samples: order.samples,
         profile: order.isProfiled ? (work) => printLogged([memberLog], () => printStarted(work)) : undefined,
         prepareTransfers: () => addPool(`${driver}-far`),

@@ -24,7 +24,9 @@ const fields: readonly Field[] = [
   { title: 'hour', first: 0, last: 23 },
   { title: 'day of the month', first: 1, last: 31 },
   {
-    ...{ title: 'month', first: 1, last: 12 },
+    title: 'month',
+    first: 1,
+    last: 12,
     names: ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'],
   },
   // Sunday is 0, and 7 as well.

@@ -58,14 +58,14 @@ export function summarizeRollout(set: InstanceSet): RolloutSummary {
   const { state, reason, message } = classifyRollout(set);
   const counts = `${updatedReplicas}/${replicas} updated, ${readyReplicas}/${replicas} ready`;
   return {
-    ...{
-      name,
-      state,
-      reason,
-      message: `${name}: ${counts}: ${message}`,
-      revision: revisions?.at(-1)?.revision,
-    },
-    ...{ replicas, updatedReplicas, readyReplicas },
+    name,
+    state,
+    reason,
+    message: `${name}: ${counts}: ${message}`,
+    revision: revisions?.at(-1)?.revision,
+    replicas,
+    updatedReplicas,
+    readyReplicas,
   };
 }
 

@@ -59,7 +59,9 @@ function compileRule(acl: NetworkACL, rule: Rule, origin: string, tools: TierToo
   if (!isAnybody && found.length === 0) return [];
   return [
     {
-      ...{ action, isLogged: log === true, origin },
+      action,
+      isLogged: log === true,
+      origin,
       ...(isAnybody ? {} : { peers: found }),
       ...(ports === undefined ? {} : { services: ports.map(toService) }),
     },

@@ -104,7 +104,9 @@ export function choosesInstance(
 
 export function listForwardedPorts({ spec }: NetworkForward): readonly ForwardedPorts[] | undefined {
   return spec.ports?.map(({ protocol, port, endPort = port, targetPort }) => ({
-    ...{ protocol: protocol === 'UDP' ? 'udp' : 'tcp', first: port, last: endPort },
+    protocol: protocol === 'UDP' ? 'udp' : 'tcp',
+    first: port,
+    last: endPort,
     ...(targetPort === undefined ? {} : { targetPort }),
   }));
 }

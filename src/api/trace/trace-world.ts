@@ -51,7 +51,11 @@ export function listTraceNics({ instances, networks, ports, profiles }: NicSourc
       const { acls = [], hwaddr = nicHwaddr(uid, device), ipv4Routes = [], ipv6Routes = [] } = nic;
       const own = shown.filter((one) => one.network === nic.network).map(({ address }) => address);
       const nicInfo: PolicyNic = {
-        ...{ id, namespace, instance: name, labels, acls },
+        id,
+        namespace,
+        instance: name,
+        labels,
+        acls,
         addresses: [...new Set([nic.ipv4Address, nic.ipv6Address, ...own])].filter(
           (one) => one !== undefined,
         ),

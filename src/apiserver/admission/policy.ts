@@ -36,7 +36,10 @@ function rulesOfRole(
   deps: WriteDeps,
 ): readonly PolicyRule[] {
   const attributes = {
-    ...{ verb: 'escalate', group: rbacGroup, resource: kind.served.plural, name: place.name },
+    verb: 'escalate',
+    group: rbacGroup,
+    resource: kind.served.plural,
+    name: place.name,
     ...(place.namespace === undefined ? {} : { namespace: place.namespace }),
   };
   const isExempt = deps.authorizer.decide(user, attributes).isAllowed;
@@ -66,7 +69,10 @@ function grantOfBinding({ place, user, object }: AdmissionRequest, deps: WriteDe
   const resource = role.kind === 'Role' ? 'roles' : 'clusterroles';
   const { namespace } = place;
   const attributes = {
-    ...{ verb: 'bind', group: rbacGroup, resource, name: role.name },
+    verb: 'bind',
+    group: rbacGroup,
+    resource,
+    name: role.name,
     ...(namespace === undefined ? {} : { namespace }),
   };
   if (deps.authorizer.decide(user, attributes).isAllowed) return { rules: [], conditions: [] };

@@ -86,7 +86,10 @@ function checkTransfer(
     .rulesFor({ name: transferUser, groups: [transferUser] }, namespace)
     .filter(({ verbs, apiGroups }) => has(verbs, 'get') && has(apiGroups, ''))
     .map((rule) => ({
-      ...{ ...rule, verbs: ['get'], apiGroups: [''], nonResourceURLs: [] },
+      ...rule,
+      verbs: ['get'],
+      apiGroups: [''],
+      nonResourceURLs: [],
       resources: Object.values(pluralOfSource).filter((resource) => has(rule.resources, resource)),
     }));
   const [lacking] = findUncovered(lent, authorizer.rulesFor(user, namespace));

@@ -40,7 +40,9 @@ export const admitStateChange: AdmissionRule = (request, { authorizer }) => {
 function withoutState(object: JsonObject): object {
   const { annotations, labels, finalizers, ownerReferences } = metadataOf(object);
   return {
-    ...{ labels, finalizers, ownerReferences },
+    labels,
+    finalizers,
+    ownerReferences,
     annotations: omit(annotations ?? {}, [forceStopAnnotation, autostartAnnotation, exitAnnotation]),
     spec: omit(asObject(object['spec']), stateFields),
   };

@@ -70,7 +70,8 @@ export function behindView<T extends Attributes>(attributes: T): T {
   if (!Object.hasOwn(behindResources, resource)) return attributes;
   return {
     ...attributes,
-    ...{ group: musterGroup, resource: behindResources[resource] ?? resource },
+    group: musterGroup,
+    resource: behindResources[resource] ?? resource,
     ...(subresource === undefined ? {} : { subresource: behindSubresources[subresource] ?? subresource }),
   };
 }

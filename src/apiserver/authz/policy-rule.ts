@@ -71,7 +71,9 @@ function breakDown(rule: PolicyRule): PolicyRule[] {
       rule.resources.flatMap((resource) =>
         resourceNames.map((names) => ({
           ...nothing,
-          ...{ apiGroups: [group], resources: [resource], resourceNames: names },
+          apiGroups: [group],
+          resources: [resource],
+          resourceNames: names,
         })),
       ),
     ),

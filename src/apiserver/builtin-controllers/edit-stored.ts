@@ -37,8 +37,10 @@ export async function editStored(
   const object = trackWrite(
     { kind: 'update', self, sent: undefined, isPatch: false },
     {
-      ...{ stored: kind.codec.decode(entry), isChanged: true },
-      ...{ time: formatTimestamp(clock.now()), findType: typesOfKind(registry, kind) },
+      stored: kind.codec.decode(entry),
+      isChanged: true,
+      time: formatTimestamp(clock.now()),
+      findType: typesOfKind(registry, kind),
       object: withMetadata(edited, withoutEmptyLists(metadataOf(edited))),
     },
   );

@@ -49,7 +49,9 @@ export function createOwnershipIndex(store: StoreReader): OwnershipIndex {
     },
   });
   return {
-    ...{ suspects, waiting, close },
+    suspects,
+    waiting,
+    close,
     dependentsOf: (uid) => dependents.get(uid) ?? [],
     acquit: (key) => void suspects.delete(key),
   };

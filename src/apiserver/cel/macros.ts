@@ -136,7 +136,11 @@ function expandFold(
   const [first = '', second] = names;
   const type = typeOfFold(fold, { range: checker.resolve(range.type), key: types[0] ?? celTypes.dyn, body });
   return {
-    ...{ kind: 'fold', type, fold, range, first },
+    kind: 'fold',
+    type,
+    fold,
+    range,
+    first,
     ...(second === undefined ? {} : { second }),
     ...(predicate === undefined ? {} : { predicate }),
     ...(body === undefined ? {} : { body }),

@@ -21,16 +21,22 @@ const largestBytes = 3 * megabyte; // what the Kubernetes API server takes
 export const bodyQuotas: Readonly<Record<BodySender, BodyQuota>> = {
   // A join request is about 2 kB.
   strangers: {
-    ...{ maxBytes: 64 * kilobyte, perAddressBytes: megabyte, totalBytes: 16 * megabyte },
+    maxBytes: 64 * kilobyte,
+    perAddressBytes: megabyte,
+    totalBytes: 16 * megabyte,
     withinMs: 10_000,
   },
   users: {
-    ...{ maxBytes: largestBytes, perAddressBytes: 24 * megabyte, totalBytes: 96 * megabyte },
+    maxBytes: largestBytes,
+    perAddressBytes: 24 * megabyte,
+    totalBytes: 96 * megabyte,
     withinMs: 60_000,
   },
   // Flow control already limits their concurrent requests, and other clients must not be able to use up their budget.
   cluster: {
-    ...{ maxBytes: largestBytes, perAddressBytes: Infinity, totalBytes: Infinity },
+    maxBytes: largestBytes,
+    perAddressBytes: Infinity,
+    totalBytes: Infinity,
     withinMs: 60_000,
   },
 };

@@ -73,7 +73,9 @@ function withFirstOwner({ live, managers, self, time, findType }: ApplyRequest):
   if (managers.length > 0) return retypeManagers(managers, findType);
   if (Object.keys(live).length === 0) return managers;
   const first: ManagerIdentity = {
-    ...{ name: 'before-first-apply', operation: 'Update', apiVersion: self.apiVersion },
+    name: 'before-first-apply',
+    operation: 'Update',
+    apiVersion: self.apiVersion,
     subresource: '',
   };
   return recordUpdate({ before: {}, after: live, managers, self: first, time, findType });

@@ -55,8 +55,12 @@ function decodeManager(entry: unknown): Manager | undefined {
   const fields = parseFields(fieldsV1);
   if (fields === undefined || typeof apiVersion !== 'string') return undefined;
   return {
-    ...{ name: asText(manager), operation, apiVersion, subresource: asText(subresource) },
-    ...{ time: isTimestamp(time) ? time : '', fields },
+    name: asText(manager),
+    operation,
+    apiVersion,
+    subresource: asText(subresource),
+    time: isTimestamp(time) ? time : '',
+    fields,
   };
 }
 
@@ -74,7 +78,9 @@ function encodeManager(manager: Manager): JsonObject {
   if (raw !== undefined) return raw;
   const { name, operation, apiVersion, time, fields, subresource } = manager;
   return {
-    ...{ manager: name, operation, apiVersion },
+    manager: name,
+    operation,
+    apiVersion,
     ...(time === '' ? {} : { time }),
     fieldsType: 'FieldsV1',
     fieldsV1: encodeFields(fields),

@@ -37,7 +37,9 @@ function findWhoCan(
   // Permission to query one namespace does not cover cluster-scoped resources or other namespaces.
   const namespace = isPathAttributes(attributes) ? undefined : attributes.namespace;
   checkRight(authorizer, question.user, {
-    ...{ verb: 'list', group: musterGroup, resource: permissions.plural },
+    verb: 'list',
+    group: musterGroup,
+    resource: permissions.plural,
     ...(namespace === undefined ? {} : { namespace }),
   });
   const memberships = [...listLogins(store)].flatMap(([login, groups]) =>
@@ -65,7 +67,9 @@ function readAttributes(registry: KindRegistry, { parameters, namespace: asked }
   const own = group === '' && resource === 'namespaces' ? name : undefined;
   const namespace = isNamespaced ? asked : own;
   return {
-    ...{ verb, group, resource },
+    verb,
+    group,
+    resource,
     ...(subresource === undefined ? {} : { subresource }),
     ...(namespace === undefined ? {} : { namespace }),
     ...(name === undefined ? {} : { name }),
@@ -95,6 +99,7 @@ function describe({ binding, namespace }: Grant, { namespace: home, ...subject }
   return {
     subject: home === '' ? subject : { ...subject, namespace: home },
     ...(namespace === undefined ? {} : { namespace }),
-    ...{ binding: binding.name, role: binding.role },
+    binding: binding.name,
+    role: binding.role,
   };
 }

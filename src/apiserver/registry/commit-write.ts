@@ -31,7 +31,8 @@ export async function commitWrite(
   const operations = [operation, ...companions];
   const result = await store.commit(
     {
-      ...{ conditions, operations },
+      conditions,
+      operations,
       ...(term === undefined ? {} : { term }),
       ...(isRemoval ? { isRemoval } : {}),
     },

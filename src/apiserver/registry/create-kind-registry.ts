@@ -107,7 +107,10 @@ function buildResourceKind(served: ServedKind, storedApiVersion: string): Resour
   const { storedAs, view } = served;
   const form = view === undefined ? storedAs : { fromStored: view.show };
   return {
-    ...{ served, schema, apiVersion, storedApiVersion },
+    served,
+    schema,
+    apiVersion,
+    storedApiVersion,
     prefix: storagePrefix(source.group, source.plural),
     codec: createObjectCodec(schema, {
       apiVersion,

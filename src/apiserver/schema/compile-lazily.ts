@@ -112,7 +112,9 @@ function buildAjv(allErrors: boolean): Ajv {
     code: { regExp: compilePattern, optimize: false },
     keywords: [
       {
-        ...{ keyword: lazyKeyword, type: 'object', before: 'properties' },
+        keyword: lazyKeyword,
+        type: 'object',
+        before: 'properties',
         compile: (properties: Readonly<Record<string, JsonObject>>) =>
           compileProperties(properties, allErrors),
       },

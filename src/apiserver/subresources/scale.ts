@@ -126,7 +126,8 @@ function readApplied(
   checkNameMatches(place, scale);
   const { name, uid, resourceVersion } = metadataOf(scale);
   const identity = {
-    ...{ apiVersion: kind.apiVersion, kind: kind.served.kind },
+    apiVersion: kind.apiVersion,
+    kind: kind.served.kind,
     metadata: {
       name,
       ...(uid === undefined ? {} : { uid }),

@@ -27,7 +27,11 @@ export async function issueToken(deps: TokenDeps, context: ResourceContext): Pro
   const audiences = Array.isArray(spec['audiences']) ? spec['audiences'].map(String) : [];
   const boundSecret = readBoundSecret(deps, spec, { name, namespace });
   const { token, expiresAtMs } = await deps.tokens.issue({
-    ...{ namespace, name, uid, audiences, expirationSeconds },
+    namespace,
+    name,
+    uid,
+    audiences,
+    expirationSeconds,
     ...(boundSecret === undefined ? {} : { boundSecret }),
   });
   const body = {

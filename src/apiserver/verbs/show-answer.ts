@@ -19,7 +19,9 @@ export function showAnswer(answer: Shown, context: ResourceContext, clock: Clock
   if (answer.kind === 'list' && encoding === 'json') {
     const head = listMetadata(answer);
     const answerWith = (body: Buffer): Answer => ({
-      ...{ code: answer.code, contentType: 'application/json', body },
+      code: answer.code,
+      contentType: 'application/json',
+      body,
     });
     if (shape === 'object') return answerWith(joinList(answer.entries, head, context.kind, { dropsOwners }));
     if (shape === 'table' && !dropsOwners) {

@@ -34,7 +34,11 @@ export async function drillInstance(
   const { backup, name, namespace, report, schedule } = trial;
   const startMs = clock.monotonicMs();
   const end = (passed: boolean, message: string): InstanceResult => ({
-    ...{ namespace, name, backup, passed, message: briefLine(message, 500) },
+    namespace,
+    name,
+    backup,
+    passed,
+    message: briefLine(message, 500),
     durationSeconds: Math.round((clock.monotonicMs() - startMs) / 1_000),
   });
   try {
@@ -58,7 +62,10 @@ async function restore(
 ): Promise<void> {
   const { apiVersion, kind } = backupRestores;
   const spec = {
-    ...{ backup, schedule: schedule.metadata.name, isolated: true, to: { namespace: metadata.name } },
+    backup,
+    schedule: schedule.metadata.name,
+    isolated: true,
+    to: { namespace: metadata.name },
     of: { kind: 'Instance', namespace, name } as const,
   };
   await clusterApi.create(backupRestores, { apiVersion, kind, metadata, spec }, signal);

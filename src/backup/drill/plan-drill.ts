@@ -58,7 +58,8 @@ export function reportDrill(
   const { running: _ended, ...drill } = status.drill ?? {};
   const durationSeconds = Math.max(0, Math.round((nowMs - Date.parse(startedAt)) / 1_000));
   const lastRun = {
-    ...{ startedAt, durationSeconds },
+    startedAt,
+    durationSeconds,
     ...('results' in outcome ? summarize(outcome.results, durationSeconds) : outcome),
   };
   const cursor = 'results' in outcome ? outcome.cursor : drill.cursor;

@@ -38,7 +38,12 @@ export async function reconcileDrills(deps: BackupDeps, signal: AbortSignal): Pr
   const { clusterApi, clock, random, logger } = deps;
   const informer = createInformer(resource, { clusterApi, clock, random, logger });
   const queue = createWorkQueue({
-    ...{ name: 'backup drills', workers: 2, deadlineMs: longestRunMs, clock, random, logger },
+    name: 'backup drills',
+    workers: 2,
+    deadlineMs: longestRunMs,
+    clock,
+    random,
+    logger,
     handle: (name, until) => reconcile(deps, name, until),
   });
   informer.start(signal);

@@ -30,7 +30,11 @@ function describe({ name, type, target, mode, uid, gid, sizeBytes, mtime }: Entr
   return {
     name: decode(posix.basename(name)),
     type: type === 'link' ? 'hardlink' : type,
-    ...{ mode, user: uid, group: gid, sizeBytes, modifiedMs: Math.floor(Number(mtime) * 1_000) },
+    mode,
+    user: uid,
+    group: gid,
+    sizeBytes,
+    modifiedMs: Math.floor(Number(mtime) * 1_000),
     ...(type === 'link' && { target: `/${decode(target)}` }),
     ...(type === 'symlink' && { target: decode(target) }),
   };

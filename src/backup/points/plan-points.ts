@@ -45,7 +45,10 @@ export function buildPoints(
     const isSame = namespaceUID === uids.atBackup.get(namespace);
     if (namespaceUID === undefined || !(isSame || mayInherit(schedule, namespaceUID))) return [];
     const spec = {
-      ...{ schedule: name, takenAt: startedAt, namespaceUID, items: items.slice(0, maxItems) },
+      schedule: name,
+      takenAt: startedAt,
+      namespaceUID,
+      items: items.slice(0, maxItems),
       ...(!isSame && { inherited: true }),
       ...(items.length > maxItems && { omittedItems: items.length - maxItems }),
     };

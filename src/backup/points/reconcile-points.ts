@@ -42,7 +42,12 @@ export async function reconcilePoints(deps: PointDeps, signal: AbortSignal): Pro
   const published = new Map<string, Published>();
   const informer = createInformer(backupSchedules, { clusterApi, clock, random, logger });
   const queue = createWorkQueue({
-    ...{ name: restorePoints.plural, workers: 2, deadlineMs, clock, random, logger },
+    name: restorePoints.plural,
+    workers: 2,
+    deadlineMs,
+    clock,
+    random,
+    logger,
     handle: (name, until) => orAborted(reconcile(deps, published, name, until), until),
   });
   informer.start(signal);

@@ -106,24 +106,26 @@ export function isolateSpec(original: Instance, profiles: readonly Profile[]): I
   const { hardwareVersion, guestOS } = withOwnHardware(whole);
   const { drillCommand } = whole.backup ?? {};
   return {
-    ...{
-      type,
-      image,
-      description,
-      architecture,
-      application,
-      cloudInit,
-      config,
-      env,
-      envFrom,
-      files,
-    },
+    type,
+    image,
+    description,
+    architecture,
+    application,
+    cloudInit,
+    config,
+    env,
+    envFrom,
+    files,
     ...(drillCommand === undefined
       ? { readiness }
       : { readiness: { command: drillCommand }, backup: { drillCommand } }),
-    ...{ hardwareVersion, guestOS },
+    hardwareVersion,
+    guestOS,
     boot: { restartPolicy: whole.boot?.restartPolicy, firmware: whole.boot?.firmware },
-    ...{ profiles: [], running: true, healing: 'never', resources: shared },
+    profiles: [],
+    running: true,
+    healing: 'never',
+    resources: shared,
     security: { idmapSize, secureBoot },
     devices: Object.fromEntries(devices),
   };

@@ -160,7 +160,9 @@ function buildMetadata(
   const keepsId =
     Object.keys(cloudInit).length > 0 && (name === original.metadata.name || request.isolated === true);
   return {
-    ...{ name, namespace, labels: request.isolated === true ? {} : labels },
+    name,
+    namespace,
+    labels: request.isolated === true ? {} : labels,
     annotations: {
       ...(keepsId && { [cloudInitIdAnnotation]: original.metadata.uid ?? '' }),
       ...annotations,

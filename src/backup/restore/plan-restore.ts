@@ -56,7 +56,10 @@ export function planRestore(facts: Facts): RestorePlan {
     ({ kind }) => kind !== networkForwards.kind || facts.namespace === of.namespace,
   );
   return {
-    ...{ first, ...withImages, volumes: volumes.planned, last },
+    first,
+    ...withImages,
+    volumes: volumes.planned,
+    last,
     notes: [...notes, ...volumes.notes, ...planned.flatMap((one) => one.notes)],
   };
 }

@@ -124,7 +124,9 @@ export class VolumePlanner {
     const mayTarget =
       to?.member !== undefined || (this.#findRestriction() ?? { targets: true }).targets === true;
     const spec = {
-      ...{ ...volumeSpecForImport(original.spec), pool, member: mayTarget ? member : undefined },
+      ...volumeSpecForImport(original.spec),
+      pool,
+      member: mayTarget ? member : undefined,
       ...(name === original.metadata.name && { volumeName: original.spec.volumeName }),
       ...(isolated && { snapshots: undefined }),
     };

@@ -64,7 +64,12 @@ export async function readContents(
   const items = own
     .filter(({ uid }) => uids.has(uid))
     .map(({ kind, name, uid, digest, sizeBytes, metadataBytes, type }) => ({
-      ...{ kind, name, uid, digest, sizeBytes, metadataBytes },
+      kind,
+      name,
+      uid,
+      digest,
+      sizeBytes,
+      metadataBytes,
       ...(type && { type }),
     }));
   return { items, objects };

@@ -58,7 +58,12 @@ export async function reconcileRestores(deps: RestoreDeps, signal: AbortSignal):
   const { clusterApi, clock, random, logger } = deps;
   const informer = createInformer(resource, { clusterApi, clock, random, logger });
   const queue = createWorkQueue({
-    ...{ name: 'restores', workers: 8, deadlineMs: longestRunMs, clock, random, logger },
+    name: 'restores',
+    workers: 8,
+    deadlineMs: longestRunMs,
+    clock,
+    random,
+    logger,
     handle: (name, until) => reconcile(deps, name, until),
   });
   informer.start(signal);

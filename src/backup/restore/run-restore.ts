@@ -84,7 +84,9 @@ async function listAll<T extends KubernetesObject>(
 async function readFacts(job: Job, of: BackupRestoreOf, { contents }: Source): Promise<Facts> {
   const { to, overwrite, keepVolumes, isolated } = job.restore.spec;
   return {
-    ...{ request: { of, to, overwrite, keepVolumes, isolated }, contents, namespace: job.own.namespace },
+    request: { of, to, overwrite, keepVolumes, isolated },
+    contents,
+    namespace: job.own.namespace,
     present: (await Promise.all(restoredKinds.map((resource) => listPresent(job, resource)))).flat(),
     instances: await listAll(job, instances),
     members: await listAll(job, members),

@@ -93,11 +93,9 @@ async function fetchExport(adoption: Adoption, disk: Disk, isAlone: boolean) {
     ? disk.object.spec.type === 'virtual-machine'
     : disk.object.spec.contentType === 'block';
   const order = {
-    ...{
-      name,
-      expires_at: formatTimestamp(systemClock.now() + keptMs),
-      compression_algorithm: isSparse || !isAlone ? 'gzip' : 'none',
-    },
+    name,
+    expires_at: formatTimestamp(systemClock.now() + keptMs),
+    compression_algorithm: isSparse || !isAlone ? 'gzip' : 'none',
     [isInstance(disk) ? 'instance_only' : 'volume_only']: isAlone,
   };
   console.error(`${describeDisk(disk)}: exporting ${isAlone ? 'its disk' : 'its snapshots'}`);

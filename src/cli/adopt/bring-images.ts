@@ -33,7 +33,9 @@ export async function bringImage(adoption: Adoption, planned: Plan['images'][num
   }
   const [first, second] = parts;
   await sendImage({ ...adoption, namespace }, name, {
-    ...{ digest, file: original.fingerprint, member: adoption.here?.member },
+    digest,
+    file: original.fingerprint,
+    member: adoption.here?.member,
     ...(original.type === 'virtual-machine' && { type: 'virtual-machine' }),
     metadataBytes: first && second && first.end - first.start,
     open: () => Readable.from(read(), { objectMode: false }),

@@ -133,7 +133,8 @@ function planProject(ground: Ground, project: OldProject) {
       const { fingerprint, type, aliases, properties } = original;
       const spec = {
         ...describe({ description: properties?.['description'] }),
-        ...{ source: { file: fingerprint }, digest: `sha256:${fingerprint}` },
+        source: { file: fingerprint },
+        digest: `sha256:${fingerprint}`,
         ...(type === 'virtual-machine' && { type }),
       };
       const names = (aliases ?? []).map(({ name }) => name);
@@ -158,7 +159,9 @@ function planVolume(
     storageVolumes,
     { kind: 'volume', name: nameOldVolume(project, original), project: project.name },
     {
-      ...{ spec: { ...spec, ...beginHeld(ground) }, left, namespace: namespace.object.metadata.name },
+      spec: { ...spec, ...beginHeld(ground) },
+      left,
+      namespace: namespace.object.metadata.name,
       needs: [namespace, ...listPresent(ground.pools, [pool])],
     },
   );
@@ -178,7 +181,9 @@ function planInstance(
     instances,
     { kind: 'instance', name: original.name, project: project.name },
     {
-      ...{ spec: { ...spec, ...beginHeld(home) }, left, namespace: namespace.object.metadata.name },
+      spec: { ...spec, ...beginHeld(home) },
+      left,
+      namespace: namespace.object.metadata.name,
       needs: [...needs, ...listPresent(allProfiles, original.profiles ?? [])],
     },
   );

@@ -58,7 +58,9 @@ export function planNetworks(planning: Planning): NetworkPlan {
     }
   }
   return {
-    ...{ bridges, others, list: () => [...used.values()] },
+    bridges,
+    others,
+    list: () => [...used.values()],
     findFor(project, nic) {
       const { network = nic['nictype'] === 'bridged' ? nic['parent'] : undefined } = nic;
       const managed = used.get(keyOf(findNetworkHome(planning, project), network ?? ''));
@@ -106,7 +108,8 @@ function planManaged(
         { kind: 'acl', name: acl.name, project: project.name },
         {
           ...translateAcl(acl, config),
-          ...{ name: nameAcl(acl.name), namespace: systemNamespace },
+          name: nameAcl(acl.name),
+          namespace: systemNamespace,
         },
       ),
     );

@@ -81,7 +81,8 @@ export function planObject<T extends KubernetesObject>(
 ): Planned<T> {
   const { apiVersion, kind } = resource;
   const metadata = {
-    ...{ name: nameOf(old), ...place },
+    name: nameOf(old),
+    ...place,
     labels: { [sourceLabel]: inventory.server.id },
     // An object with an explicit name is not the counterpart of the old object, so it does not record the old name.
     ...(place.name === undefined && { annotations: { [oldNameAnnotation]: formatOldName(old) } }),

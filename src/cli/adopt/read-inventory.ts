@@ -83,7 +83,11 @@ export async function readInventory(api: LxdApi, signal: AbortSignal): Promise<I
     (key) => !key.endsWith('.https_address') && (proxy === undefined || !proxyKeys.has(key)),
   );
   return {
-    ...{ server, pools, projects, proxy, groups: isClustered ? await reader.list('/cluster/groups') : [] },
+    server,
+    pools,
+    projects,
+    proxy,
+    groups: isClustered ? await reader.list('/cluster/groups') : [],
     others: [
       ...settings.map((key) => `server setting ${key}`),
       ...(await readOthers(reader, projects, pools)),
@@ -185,7 +189,8 @@ async function readOthers(
       })),
       ...networks.flatMap(({ name }) =>
         ['forward', 'load-balancer', 'peer'].map((what) => ({
-          ...{ what: `${what} of network ${name}`, project },
+          what: `${what} of network ${name}`,
+          project,
           path: `/networks/${encodeURIComponent(name)}/${what}s`,
         })),
       ),

@@ -48,7 +48,9 @@ export function findRole(word: string, { namespace, instance }: Scope): RoleBind
 
 export function buildInstanceRules(word: string, instance: string): (PolicyRule & Rule)[] {
   return (ofInstance.get(word) ?? []).map(([resource, ...verbs]) => ({
-    ...{ apiGroups: [musterGroup], resources: [resource], verbs },
+    apiGroups: [musterGroup],
+    resources: [resource],
+    verbs,
     // Operations have generated names. Admission checks the permission for the instance that an Operation targets.
     ...(resource === 'operations' ? {} : { resourceNames: [instance] }),
   }));

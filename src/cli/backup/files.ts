@@ -32,8 +32,11 @@ export async function listItems(place: string, flags: DiskFlags & OutputFlags): 
   const rows = index.items
     .filter(({ namespace }) => namespace === (flags.namespace ?? namespace))
     .map(({ kind, namespace, name, uid, type, sizeBytes }) => ({
-      ...{ apiVersion: 'v1', kind, metadata: { namespace, name, uid } },
-      ...{ type: kind === 'StorageVolume' ? undefined : (type ?? 'container'), sizeBytes },
+      apiVersion: 'v1',
+      kind,
+      metadata: { namespace, name, uid },
+      type: kind === 'StorageVolume' ? undefined : (type ?? 'container'),
+      sizeBytes,
     }));
   const columns: readonly Column<(typeof rows)[number]>[] = [
     { title: 'KIND', cell: ({ kind }) => kind },

@@ -25,7 +25,11 @@ export function readSettings(flags: SettingFlags): Readonly<Record<string, unkno
     backupFormat: format,
   } = flags;
   const settings = {
-    ...{ schedule, keep, keepDaily, keepWeekly, keepMonthly },
+    schedule,
+    keep,
+    keepDaily,
+    keepWeekly,
+    keepMonthly,
     namespaces: namespaces && [...new Set(namespaces.split(',').map((name) => name.trim()))],
     drill:
       (flags.drill ?? flags.drillSample) === undefined

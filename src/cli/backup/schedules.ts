@@ -45,7 +45,9 @@ export async function createSchedule(
   const { region, ...access } = isBucket(to) ? readBucketAccess(process.env) : { region: undefined };
   const secretName = `backup-${name}`;
   const spec = {
-    ...{ to, member, region },
+    to,
+    member,
+    region,
     // Applying the patch drops its nulls.
     ...(applyMergePatch({}, readSettings(flags)) as object),
     credentialsSecretName: isBucket(to) ? secretName : undefined,

@@ -67,8 +67,15 @@ export async function gatherMembers(
       `preseed: session_passphrase is missing, and ${names?.join(', ') ?? ''} cannot join without it`,
     );
   await openSession({
-    ...{ kubeconfig, name: self.name, host: interfaceAddressOf(self.address), expected, names, report },
-    ...{ timeoutSeconds: preseed?.sessionTimeout ?? 3_600, passphrase: preseed?.passphrase, isUnasked: true },
+    kubeconfig,
+    name: self.name,
+    host: interfaceAddressOf(self.address),
+    expected,
+    names,
+    report,
+    timeoutSeconds: preseed?.sessionTimeout ?? 3_600,
+    passphrase: preseed?.passphrase,
+    isUnasked: true,
     joinCommand: preseed === undefined ? 'muster cloud join' : 'muster cloud join --preseed FILE',
   });
   return kubeconfig;

@@ -40,7 +40,12 @@ export async function printCompose(
       : undefined;
   };
   const { objects, notes } = await translateCompose(parseDocument(await readTextFile(file), file), {
-    ...{ ...place, variables: process.env, readEnvFile, readSecretFile, pool: storage, namespace },
+    ...place,
+    variables: process.env,
+    readEnvFile,
+    readSecretFile,
+    pool: storage,
+    namespace,
     placement: target === undefined ? undefined : readTarget(target),
   });
   process.stdout.write(objects.map(formatYaml).join('---\n'));

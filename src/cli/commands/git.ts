@@ -45,12 +45,16 @@ export async function addRepository(
   const path = flags.path?.replaceAll(/^\.?\/|^\.$|\/$/g, '');
   const spec = {
     // Converts the scp-like form that forges show, git@host:team/name.git.
-    ...{ url: url.replace(/^([\w.-]+@[\w.-]+):\/?/, 'ssh://$1/'), branch, tag, commit, prune, drift, hold },
-    ...{
-      serviceAccountName: flags.serviceAccount,
-      secretName: flags.secret,
-      webhookSecretName: flags.webhookSecret,
-    },
+    url: url.replace(/^([\w.-]+@[\w.-]+):\/?/, 'ssh://$1/'),
+    branch,
+    tag,
+    commit,
+    prune,
+    drift,
+    hold,
+    serviceAccountName: flags.serviceAccount,
+    secretName: flags.secret,
+    webhookSecretName: flags.webhookSecret,
     ...(path !== '' && { path }),
     ...(keys.length > 0 && { signedBy: keys }),
     ...(interval !== undefined && { intervalSeconds: Number(interval) }),

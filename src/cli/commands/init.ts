@@ -89,7 +89,10 @@ async function readPreseed({ dataDir, preseed }: InitFlags): Promise<Preseed> {
   using asker = openTerminalAsker();
   const answers = await interview({
     survey: await surveyHost(dataDir),
-    ...{ asker, host: detectHost(), findListeningProblem, ways: describeWays(asker) },
+    asker,
+    host: detectHost(),
+    findListeningProblem,
+    ways: describeWays(asker),
     lookUpQuestions: (token, address) =>
       lookUpQuestions(
         { token: decodeJoinToken(token), address, keyPem: readMemberKey(dataDir), report: console.error },

@@ -50,7 +50,10 @@ const service = keys(
     blkio_config: keys(
       'weight',
       {
-        ...{ device_read_bps: rate, device_read_iops: rate, device_write_bps: rate, device_write_iops: rate },
+        device_read_bps: rate,
+        device_read_iops: rate,
+        device_write_bps: rate,
+        device_write_iops: rate,
         weight_device: keys('path weight', {}, false),
       },
       false,

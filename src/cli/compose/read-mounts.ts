@@ -161,7 +161,9 @@ function addBind(
   const isShifted =
     [isPrivate, !isReadOnly, !given.startsWith('/')].includes(true) && !systemPaths.test(source);
   const disk: InstanceDeviceDisk = {
-    ...{ source, ...(isReadOnly && { readOnly: true }), ...(isShifted && { shifted: true }) },
+    source,
+    ...(isReadOnly && { readOnly: true }),
+    ...(isShifted && { shifted: true }),
     ...(/^\/(|dev|sys|run|var\/run)$/.test(source) && { recursive: true }),
   };
   addDisk(target, { ...disk, ...readPropagation(disk, { options, target }, setting) }, setting);

@@ -79,12 +79,10 @@ export async function translateCompose(document: YamlNode, options: ComposeOptio
     throw fields.problem('services', `has more than the limit of ${maxServices}`);
   noteTopLevel(fields, notes.add);
   const translation = {
-    ...{
-      project: { ...options, fields, oneShots: listOneShots(services) },
-      scope,
-      options,
-      linkAliases: listLinkAliases(services),
-    },
+    project: { ...options, fields, oneShots: listOneShots(services) },
+    scope,
+    options,
+    linkAliases: listLinkAliases(services),
     labels: { [projectLabel]: toName(name.slice(0, 63)) || 'compose' },
   };
   const objects = new Map<string, ComposedObject>();

@@ -52,7 +52,9 @@ export async function readInput<Spec extends object>(
   const given = metadata as Partial<ObjectMeta>; // the API validates it
   const { labels, annotations } = given;
   return {
-    ...{ spec, given, metadata: { ...(labels && { labels }), ...(annotations && { annotations }) } },
+    spec,
+    given,
+    metadata: { ...(labels && { labels }), ...(annotations && { annotations }) },
     write: (send) =>
       send().catch((cause: unknown) => {
         const field = isApiError(cause, 'Invalid') ? cause.status.details?.causes?.[0]?.field : undefined;

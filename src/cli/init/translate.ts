@@ -66,7 +66,10 @@ const poolSection: Section<StoragePoolSpec> = {
   empty: { driver: 'dir' },
 };
 const networkSection: Section<Network['spec']> = {
-  ...{ key: 'networks', kind: 'network', resource: networks, empty: { type: 'bridge' } },
+  key: 'networks',
+  kind: 'network',
+  resource: networks,
+  empty: { type: 'bridge' },
   form: networkForm,
 };
 const groupSection = {

@@ -28,7 +28,8 @@ export async function inBootOrder(
   const known = isOrdered ? await listIfAllowed(connection, profiles, connection.namespace) : [];
   const getProfile = (name: string) => known?.find(({ metadata }) => metadata.name === name);
   await runByPriority(found, {
-    ...{ direction, act },
+    direction,
+    act,
     bootOf: (instance) => bootSettings(isOrdered ? expandPresent(instance, getProfile).boot : {}),
     async pause(seconds, { metadata }) {
       console.error(`waiting ${seconds} s, the boot delay of ${metadata.name}`);

@@ -106,7 +106,7 @@ export async function createReplicator(
     form: replicatorForm,
     stored: { cluster: '' },
   });
-  const spec = patchSpec({ ...{ cluster: '' }, ...given.spec }, patch);
+  const spec = patchSpec(given.spec, patch);
   if (!spec.cluster) throw new UsageError('a replicator needs the key "cluster": cluster=LINK');
   await requireLink(connection, spec.cluster);
   await given.write(() => createObject(connection, replicators, name, { metadata: given.metadata, spec }));

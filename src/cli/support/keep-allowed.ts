@@ -82,22 +82,27 @@ const reference: Schema = { properties: { kind: text, name: text, namespace: tex
 /** Omits labels and annotations, because one annotation repeats the whole manifest. */
 export const metadataSchema: Schema = {
   properties: {
-    ...{
-      name: text,
-      namespace: text,
-      uid: text,
-      generation: {},
-      creationTimestamp: time,
-      deletionTimestamp: time,
-    },
-    ...{ finalizers: { items: text }, ownerReferences: { items: reference } },
+    name: text,
+    namespace: text,
+    uid: text,
+    generation: {},
+    creationTimestamp: time,
+    deletionTimestamp: time,
+    finalizers: { items: text },
+    ownerReferences: { items: reference },
   },
 };
 
 export const eventSchema: Schema = {
   properties: {
-    ...{ involvedObject: reference, type: text, reason: text, message: text, count: {} },
-    ...{ firstTimestamp: time, lastTimestamp: time, source: { properties: { component: text, host: text } } },
+    involvedObject: reference,
+    type: text,
+    reason: text,
+    message: text,
+    count: {},
+    firstTimestamp: time,
+    lastTimestamp: time,
+    source: { properties: { component: text, host: text } },
   },
 };
 

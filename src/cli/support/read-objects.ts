@@ -71,7 +71,9 @@ function describeKind({ spec: { names, scope, versions } }: CustomResourceDefini
   const { name = '', schema } = versions.find(({ storage }) => storage) ?? {};
   const { properties }: Schema = schema?.openAPIV3Schema ?? {};
   const resource: Resource<KubernetesObject> = {
-    ...{ apiVersion: `${musterGroup}/${name}`, kind: names.kind, plural: names.plural },
+    apiVersion: `${musterGroup}/${name}`,
+    kind: names.kind,
+    plural: names.plural,
     namespaced: scope === 'Namespaced',
   };
   return { resource, schema: { properties: { ...properties, metadata: metadataSchema } } };

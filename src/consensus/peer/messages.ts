@@ -78,7 +78,8 @@ export function decodeTransaction(
   );
   const term = header['term'] === undefined ? undefined : readCount(header['term']);
   const transaction = {
-    ...{ conditions, operations },
+    conditions,
+    operations,
     ...(term === undefined ? {} : { term }),
     ...(header['isRemoval'] === true ? { isRemoval: true as const } : {}),
   };

@@ -96,7 +96,9 @@ class ServerOfPeers implements PeerServer {
   accept(socket: Socket): void {
     const stream = new TLSSocket(socket, {
       ...pinnedTlsOptions,
-      ...{ isServer: true, requestCert: true, secureContext: this.#secureContext },
+      isServer: true,
+      requestCert: true,
+      secureContext: this.#secureContext,
       ALPNProtocols: [peerProtocol],
     });
     this.#sockets.add(socket);

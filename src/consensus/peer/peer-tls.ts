@@ -25,7 +25,10 @@ export async function connectToPeer(
   // Host name and validity dates are not checked, because the pinned key identifies the member.
   const socket = connect({
     ...pinnedTlsOptions,
-    ...{ host, port, secureContext, ALPNProtocols: [peerProtocol] },
+    host,
+    port,
+    secureContext,
+    ALPNProtocols: [peerProtocol],
   });
   const abort = (): void => {
     socket.destroy(deadline.signal.reason as Error);

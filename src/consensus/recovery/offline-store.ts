@@ -53,7 +53,12 @@ export async function withOfflineStore<T>(
   try {
     const socketPath = join(socketDir, 'engine.sock');
     const engine = await startEngine({
-      ...{ helperPath, directory, id, socketPath, clock, logger },
+      helperPath,
+      directory,
+      id,
+      socketPath,
+      clock,
+      logger,
       failureDomain: 0,
     });
     try {

@@ -24,7 +24,8 @@ export function gaugeOwnDisk(options: OwnDiskOptions): DiskGauge {
       const args = ['reserve', '--reserve', reserveFile, '--reserve-bytes', String(bytes)];
       return runHelper({ helperPath, args, doing: 'reserving space', limitMs: reserveLimitMs });
     },
-    ...{ clock, logger },
+    clock,
+    logger,
   });
   return new DiskGauge({ measure: () => measureDisk(databaseDir, reserveFile), reserve, clock, logger });
 }

@@ -57,8 +57,15 @@ export class StoreCounters {
     const { commits, conflicts, repeats, overloads, spaceRefusals } = this;
     const { batches, writeMs, leasedReads, provenReads } = this;
     return {
-      ...{ commits, conflicts, repeats, overloads, spaceRefusals },
-      ...{ batches, writeMs, leasedReads, provenReads },
+      commits,
+      conflicts,
+      repeats,
+      overloads,
+      spaceRefusals,
+      batches,
+      writeMs,
+      leasedReads,
+      provenReads,
       batchSizes: new Map(this.#batchSizes),
       failovers: this.#failovers,
     };

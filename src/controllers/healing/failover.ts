@@ -21,7 +21,12 @@ export function createFailoverController(
   // Timed on this leader's own clock, because the stored time may predate an outage of this whole cluster.
   const silences = new Map<string, { readonly silence: string | undefined; readonly sinceMs: number }>();
   const queue = createWorkQueue({
-    ...{ name, deadlineMs, clock, random, logger, workers: 4 },
+    name,
+    deadlineMs,
+    clock,
+    random,
+    logger,
+    workers: 4,
     async handle(key, signal) {
       const link = await clusterApi.get(clusterLinks, { name: key }, signal);
       const silence = link && findSilence(link);

@@ -46,7 +46,12 @@ export function createHealingController(
   const powerCuts = createPowerCuts({ ...tools, devicesOf: view.devicesOf, ...agents }, over.signal);
   const healer = new Healer({ ...tools, ...view, powerCuts });
   const queue = createWorkQueue({
-    ...{ name, deadlineMs, clock, random, logger, workers: 1 },
+    name,
+    deadlineMs,
+    clock,
+    random,
+    logger,
+    workers: 1,
     async handle(key, signal) {
       const member = members.get(key);
       if (member === undefined) return undefined;
@@ -79,7 +84,9 @@ function viewWorld(
   const { clusters, instances, members } = informers;
   const settings = () => healingSettings(clusters.get(clusterName));
   return {
-    ...{ assumed, findPlace, settings },
+    assumed,
+    findPlace,
+    settings,
     listMembers: () => members.list(),
     silentMsOf: (member) => database.silenceOf(member).ms,
     instancesOn: (member) =>

@@ -32,7 +32,12 @@ export function createStandbyController(world: World, tools: Tools): Controller 
   const { informers } = world;
   const { clock, random, logger } = tools;
   const queue = createWorkQueue({
-    ...{ name, deadlineMs, clock, random, logger, workers: 2 },
+    name,
+    deadlineMs,
+    clock,
+    random,
+    logger,
+    workers: 2,
     async handle(key, signal) {
       const stored = informers.instances.get(key);
       const written =

@@ -33,13 +33,23 @@ export function createOvnController(
 ): Controller {
   const { clock, logger, random } = tools;
   const term: OvnTerm = {
-    ...{ ...tools, clusterApi, clusterId, informers },
+    ...tools,
+    clusterApi,
+    clusterId,
+    informers,
     readAuthority: createAuthorityReader(clusterApi, ovnSigner, clock),
-    ...{ connectedAtMs: new Map(), answeredAtMs: clock.monotonicMs(), hasRows: true },
+    connectedAtMs: new Map(),
+    answeredAtMs: clock.monotonicMs(),
+    hasRows: true,
   };
   const isInUse = (): boolean => informers.clusters.get(clusterName)?.status?.ovn !== undefined;
   const queue = createWorkQueue({
-    ...{ name: 'ovn', workers: 2, deadlineMs: 120_000, clock, random, logger },
+    name: 'ovn',
+    workers: 2,
+    deadlineMs: 120_000,
+    clock,
+    random,
+    logger,
     async handle(key, signal) {
       const cluster = informers.clusters.get(clusterName);
       if (cluster === undefined || !(isInUse() || informers.networks.list().some(isOvn))) return undefined;

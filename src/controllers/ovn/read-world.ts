@@ -24,7 +24,9 @@ export function readOvnWorld(informers: ControllerInformers, clusterId: string):
     compileRules(network, ports) {
       const nics = ports.map((port) => nicOfPort(port, network));
       const policy = compilePolicy({
-        ...{ acls, nics, networkAcls: network.spec.acls ?? [] },
+        acls,
+        nics,
+        networkAcls: network.spec.acls ?? [],
         getAddressSet: (namespace, name) => informers.addressSets.get(formatKey({ namespace, name })),
         getNamespaceLabels: (name) => informers.namespaces.get(name)?.metadata.labels,
       });

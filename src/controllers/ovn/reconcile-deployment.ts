@@ -66,7 +66,9 @@ async function planDatabases(
   for (const [key, ms] of times) connectedAtMs.set(key, ms);
   const now = new Date(clock.now()).toISOString();
   const plan = planSeats({
-    ...{ seats, members, now },
+    seats,
+    members,
+    now,
     isLost: (seat) => nowMs - (connectedAtMs.get(keyOf(seat)) ?? nowMs) > patienceMs,
     isAnswering: nowMs - term.answeredAtMs < patienceMs / 2,
   });

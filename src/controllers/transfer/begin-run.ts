@@ -127,7 +127,8 @@ function buildTransfer(
   ];
   const owner = { apiVersion: replicators.apiVersion, kind: replicators.kind, name, uid };
   return {
-    ...{ apiVersion: transfers.apiVersion, kind: transfers.kind },
+    apiVersion: transfers.apiVersion,
+    kind: transfers.kind,
     metadata: {
       namespace,
       name: words.join('.'),

@@ -44,7 +44,13 @@ export function createReplicatorController(
   const tools: ReplicatorTools = { ...given, informers, times: new Map() };
   const { clock, random, logger } = tools;
   const queue = createWorkQueue({
-    ...{ name: resource.plural, workers: 2, spareWorkers: 4, deadlineMs: 300_000, clock, random, logger },
+    name: resource.plural,
+    workers: 2,
+    spareWorkers: 4,
+    deadlineMs: 300_000,
+    clock,
+    random,
+    logger,
     handle: (key, signal) => reconcile(tools, key, signal),
   });
   const ofTransfers = relatedKeys(

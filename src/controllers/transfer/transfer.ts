@@ -53,7 +53,13 @@ const longestMessage = 1_000;
 export function createTransferController(transfers: Informer<Transfer>, tools: TransferTools): Controller {
   const { clock, random, logger } = tools;
   const queue = createWorkQueue({
-    ...{ name: resource.plural, workers: 4, spareWorkers: 4, deadlineMs: 120_000, clock, random, logger },
+    name: resource.plural,
+    workers: 4,
+    spareWorkers: 4,
+    deadlineMs: 120_000,
+    clock,
+    random,
+    logger,
     handle: (key, signal) => reconcile(tools, key, signal),
   });
   const keys = ownKeys(
@@ -137,7 +143,11 @@ async function advance(
   const { spec } = stored;
   const { namespace = 'default' } = stored.metadata;
   const passage: Passage = {
-    ...{ stored, spec, status, run: status.run ?? '', nowMs: clock.now() },
+    stored,
+    spec,
+    status,
+    run: status.run ?? '',
+    nowMs: clock.now(),
     source: new Side(clusters, spec.from, namespace, signal),
     target: new Side(
       clusters,

@@ -50,8 +50,14 @@ export async function packStore(deps: Omit<BackupRouteDeps, 'logger'>, signal: A
   const nowMs = clock.now();
   return createBackup({
     manifest: {
-      ...{ format: 'muster-backup/1', clusterId, epoch: epochOf(store), revision, featureLevel, version },
-      ...{ createdAt: new Date(nowMs).toISOString(), member: memberName },
+      format: 'muster-backup/1',
+      clusterId,
+      epoch: epochOf(store),
+      revision,
+      featureLevel,
+      version,
+      createdAt: new Date(nowMs).toISOString(),
+      member: memberName,
     },
     entries,
     files: new Map([

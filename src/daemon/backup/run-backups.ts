@@ -43,7 +43,13 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
   const inTurn = oneAtATime();
   const trialDirectory = `dqlite.trying-as-${member === undefined ? 'leader' : 'member'}`;
   const backupDeps: BackupDeps = {
-    ...{ clusterApi, findEndpoint, member, clusterId, events, clock, random },
+    clusterApi,
+    findEndpoint,
+    member,
+    clusterId,
+    events,
+    clock,
+    random,
     workDirectory: describePlaces(context.dataDir.root).restic,
     probeDirectory: createDirectoryProbe(clock),
     logger: context.logger.child({ part: 'backups' }),
@@ -53,7 +59,9 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
     tryStore: (archive) => inTurn(() => tryStore(context, trialDirectory, archive)),
   };
   const restoreDeps: RestoreDeps = {
-    ...{ ...backupDeps, endpoint, memberName },
+    ...backupDeps,
+    endpoint,
+    memberName,
     endpointAs: (user) => ({ ...endpoint, connectInside: () => deps.connectInside(user) }),
     readStagingBytes: (name, until) => readStagingBytes(findEndpoint(name), until),
   };

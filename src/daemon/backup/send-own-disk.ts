@@ -39,7 +39,10 @@ export function createOwnDiskSender(deps: SendingDeps): StreamedSubresource {
   const { clusterApi, clock, logger } = deps;
   const probeDirectory = createDirectoryProbe(clock);
   return {
-    ...{ group: musterGroup, plural: snapshots.plural, name: 'backup', verbs: ['update'] },
+    group: musterGroup,
+    plural: snapshots.plural,
+    name: 'backup',
+    verbs: ['update'],
     async handle({ object, user, response, signal }) {
       if (!user.groups.includes(controllersGroup))
         throw apiError('Forbidden', 'snapshots/backup is for members only');

@@ -38,7 +38,11 @@ async function createFirstMember(dataDir: DataDir, flags: InitFlags): Promise<vo
   const request = { name, hosts: [requireAddress(address).host], publicKeyPem: publicKeyPemOf(keyPem) };
   const certPem = await signMemberCertificate(authority, request, nowMs);
   const config = {
-    ...{ clusterId, id: firstNodeId, name, address, isNewCluster: true as const },
+    clusterId,
+    id: firstNodeId,
+    name,
+    address,
+    isNewCluster: true as const,
     ...describeListening(flags),
     ...(poolSource === undefined ? {} : { poolSource }),
     ...(poolSpec === undefined ? {} : { poolSpec }),

@@ -76,7 +76,13 @@ async function runOnce(flags: RunFlags, { dataDir, stop, logger: root }: Running
   logger.info({ version, dataDir: dataDir.root, address: written.address }, 'starting');
   const config = await prepareStart({ dataDir, config: written, identity, clock: systemClock, logger });
   const member = await startMember({
-    ...{ dataDir, config, identity, manifests, drivers, version, logger },
+    dataDir,
+    config,
+    identity,
+    manifests,
+    drivers,
+    version,
+    logger,
     featureLevels: readFeatureLevels(),
     paths: findReleasePaths(),
     clock: systemClock,

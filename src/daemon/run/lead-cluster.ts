@@ -72,13 +72,11 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
 
   const control = (until: AbortSignal): Promise<void> =>
     createControllers({
-      ...{
-        ...common,
-        informers,
-        database: membership,
-        memberName: config.name,
-        clusterId: config.clusterId,
-      },
+      ...common,
+      informers,
+      database: membership,
+      memberName: config.name,
+      clusterId: config.clusterId,
       compileExpression: compilePlacementExpression,
       offerJoinToken: (name, either) =>
         ensureJoinToken({ ...common, caPem: authority.certPem }, name, either),

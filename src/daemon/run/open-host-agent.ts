@@ -268,10 +268,21 @@ async function runAgent(
   const events = createAgentEvents(context, clusterApi);
   using readiness = openApiConnection(endpoint);
   const deps: AgentDeps = {
-    ...{ memberName, clusterApi, events, clock, random, logger, ...own, version, featureLevels },
+    memberName,
+    clusterApi,
+    events,
+    clock,
+    random,
+    logger,
+    ...own,
+    version,
+    featureLevels,
     createInformer: (resource, scope) =>
       createInformer(resource, {
-        ...{ clusterApi, clock, random, logger },
+        clusterApi,
+        clock,
+        random,
+        logger,
         ...(scope === undefined ? {} : { scope }),
       }),
     fetchContent: (member, name, fromBytes, until) =>

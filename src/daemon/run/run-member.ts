@@ -75,8 +75,11 @@ export async function startMember(context: MemberContext): Promise<RunningMember
   const authorities = (): readonly string[] => identity.authority.trusted;
   /** The endpoint of this member's own API. Without `connectInside`, it also works for another member's address. */
   const describeEndpoint = ({ certPem, keyPem }: KeyedCertificate): ApiEndpoint => ({
-    ...{ server: `https://${config.address}`, serverName: memberServerName },
-    ...{ caPem: authorities().join(''), certPem, keyPem },
+    server: `https://${config.address}`,
+    serverName: memberServerName,
+    caPem: authorities().join(''),
+    certPem,
+    keyPem,
     isServer: isMemberOf({ authorities, isKnownKey }),
     connectInside: () => connectInside(certPem),
   });
@@ -142,7 +145,12 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
   const { peers } = membership;
   const isOffline = (name: string): boolean => isUnheard(viewStore(store).get(members, { name }));
   const events = createEventRecorder({
-    ...{ clusterApi, component: manifestsComponent, host: config.name, clock, random, logger },
+    clusterApi,
+    component: manifestsComponent,
+    host: config.name,
+    clock,
+    random,
+    logger,
   });
   const informers = createControllerInformers({ clusterApi, clock, random, logger });
   const lead = {
@@ -177,7 +185,10 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
     leader: (until) =>
       runWhileLeading(
         {
-          ...{ leadership: store.leadership, clock, random, logger },
+          leadership: store.leadership,
+          clock,
+          random,
+          logger,
           run: (term, over) => leadCluster(lead, term, over),
         },
         until,

@@ -55,8 +55,20 @@ export async function serveApi(
   const { clusterId, name: memberName } = config;
   const logger = context.logger.child({ part: 'membership' });
   const deps = {
-    ...{ clusterApi, store, membership, peers, leadership: store.leadership, record, authority, member },
-    ...{ clusterId, memberName, version, featureLevel: featureLevels.newest, clock, logger },
+    clusterApi,
+    store,
+    membership,
+    peers,
+    leadership: store.leadership,
+    record,
+    authority,
+    member,
+    clusterId,
+    memberName,
+    version,
+    featureLevel: featureLevels.newest,
+    clock,
+    logger,
     // A new resolver each time avoids its cache: an administrator may have just corrected the DNS name.
     resolveNames: (addresses: readonly string[]) => createNameResolver(clock)(addresses),
   };
@@ -69,7 +81,11 @@ export async function serveApi(
     logger: context.logger.child({ part: 'backups' }),
   });
   const apiServer = createApiServer({
-    ...{ store, clock, logger: context.logger, version, memberName },
+    store,
+    clock,
+    logger: context.logger,
+    version,
+    memberName,
     ...(await describeShown(identity, { name: memberName, certPem: member.certPem }, clock)),
     authorities: () => authority.trusted,
     tokenKeys: () => authority.tokenKeys,

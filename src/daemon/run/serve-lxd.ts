@@ -48,7 +48,9 @@ export async function serveLxd(deps: ServeLxdDeps, starting: AsyncDisposableStac
       createLxdApi({ server, clock, logger, stopping: stopping.signal }),
     ));
   const server: ServerFacts = {
-    ...{ memberName: config.name, version, describeHttps: serveHttps(deps, load, starting) },
+    memberName: config.name,
+    version,
+    describeHttps: serveHttps(deps, load, starting),
     listImageRemotes: () => viewStore(deps.store).list(imageRemotes),
     redeemToken: (secret, certificate, signal) =>
       redeemTrustToken({ clusterApi, signal }, { secret, certificate }, clock.now()),
@@ -116,7 +118,10 @@ function serveHttps(
 
 function describeCaller({ apiServer, store }: ServeLxdDeps, exchange: Exchange, user: User): Caller {
   return {
-    ...{ name: user.name, uid: user.uid, groups: user.groups, protocol: 'tls' },
+    name: user.name,
+    uid: user.uid,
+    groups: user.groups,
+    protocol: 'tls',
     connect: () => apiServer.connectInside(user, exchange.log.address),
     readCertificate: () => readPeerCertificate(connectionOf(exchange.request))?.toString(),
     readBytes: () => readBody(exchange),

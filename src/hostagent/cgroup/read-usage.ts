@@ -84,8 +84,10 @@ export function parseInterfaces(
     const numbers = figures.trim().split(/\s+/).map(Number);
     if (name === '' || name === 'lo' || !isWanted(name)) return [];
     const describe = (at: number) => ({
-      ...{ bytes: numbers[at] ?? 0, packets: numbers[at + 1] ?? 0 },
-      ...{ errors: numbers[at + 2] ?? 0, dropped: numbers[at + 3] ?? 0 },
+      bytes: numbers[at] ?? 0,
+      packets: numbers[at + 1] ?? 0,
+      errors: numbers[at + 2] ?? 0,
+      dropped: numbers[at + 3] ?? 0,
     });
     return [[name, { received: describe(0), sent: describe(8) }] as const];
   });

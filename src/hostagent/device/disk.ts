@@ -32,7 +32,10 @@ export function resolveDisk(
   const below = source.slice(base.length).replace(/^\//, '');
   const spec: DirectorySpec = {
     type: 'directory',
-    ...{ id, path, base, source: below === '' ? '.' : below },
+    id,
+    path,
+    base,
+    source: below === '' ? '.' : below,
     ...(readOnly === true ? { isReadOnly: true } : {}),
     ...(shifted === true ? { isShifted: true } : {}),
     ...(recursive === true ? { isRecursive: true } : {}),

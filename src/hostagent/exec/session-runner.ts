@@ -147,7 +147,10 @@ function toSession([stdin, stdout, stderr, orders]: Connections, ended: Promise<
     if (orders.writable) orders.write(Uint8Array.from([...bytes, 0, 0, 0]).subarray(0, 5));
   };
   return {
-    ...{ stdin, stdout, stderr, ended },
+    stdin,
+    stdout,
+    stderr,
+    ended,
     resize: ({ columns, rows }: TerminalSize) => {
       order([0x72, columns & 255, columns >> 8, rows & 255, rows >> 8]);
     },

@@ -199,7 +199,10 @@ async function receive(
         ? undefined
         : await checkSplit(deps.commands, described, metadataBytes !== undefined, signal);
     const manifest: Manifest = {
-      ...{ digest, sizeBytes, ...metadata, compression },
+      digest,
+      sizeBytes,
+      ...metadata,
+      compression,
       ...(metadataBytes === undefined ? {} : { metadataBytes }),
       ...(type && { type }),
     };

@@ -131,7 +131,7 @@ export function rememberObject({ apiVersion, kind, metadata, spec, status }: Ins
     ...kept
   } = metadata;
   const { member, epoch, type, sharedPool } = status ?? {};
-  return { ...{ apiVersion, kind, metadata: kept, spec }, status: { member, epoch, type, sharedPool } };
+  return { apiVersion, kind, metadata: kept, spec, status: { member, epoch, type, sharedPool } };
 }
 
 /** Rebuilds the Instance object from its record. */

@@ -36,7 +36,13 @@ const watchdogCondition = 'WatchdogArmed';
 export function createLeaseLoop(deps: LeaseAgentDeps) {
   const { clock, informers, logger, memberName, random } = deps;
   const queue = createWorkQueue({
-    ...{ name: 'run leases', workers: 1, deadlineMs, backoff, clock, random, logger },
+    name: 'run leases',
+    workers: 1,
+    deadlineMs,
+    backoff,
+    clock,
+    random,
+    logger,
     async handle(_key, signal) {
       const hasLeases =
         deps.guard.list().size > 0 ||

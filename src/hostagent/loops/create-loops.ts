@@ -114,7 +114,11 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
       keys: mergeKeys(ofInstances.keys, instanceKeys, followReferences(informers, deps)),
     },
     leases: createLeaseLoop({
-      ...{ ...deps, informers, driver: host.instances, guard: host.guard, records: ofInstances.records },
+      ...deps,
+      informers,
+      driver: host.instances,
+      guard: host.guard,
+      records: ofInstances.records,
       wake: (hostName) => addInstance(instanceQueue, hostName),
     }),
     standbys: createStandbyLoop(deps, informers, disks, ofInstances.records),

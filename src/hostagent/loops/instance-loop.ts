@@ -52,7 +52,14 @@ export function createInstanceLoop(
   );
   const ownReports = new OwnReports();
   const reconcile = createInstanceAgent({
-    ...{ ...deps, informers, disks, records, ownReports, strays, templates, volumeCopies },
+    ...deps,
+    informers,
+    disks,
+    records,
+    ownReports,
+    strays,
+    templates,
+    volumeCopies,
     driver: host.instances,
     cephConfigFile: configFileOf(host.places.ceph),
     cgroupVersion: host.cgroupVersion,

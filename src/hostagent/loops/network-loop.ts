@@ -20,7 +20,8 @@ export function createNetworkLoop(
   const { host } = deps;
   const records = createRecordStore<NetworkRecord>(join(host.places.records, 'networks'));
   const reconcile = createNetworkAgent({
-    ...{ ...deps, records },
+    ...deps,
+    records,
     drivers: host.networks,
     networks: informers.networks,
     listHosts: (network) => listNetworkHosts(network, informers, strays),

@@ -20,7 +20,11 @@ export function createOvnLoop(
   const reconcile =
     ovn &&
     createOvnAgent({
-      ...{ ...deps, ovn, clusters, members, networks },
+      ...deps,
+      ovn,
+      clusters,
+      members,
+      networks,
       async hasParts() {
         const found = await Promise.all((await records.list()).map((name) => records.get(name)));
         return found.some((record) => record?.type === 'ovn');

@@ -22,17 +22,15 @@ export function createSnapshotLoops(
   const { host } = deps;
   const { images, instances: placed, leaving, profiles, snapshots, volumes } = informers;
   const shared = {
-    ...{
-      ...deps,
-      ...stores,
-      images,
-      leaving,
-      placed,
-      profiles,
-      snapshots,
-      volumes,
-      instances: host.instances,
-    },
+    ...deps,
+    ...stores,
+    images,
+    leaving,
+    placed,
+    profiles,
+    snapshots,
+    volumes,
+    instances: host.instances,
     wake: (key: string) => snapshotQueue.add(key),
   };
   const pending = createRecordStore<PendingCommand>(join(host.places.records, 'backup-commands'));

@@ -11,7 +11,9 @@ import { queueOf, type LoopDeps } from './loop.ts';
 export function createUpdateLoop(deps: LoopDeps, { members }: AgentInformers) {
   const { commands, places } = deps.host;
   const reconcile = createUpdateAgent({
-    ...{ ...deps, members, findRebootReason },
+    ...deps,
+    members,
+    findRebootReason,
     records: createRecordStore(join(places.records, 'updates')),
     system: createHostSystem(commands),
   });

@@ -44,7 +44,8 @@ export function createZoneLoop(deps: HostAgentDeps, { clusters, ports, zones }: 
   }
 
   const reconcile = createMemberPartAgent(deps, {
-    ...{ resource, records },
+    resource,
+    records,
     informer: zones,
     isUsedHere: () => false,
     create: (zone, _record, signal) => serve(zone, signal),

@@ -39,7 +39,10 @@ export function describeJoined(
 ): StorageVolume {
   const ready = findCondition(status, 'Ready');
   return {
-    ...{ apiVersion, kind, metadata: { name: metadata.name }, spec },
+    apiVersion,
+    kind,
+    metadata: { name: metadata.name },
+    spec,
     status: { path, diskBytes: status?.diskBytes, conditions: ready && [{ ...ready, status: 'True' }] },
   };
 }

@@ -130,7 +130,9 @@ async function receiveFromLink(
     return isThere ? {} : report(deps, stored, fail('the VM exited after it arrived'), signal);
   }
   const { kind, message } = await deps.arrivals.ensure(keyOf(stored), {
-    ...{ id: `${uidOf(stored)} ${stored.spec.hold}`, isLast: true, isLive: true },
+    id: `${uidOf(stored)} ${stored.spec.hold}`,
+    isLast: true,
+    isLive: true,
     work: (progress, until) => fetchMachine(deps, { stored, desired, report: progress }, until),
     wake: () => deps.wake(name),
     end: () => Promise.resolve(),

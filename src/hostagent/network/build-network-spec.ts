@@ -38,7 +38,10 @@ export function buildNetworkSpec(network: Network, memberName: string, cluster?:
     takenInterfaces: externalInterfaces,
     isJoined: node !== undefined,
     isPrivate: network.spec.namespaces !== undefined,
-    ...{ ...(ipv4 && { ipv4 }), ...(ipv6 && { ipv6 }), ...(tunnel && { tunnel }), ...(peers && { peers }) },
+    ...(ipv4 && { ipv4 }),
+    ...(ipv6 && { ipv6 }),
+    ...(tunnel && { tunnel }),
+    ...(peers && { peers }),
   };
 }
 
@@ -56,7 +59,10 @@ function buildIpv4(network: Network, node: NetworkStatusNode | undefined): Ipv4S
   if (address === undefined) return undefined;
   const { dhcp, dhcpExpirySeconds, dhcpRanges, nat, natAddress, routing } = networkSettings(network).ipv4;
   return {
-    ...{ address, natAddress, dhcpRanges, dhcpExpirySeconds },
+    address,
+    natAddress,
+    dhcpRanges,
+    dhcpExpirySeconds,
     nodeAddress: node?.ipv4Address,
     ...(network.spec.uplink && { ovnRanges: network.spec.uplink.ovnRanges }),
     hasNat: nat,
@@ -70,7 +76,8 @@ function buildIpv6(network: Network, node: NetworkStatusNode | undefined): Ipv6S
   if (address === undefined) return undefined;
   const { dhcp, dhcpStateful, nat, natAddress, routing } = networkSettings(network).ipv6;
   return {
-    ...{ address, natAddress },
+    address,
+    natAddress,
     nodeAddress: node?.ipv6Address,
     // Addresses in fc00::/7 are not routable outside, so they default to NAT.
     hasNat: nat ?? /^f[cd]/i.test(address),
@@ -88,7 +95,9 @@ function buildTunnel(network: Network, node: NetworkStatusNode | undefined): Tun
   const remotes = new Set(nodes.flatMap(({ tunnelAddress }) => tunnelAddress ?? []));
   remotes.delete(local);
   return {
-    ...{ id, port, local },
+    id,
+    port,
+    local,
     protocol: mode === 'gre' ? 'gre' : 'vxlan',
     remotes: [...remotes].filter((remote) => remote.includes(':') === local.includes(':')).toSorted(),
   };

@@ -33,7 +33,8 @@ export function followPolicies(
     toKeys: (object: T) => readonly string[],
   ): KeyStream =>
     relatedKeys(informer, (change) => (matters(change) ? bothSides(change).flatMap(toKeys) : []), {
-      ...{ quietMs, clock },
+      quietMs,
+      clock,
     });
   const areUsed = (): boolean => acls.list().length + forwards.list().length > 0;
   return mergeKeys(

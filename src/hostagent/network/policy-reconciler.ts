@@ -52,7 +52,10 @@ export function createPolicyReconciler(
           return instance === undefined ? nic : { ...nic, labels: instance.metadata.labels ?? {} };
         }),
         {
-          ...{ memberName, acls: acls.list(), forwards: forwards.list(), ports: ports.list() },
+          memberName,
+          acls: acls.list(),
+          forwards: forwards.list(),
+          ports: ports.list(),
           getAddressSet: (namespace, name) => addressSets.get(formatKey({ namespace, name })),
           getNamespaceLabels: (name) => namespaces.get(name)?.metadata.labels,
         },

@@ -71,11 +71,7 @@ export function createOvnAgent(deps: OvnAgentDeps): Reconcile {
     if (describeState() !== before) deps.onChange();
     // These fields survive a failed reconcile, because the chassis may still be forwarding packets.
     const { chassis, datapath, tunnelAddress, uplinks, publicKey } = member.status?.ovn ?? {};
-    await notify(
-      deps,
-      { ...{ chassis, datapath, tunnelAddress, uplinks, publicKey }, ...pass.report },
-      signal,
-    );
+    await notify(deps, { chassis, datapath, tunnelAddress, uplinks, publicKey, ...pass.report }, signal);
     return { recheckMs: isJoining ? joiningMs : settledMs };
   };
 }

@@ -26,8 +26,14 @@ export async function receiveForeign(
   signal: AbortSignal,
 ): Promise<void> {
   const pass = {
-    ...{ draft, allowance, source, offer: { hasDisk: isDisk }, snapshot: undefined },
-    ...{ isFirst: false, isChanging: false, isUnrelated: true },
+    draft,
+    allowance,
+    source,
+    offer: { hasDisk: isDisk },
+    snapshot: undefined,
+    isFirst: false,
+    isChanging: false,
+    isUnrelated: true,
   };
   await receiveFiles({ files, sessions }, pass, signal);
   await receiveState(sessions, pass, signal);

@@ -70,7 +70,11 @@ async function carryOut(
   const world = await readUpgradeWorld(clusterApi, signal);
   const { spec, status } = world.members.find(({ metadata }) => metadata.name === memberName) ?? {};
   const plan = planUpdate({
-    ...{ request, record, run, needsReboot, bootId: await system.readBootId() },
+    request,
+    record,
+    run,
+    needsReboot,
+    bootId: await system.readBootId(),
     isEvacuated: spec?.update === request && spec.evacuated === true && status?.state === 'Evacuated',
     obstacle: findUpgradeObstacle(world, memberName),
   });

@@ -77,7 +77,8 @@ export async function restoreVolume(
     record.pool,
     { action: 'restoreSnapshot', ...place },
     {
-      ...{ doing, wake },
+      doing,
+      wake,
       async around(work, until) {
         using closure = deps.disks.gate.close(path, doing);
         await orAborted(closure.settled, until);

@@ -58,7 +58,10 @@ async function listTrusted(call: Call): Promise<readonly Trusted[]> {
     (identity.spec.certificates ?? []).map(({ name = identity.metadata.name, certificate }) => ({
       identity,
       view: {
-        ...{ name, type: 'client' as const, certificate, fingerprint: fingerprintOfPem(certificate) },
+        name,
+        type: 'client' as const,
+        certificate,
+        fingerprint: fingerprintOfPem(certificate),
         restricted: identity.spec.groups?.includes(mastersGroup) !== true,
         projects: projects.get(identity.metadata.name) ?? [],
       },

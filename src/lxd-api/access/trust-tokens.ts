@@ -82,13 +82,23 @@ function describeToken(
   https: HttpsFacts | undefined,
 ): LxdOperation {
   return {
-    ...{ id: uid, class: 'token', description: 'Certificate add token', location: server.memberName },
-    ...{ created_at: creationTimestamp, updated_at: creationTimestamp, status: 'Running', status_code: 103 },
-    ...{ resources: null, may_cancel: true, err: '' },
+    id: uid,
+    class: 'token',
+    description: 'Certificate add token',
+    location: server.memberName,
+    created_at: creationTimestamp,
+    updated_at: creationTimestamp,
+    status: 'Running',
+    status_code: 103,
+    resources: null,
+    may_cancel: true,
+    err: '',
     metadata: {
       request: { name: trustToken?.name ?? name, type: 'client', token: true },
-      ...{ secret, expiresAt: trustToken?.expiresAt ?? '' },
-      ...{ addresses: [...(https?.addresses ?? [])], fingerprint: https?.fingerprint ?? '' },
+      secret,
+      expiresAt: trustToken?.expiresAt ?? '',
+      addresses: [...(https?.addresses ?? [])],
+      fingerprint: https?.fingerprint ?? '',
     },
   };
 }

@@ -47,7 +47,9 @@ async function listProfiles(given: Call): Promise<Reply> {
   const poolsOfVolumes = await readPoolsOfVolumes(call, all);
   const views = all.map((one) => ({
     ...showProfile(one, { poolsOfVolumes }),
-    ...{ name: one.metadata.name, project: one.metadata.namespace, used_by: listUsers(one, users) },
+    name: one.metadata.name,
+    project: one.metadata.namespace,
+    used_by: listUsers(one, users),
   }));
   return replyWithList(call, views, ({ name, project }) => pathOf(['profiles', name], project));
 }

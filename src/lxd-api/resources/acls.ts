@@ -77,8 +77,11 @@ function getAcl(call: Call): Promise<NetworkACL> {
 function viewAcl(acl: NetworkACL, users: readonly User[]) {
   const { name } = acl.metadata;
   return {
-    ...{ name, description: acl.spec.description ?? '', config: {} },
-    ...{ egress: showRules(acl, 'egress'), ingress: showRules(acl, 'ingress') },
+    name,
+    description: acl.spec.description ?? '',
+    config: {},
+    egress: showRules(acl, 'egress'),
+    ingress: showRules(acl, 'ingress'),
     used_by: usersOf(users, ({ nic }) => nic?.acls?.includes(name) === true),
   };
 }
@@ -109,17 +112,13 @@ function formatRule(
   );
   return (rule.ports ?? [undefined]).map((one) =>
     toValues({
-      ...{
-        action: rule.action.toLowerCase(),
-        state: rule.log === true ? 'logged' : 'enabled',
-        description: rule.description,
-      },
+      action: rule.action.toLowerCase(),
+      state: rule.log === true ? 'logged' : 'enabled',
+      description: rule.description,
       [direction === 'ingress' ? 'source' : 'destination']: peers?.join(','),
-      ...{
-        protocol: one && protocols[one.protocol ?? 'TCP'],
-        icmp_type: one?.icmpType?.toString(),
-        icmp_code: one?.icmpCode?.toString(),
-      },
+      protocol: one && protocols[one.protocol ?? 'TCP'],
+      icmp_type: one?.icmpType?.toString(),
+      icmp_code: one?.icmpCode?.toString(),
       destination_port: [one?.port, one?.endPort].filter((port) => port !== undefined).join('-'),
     }),
   );

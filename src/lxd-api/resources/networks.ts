@@ -177,10 +177,16 @@ async function showState(call: Call): Promise<Reply> {
   });
   const { hwaddr = '', mtu } = networkSettings(network).bridge;
   return sync({
-    ...{ addresses, hwaddr, mtu: network.spec.mtu ?? mtu, state: isUp ? 'up' : 'down', type: 'broadcast' },
+    addresses,
+    hwaddr,
+    mtu: network.spec.mtu ?? mtu,
+    state: isUp ? 'up' : 'down',
+    type: 'broadcast',
     counters: {
-      ...{ bytes_received: received?.bytes ?? 0, packets_received: received?.packets ?? 0 },
-      ...{ bytes_sent: sent?.bytes ?? 0, packets_sent: sent?.packets ?? 0 },
+      bytes_received: received?.bytes ?? 0,
+      packets_received: received?.packets ?? 0,
+      bytes_sent: sent?.bytes ?? 0,
+      packets_sent: sent?.packets ?? 0,
     },
   });
 }

@@ -50,7 +50,8 @@ function readDefinitions(member: Member, kind: Kind): readonly (Definition & { m
 export async function listPending(call: Call, kind: Kind): Promise<readonly Pending[]> {
   const all = ((await listIfAllowed(call, members)) ?? []).flatMap((one) => readDefinitions(one, kind));
   return [...Map.groupBy(all, ({ name }) => name)].map(([name, parts]) => ({
-    ...{ name, type: parts[0]?.type ?? '' },
+    name,
+    type: parts[0]?.type ?? '',
     configs: new Map(parts.map(({ member, config }) => [member, config])),
   }));
 }

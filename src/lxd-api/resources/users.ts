@@ -34,7 +34,9 @@ export async function listUsers(call: Call, list = listVisible): Promise<readonl
     spec: expandSpec(one, byProject.get(one.metadata.namespace) ?? []) ?? one.spec,
   }));
   return [...expanded, ...shared].map(({ kind, metadata, spec }) => ({
-    ...{ kind, metadata, devices: spec.devices ?? {} },
+    kind,
+    metadata,
+    devices: spec.devices ?? {},
     path: pathOf([kind === instances.kind ? 'instances' : 'profiles', metadata.name], metadata.namespace),
   }));
 }

@@ -70,8 +70,11 @@ function readQuery(
   if (Object.keys(environment).some((name) => !/^[^=\0]+$/.test(name)))
     throw new LxdError(400, 'The name of an environment variable is empty or contains "="');
   const optional = {
-    ...{ user: body.integer('user'), group: body.integer('group'), directory: body.text('cwd') },
-    ...{ columns: body.integer('width'), rows: body.integer('height') },
+    user: body.integer('user'),
+    group: body.integer('group'),
+    directory: body.text('cwd'),
+    columns: body.integer('width'),
+    rows: body.integer('height'),
   };
   return [
     ...command.map((word): Parameter => ['command', word]),

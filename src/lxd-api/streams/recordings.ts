@@ -66,8 +66,13 @@ class Recordings {
     };
     const recording: Recording = {
       // Clients append `?project=` themselves.
-      ...{ file, path: pathOf(['instances', call.param('name'), 'logs', file]), scope: scopeOf(call) },
-      ...{ stream: new Writable({ write }), buffer: Buffer.alloc(0), size: 0, isTruncated: false },
+      file,
+      path: pathOf(['instances', call.param('name'), 'logs', file]),
+      scope: scopeOf(call),
+      stream: new Writable({ write }),
+      buffer: Buffer.alloc(0),
+      size: 0,
+      isTruncated: false,
     };
     this.#all.add(recording);
     return recording;

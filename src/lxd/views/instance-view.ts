@@ -85,7 +85,9 @@ export function showWritable(instance: Instance, around: Surroundings): Writable
     architecture: architecture ?? findImage(instance, around)?.status?.architecture ?? 'x86_64',
     config: showConfig(instanceRules, instance),
     devices: showDevices(instance, findPoolFor(instance, around)),
-    ...{ ephemeral, description, profiles: instanceProfiles(instance.spec) },
+    ephemeral,
+    description,
+    profiles: instanceProfiles(instance.spec),
   };
 }
 
@@ -102,16 +104,12 @@ export function showInstance(instance: Instance, around: Surroundings): Instance
   return {
     ...own,
     ...showStatus(instance),
-    ...{
-      name: metadata.name,
-      project: metadata.namespace ?? '',
-      type: instanceType(spec),
-      location: status?.member ?? '',
-    },
-    ...{
-      created_at: metadata.creationTimestamp ?? never,
-      last_used_at: status?.startedAt ?? '1970-01-01T00:00:00Z',
-    },
+    name: metadata.name,
+    project: metadata.namespace ?? '',
+    type: instanceType(spec),
+    location: status?.member ?? '',
+    created_at: metadata.creationTimestamp ?? never,
+    last_used_at: status?.startedAt ?? '1970-01-01T00:00:00Z',
     stateful: spec.statefulStop === true && status?.state === 'Stopped',
     config: { ...own.config, ...state },
     expanded_config: Object.assign({}, ...layers.map(({ config }) => config), state) as Values,
@@ -139,16 +137,14 @@ export function showSnapshot(snapshot: Snapshot, instance: InstanceView) {
     last_used_at,
   } = instance;
   return {
-    ...{
-      architecture,
-      config,
-      devices,
-      ephemeral,
-      expanded_config,
-      expanded_devices,
-      profiles,
-      last_used_at,
-    },
+    architecture,
+    config,
+    devices,
+    ephemeral,
+    expanded_config,
+    expanded_devices,
+    profiles,
+    last_used_at,
     name: shortNameOf(snapshot),
     created_at: snapshot.status?.takenAt ?? snapshot.metadata.creationTimestamp ?? never,
     expires_at: snapshot.spec.expiresAt ?? never,

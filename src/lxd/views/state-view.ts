@@ -28,7 +28,11 @@ const loopback = {
     { family: 'inet6', address: '::1', netmask: '128', scope: 'local' },
   ],
   counters: showCounters(idle, idle),
-  ...{ host_name: '', hwaddr: '', mtu: 65_536, state: 'up', type: 'loopback' },
+  host_name: '',
+  hwaddr: '',
+  mtu: 65_536,
+  state: 'up',
+  type: 'loopback',
 };
 
 export function showState(
@@ -93,7 +97,8 @@ function describeLink(
     host_name: nic['host_name'] ?? (device === undefined ? '' : deviceId(uid, device)),
     hwaddr: nic['hwaddr'] ?? (device === undefined ? '' : nicHwaddr(uid, device)),
     mtu: Number(nic['mtu'] ?? network?.spec.mtu ?? (network && networkSettings(network).bridge.mtu) ?? 0),
-    ...{ state: 'up', type: 'broadcast' },
+    state: 'up',
+    type: 'broadcast',
   };
 }
 
@@ -113,13 +118,13 @@ function showAddress(
 
 function showCounters(received: Traffic, sent: Traffic): object {
   return {
-    ...{
-      bytes_received: received.bytes,
-      bytes_sent: sent.bytes,
-      packets_received: received.packets,
-      packets_sent: sent.packets,
-    },
-    ...{ errors_received: received.errors, errors_sent: sent.errors },
-    ...{ packets_dropped_inbound: received.dropped, packets_dropped_outbound: sent.dropped },
+    bytes_received: received.bytes,
+    bytes_sent: sent.bytes,
+    packets_received: received.packets,
+    packets_sent: sent.packets,
+    errors_received: received.errors,
+    errors_sent: sent.errors,
+    packets_dropped_inbound: received.dropped,
+    packets_dropped_outbound: sent.dropped,
   };
 }

@@ -48,7 +48,12 @@ export async function openAcmeClient(
       const { url = '', method = 'GET' } = sent;
       using deadline = createDeadline(clock, requestMs, `waiting for ${url}`, signal);
       const answer = await fetchOutbound(url, {
-        ...{ method, caBundle, maxBytes, gzip: true, redirect: 'manual', signal: deadline.signal },
+        method,
+        caBundle,
+        maxBytes,
+        gzip: true,
+        redirect: 'manual',
+        signal: deadline.signal,
         headers: sent.headers.toJSON(true),
         body: typeof sent.data === 'string' ? sent.data : null,
       });

@@ -51,7 +51,10 @@ export async function reconcileAcme(deps: AcmeLoopDeps, signal: AbortSignal): Pr
   const events = createEventRecorder({ ...common, component: controllerComponent, host: memberName });
   let changed = new AbortController();
   const queue = createWorkQueue({
-    ...{ ...common, name: 'acme', workers: 1, deadlineMs: passMs },
+    ...common,
+    name: 'acme',
+    workers: 1,
+    deadlineMs: passMs,
     async handle(_key, until) {
       changed = new AbortController();
       const { signal: outdated } = changed;

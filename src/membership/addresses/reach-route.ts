@@ -51,7 +51,8 @@ async function answerReach(deps: ReachRouteDeps, exchange: Exchange): Promise<An
   if (asked !== clusterId) throw apiError('Conflict', `this is the cluster ${clusterId}`);
   const problem = await findProblem(deps, { ...peer, address }, exchange.signal);
   const answer: ReachAnswer = {
-    ...{ member: memberName, known: peer.address },
+    member: memberName,
+    known: peer.address,
     ...(problem === undefined ? {} : { problem }),
   };
   return jsonAnswer(200, answer);

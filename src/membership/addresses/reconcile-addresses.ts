@@ -28,7 +28,9 @@ export async function reconcileAddresses(deps: AddressesDeps, signal: AbortSigna
   const { context, consensus, apiServer, members: informer, clusters } = deps;
   const { config, identity, clock, logger } = context;
   const at: Whereabouts = {
-    ...{ config, certPem: identity.member.certPem, certifiedFor: '' },
+    config,
+    certPem: identity.member.certPem,
+    certifiedFor: '',
     listen: { ...chooseListen(config), port: consensus.port },
     listeners: createApiListeners(apiServer, logger.child({ part: 'doors' })),
     resolveNames: createNameResolver(clock),

@@ -55,7 +55,12 @@ export async function reconcileCertificates(deps: CertificatesDeps, signal: Abor
   const informer = createInformer(secrets, { clusterApi, clock, random, logger, scope });
   informer.start(signal);
   const events = createEventRecorder({
-    ...{ clusterApi, component: agentComponent, host: config.name, clock, random, logger },
+    clusterApi,
+    component: agentComponent,
+    host: config.name,
+    clock,
+    random,
+    logger,
   });
   const telling = events.run(signal);
   using changes = followChanges([informer], clock);

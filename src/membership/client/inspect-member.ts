@@ -50,7 +50,9 @@ async function fetchChain(
   const { host, port } = requireAddress(address);
   using deadline = createDeadline(clock, timeoutMs, `connecting to ${address}`, signal);
   const socket = connect({
-    ...{ host, port, servername: memberServerName },
+    host,
+    port,
+    servername: memberServerName,
     rejectUnauthorized: false,
     ALPNProtocols: ['http/1.1'],
   }).on('error', () => undefined);

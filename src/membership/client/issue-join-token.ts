@@ -59,7 +59,10 @@ export async function issueJoinToken(
   const fingerprint = fingerprintOf(caPem);
   const token = { serverName: memberName, fingerprint, addresses: chooseAddresses(items), secret, expiresAt };
   const stored = buildJoinTokenSecret({
-    ...{ memberName, secretSha256: hashJoinSecret(secret), expiresAt, authoritySha256: fingerprint },
+    memberName,
+    secretSha256: hashJoinSecret(secret),
+    expiresAt,
+    authoritySha256: fingerprint,
     ...(isKept ? { token: encodeJoinToken(token) } : {}),
   });
   // The controller also creates tokens, for a Member without a host (as after a restore). A user's token takes precedence.

@@ -59,7 +59,8 @@ export async function createGivenPool(
   const spec = {
     // Otherwise the description from the default manifest would call it a directory.
     ...(driver !== 'dir' && { description: `A pool of the driver ${driver}` }),
-    ...{ ...poolSpec, driver },
+    ...poolSpec,
+    driver,
     ...(source !== undefined && { members: [{ name, source }] }),
   };
   try {

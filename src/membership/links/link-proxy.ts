@@ -44,7 +44,9 @@ export function createLinkProxy(links: Links, clock: Clock): Disposable & Stream
   };
   const unsubscribe = links.subscribe(endRevoked);
   return {
-    ...{ group: musterGroup, plural: clusterLinks.plural, name: 'proxy' },
+    group: musterGroup,
+    plural: clusterLinks.plural,
+    name: 'proxy',
     verbs: ['create', 'delete', 'get', 'patch', 'update'],
     find(name) {
       const known = links.find(name);

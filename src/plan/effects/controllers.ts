@@ -53,7 +53,8 @@ export class ControllerForecast implements Disposable {
     for (const image of imageCache.list()) imageCache.replace(assumeImported(image));
     const informers = {
       ...buildControllerInformers((resource) => new StoredInformer(resource, this.#view)),
-      ...{ instances: this.#instances, images: imageCache },
+      instances: this.#instances,
+      images: imageCache,
     };
     // Placement and moves read whether a member is online from its status, not from heartbeats.
     const database = createDatabaseView({ database: { lastHeard: () => new Map() }, clock, memberName: '' });

@@ -48,7 +48,8 @@ export function readOnHost(instance: Instance, view: StoreView): HostView {
 function viewOnHost(instance: Instance, world: InstanceWorld): HostView {
   const resolution = resolveInstance(instance, world);
   return {
-    ...{ instance, resolution },
+    instance,
+    resolution,
     expanded: expandPresent(instance, world.getProfile),
     parts: resolution.kind === 'resolved' ? resolution.parts : resolution.meanwhile?.parts,
     isWantedUp: isWantedUp({ stored: instance, hold: findHold(instance, world) }),

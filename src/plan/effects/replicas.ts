@@ -170,8 +170,10 @@ class ReplicaWriter {
       spec,
     }));
     return this.#try(after, {
-      ...{ method: 'PATCH', path: resourcePath(instances, after.metadata) },
-      ...{ contentType: 'application/merge-patch+json', body: mergeDiff(from, to) ?? {} },
+      method: 'PATCH',
+      path: resourcePath(instances, after.metadata),
+      contentType: 'application/merge-patch+json',
+      body: mergeDiff(from, to) ?? {},
     });
   }
 

@@ -108,7 +108,9 @@ function planRevert(situation: Situation, rollout: Rollout, { replica, record }:
 
 function followRevert(situation: Situation, rollout: Rollout, { replica, record }: Recorded): ReplicaStep {
   const wait = (activity: string, isTimed: boolean, write?: Write): ReplicaStep => ({
-    ...{ replica, activity, write },
+    replica,
+    activity,
+    write,
     record: trackDeadline(situation, record, isTimed && !isInterrupted(replica)),
   });
   const { restore, ...spec } = replica.spec;

@@ -55,7 +55,10 @@ export function recordReplica(set: InstanceSet, replica: Instance): ReplicaRecor
     .filter((key) => !isDeepStrictEqual(base[key], own[key]))
     .map((key) => [key, own[key] ?? null]);
   return {
-    ...{ name, uid, hash, wasReady: isServing(replica) },
+    name,
+    uid,
+    hash,
+    wasReady: isServing(replica),
     ...(overrides.length > 0 && { overrides: JSON.stringify(Object.fromEntries(overrides)) }),
     ...(replica.status?.imageDigest !== undefined && { diskID: readDiskID(replica) }),
   };
@@ -70,7 +73,13 @@ export function revertReplica(set: InstanceSet, replica: Instance, record: Repli
   const fields: Record<string, unknown> = {
     ...readTemplateSpec(set, record.hash, record.name),
     ...(JSON.parse(record.overrides ?? '{}') as InstanceSpec), // written by recordReplica
-    ...{ from, renamedFrom, rebuild, restore, moveToPool, hold, live },
+    from,
+    renamedFrom,
+    rebuild,
+    restore,
+    moveToPool,
+    hold,
+    live,
     ...(replica.status?.imageDigest !== undefined && { image }),
   };
   const spec = Object.fromEntries(

@@ -41,7 +41,10 @@ export function listDesiredPorts(
         ...(labels && { labels }),
       },
       spec: {
-        ...{ network: nic.network, instance: name, device, member },
+        network: nic.network,
+        instance: name,
+        device,
+        member,
         hwaddr: nic.hwaddr ?? nicHwaddr(uid, device),
         ipv4Address: nic.ipv4Address,
         ipv6Address: nic.ipv6Address && canonicalIp(nic.ipv6Address),

@@ -105,12 +105,10 @@ function describeEvent({
   return {
     id: `${metadata.uid ?? ''}-${count}`,
     time: lastTimestamp ?? metadata.creationTimestamp,
-    ...{
-      type: briefLine(type, 16),
-      reason: briefLine(reason, 128),
-      count,
-      object: { kind, namespace, name },
-    },
+    type: briefLine(type, 16),
+    reason: briefLine(reason, 128),
+    count,
+    object: { kind, namespace, name },
     message: briefLine(message, longestMessage),
   };
 }

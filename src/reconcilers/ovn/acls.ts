@@ -48,7 +48,8 @@ export function renderAcls(
           direction: direction === 'egress' ? 'from-lport' : 'to-lport',
           priority: firstPriority - index,
           match: `${direction === 'egress' ? 'inport' : 'outport'} == @${name} && ${match}`,
-          ...{ action: actions[action], log: isLogged },
+          action: actions[action],
+          log: isLogged,
           options: pairs(direction === 'egress' ? { 'apply-after-lb': 'true' } : {}),
         }),
       );

@@ -31,11 +31,15 @@ export function renderRouter(logical: LogicalNetwork, balancers: readonly Row[])
   const all = (part: keyof RouterParts): readonly Row[] => parts.flatMap((one) => one[part] ?? []);
   const router = row('Logical_Router', 'router', {
     name: logicalName(network.metadata),
-    ...{ ports: all('ports'), static_routes: all('routes'), policies: all('policies'), nat: all('nat') },
+    ports: all('ports'),
+    static_routes: all('routes'),
+    policies: all('policies'),
+    nat: all('nat'),
     load_balancer: balancers,
     options: pairs({
       // Otherwise each router on an uplink has flows for each other one.
-      ...{ always_learn_from_arp_request: 'false', dynamic_neigh_routers: 'true' },
+      always_learn_from_arp_request: 'false',
+      dynamic_neigh_routers: 'true',
       // In seconds. OVN would otherwise keep the MAC address of the uplink's router even after that is replaced.
       mac_binding_age_threshold: 60,
     }),
@@ -62,7 +66,10 @@ function renderInside(logical: LogicalNetwork): RouterParts {
   const { bridge, ipv6 } = networkSettings(network);
   const advertisements = {
     address_mode: ipv6.dhcpStateful ? 'dhcpv6_stateful' : 'dhcpv6_stateless',
-    ...{ send_periodic: 'true', min_interval: 30, max_interval: 60, mtu: bridge.mtu },
+    send_periodic: 'true',
+    min_interval: 30,
+    max_interval: 60,
+    mtu: bridge.mtu,
     rdnss: nameserversOf(logical).find((one) => familyOf(one) === 'ip6'),
   };
   const port = row('Logical_Router_Port', 'inside', {
@@ -96,12 +103,10 @@ function renderOutside(logical: LogicalNetwork, { uplink, vlan, legs, gateways }
     }),
   });
   const wire = row('Logical_Switch_Port', 'uplink', {
-    ...{
-      name: portNameOf(network, 'uplink'),
-      type: 'localnet',
-      addresses: 'unknown',
-      tag_request: present(vlan),
-    },
+    name: portNameOf(network, 'uplink'),
+    type: 'localnet',
+    addresses: 'unknown',
+    tag_request: present(vlan),
     ...(vlan === undefined ? { tag: [] } : {}),
     options: pairs({ network_name: physicalName(uplink) }),
   });

@@ -60,8 +60,12 @@ function renderDhcp(logical: LogicalNetwork, namespace: string): Row['columns'] 
       ipv4Address === undefined || !ipv4.dhcp
         ? []
         : build(ipv4Address, {
-            ...{ server_id: hostOfCidr(ipv4Address), server_mac: hwaddr, router: hostOfCidr(ipv4Address) },
-            ...{ lease_time: ipv4.dhcpExpirySeconds, mtu: bridge.mtu, dns_server: servers('ip4') },
+            server_id: hostOfCidr(ipv4Address),
+            server_mac: hwaddr,
+            router: hostOfCidr(ipv4Address),
+            lease_time: ipv4.dhcpExpirySeconds,
+            mtu: bridge.mtu,
+            dns_server: servers('ip4'),
             domain_name: quote(domain),
             domain_search_list: dns.search.length === 0 ? undefined : quote(search.join()),
           }),
@@ -69,7 +73,9 @@ function renderDhcp(logical: LogicalNetwork, namespace: string): Row['columns'] 
       ipv6Address === undefined || !ipv6.dhcp
         ? []
         : build(ipv6Address, {
-            ...{ server_id: hwaddr, dns_server: servers('ip6'), domain_search: quote(search[0]) },
+            server_id: hwaddr,
+            dns_server: servers('ip6'),
+            domain_search: quote(search[0]),
             dhcpv6_stateless: ipv6.dhcpStateful ? undefined : 'true',
           }),
   };

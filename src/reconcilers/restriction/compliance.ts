@@ -29,13 +29,16 @@ export const compliance: Step<Draft<Restriction>, ComplianceDeps> = {
       .toSorted((a, b) => compareText(a.kind, b.kind) || compareText(a.metadata.name, b.metadata.name))
       .flatMap((object) =>
         [...findViolations(object, evaluate), ...evaluatePlace(object, evaluate)].map((violation) => ({
-          ...{ kind: object.kind, name: object.metadata.name },
+          kind: object.kind,
+          name: object.metadata.name,
           violation,
         })),
       );
     status.violationCount = found.length;
     status.violations = found.slice(0, maxListed).map(({ kind, name, violation }) => ({
-      ...{ kind, name, rule: violation.rule },
+      kind,
+      name,
+      rule: violation.rule,
       message: describeViolation(violation, allowed),
     }));
     if (found.length === 0) return { kind: 'settled', message: 'nothing violates it' };

@@ -32,7 +32,15 @@ export function carryInstance(
   const own = existing?.spec ?? { placement: member === undefined ? undefined : { member } };
   const { from, hold, live, moveToPool, placement, rebuild, renamedFrom, restore, standby } = own;
   const carried: InstanceSpec = {
-    ...{ ...spec, from, hold, live, moveToPool, placement, rebuild, renamedFrom, restore },
+    ...spec,
+    from,
+    hold,
+    live,
+    moveToPool,
+    placement,
+    rebuild,
+    renamedFrom,
+    restore,
     image: existing === undefined ? spec.image : existing.spec.image,
     standby: standby ?? (spec.standby && { ...spec.standby, member: undefined }),
   };

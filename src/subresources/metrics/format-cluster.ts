@@ -114,7 +114,9 @@ function describe<T extends KubernetesObject>(
     ...(label === undefined ? {} : { [label]: name }),
   });
   return readings.map(([name, help, read]) => ({
-    ...{ name: `${prefix}_${name}`, type: 'gauge', help },
+    name: `${prefix}_${name}`,
+    type: 'gauge',
+    help,
     samples: objects.map((object) => {
       const value = read(object);
       return [labelsOf(object), value === undefined ? undefined : Number(value)];

@@ -22,7 +22,9 @@ export function formatPools(member: string, pools: readonly StoragePool[]): stri
   });
   return formatMetrics(
     Object.entries(gauges).map(([name, [help, read]]) => ({
-      ...{ name: `muster_pool_${name}`, type: 'gauge', help },
+      name: `muster_pool_${name}`,
+      type: 'gauge',
+      help,
       samples: parts.map(({ labels, part }) => [labels, read(part)]),
     })),
   );

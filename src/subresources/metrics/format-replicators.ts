@@ -21,7 +21,9 @@ const gauges: Readonly<Record<string, Gauge>> = {
 export function formatReplicators(replicators: readonly Replicator[], nowMs: number): string {
   return formatMetrics(
     Object.entries(gauges).map(([name, [help, read]]) => ({
-      ...{ name: `muster_replicator_${name}`, type: 'gauge', help },
+      name: `muster_replicator_${name}`,
+      type: 'gauge',
+      help,
       samples: replicators.map(({ metadata, spec, status = {} }) => [
         { namespace: metadata.namespace ?? '', name: metadata.name, cluster: spec.cluster },
         read(status, nowMs),

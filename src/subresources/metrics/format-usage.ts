@@ -20,27 +20,39 @@ const figures = { bytes: 'bytes', packets: 'packets', errs: 'errors', drop: 'dro
 /** Named as in LXD, without the prefix. */
 const families: readonly Family[] = [
   {
-    ...{ name: 'cpu_seconds_total', type: 'counter', help: 'CPU time.' },
+    name: 'cpu_seconds_total',
+    type: 'counter',
+    help: 'CPU time.',
     samples: ({ cpuSeconds }) => [[cpuSeconds]],
   },
   {
-    ...{ name: 'memory_MemTotal_bytes', type: 'gauge', help: 'Memory limit.' },
+    name: 'memory_MemTotal_bytes',
+    type: 'gauge',
+    help: 'Memory limit.',
     samples: (instance) => [[memoryOf(instance)]],
   },
   {
-    ...{ name: 'memory_MemAvailable_bytes', type: 'gauge', help: 'Memory still available.' },
+    name: 'memory_MemAvailable_bytes',
+    type: 'gauge',
+    help: 'Memory still available.',
     samples: (instance) => [[memoryOf(instance) - instance.memoryBytes]],
   },
   {
-    ...{ name: 'disk_read_bytes_total', type: 'counter', help: 'Bytes read from disks.' },
+    name: 'disk_read_bytes_total',
+    type: 'counter',
+    help: 'Bytes read from disks.',
     samples: ({ disk }) => [[disk.readBytes]],
   },
   {
-    ...{ name: 'disk_written_bytes_total', type: 'counter', help: 'Bytes written to disks.' },
+    name: 'disk_written_bytes_total',
+    type: 'counter',
+    help: 'Bytes written to disks.',
     samples: ({ disk }) => [[disk.writtenBytes]],
   },
   {
-    ...{ name: 'procs_total', type: 'gauge', help: 'Processes and threads.' },
+    name: 'procs_total',
+    type: 'gauge',
+    help: 'Processes and threads.',
     samples: ({ processCount }) => [[processCount]],
   },
   ...Object.entries(directions).flatMap(([word, direction]) =>
@@ -80,7 +92,9 @@ export function formatUsage(member: string, all: HostUsage | undefined): string 
   }));
   const host = { labels: { member }, usage: all.host };
   const spaces = Object.entries(spaceGauges).map(([name, [help, read]]): MetricFamily => ({
-    ...{ name: `lxd_filesystem_${name}_bytes`, type: 'gauge', help },
+    name: `lxd_filesystem_${name}_bytes`,
+    type: 'gauge',
+    help,
     samples: instances.map(({ labels, usage: { space } }) => [
       { ...labels, mountpoint: '/' },
       space && read(space),
@@ -91,7 +105,8 @@ export function formatUsage(member: string, all: HostUsage | undefined): string 
 
 function measure(prefix: string, measured: readonly Measured[]): readonly MetricFamily[] {
   return families.map(({ name, samples, ...family }) => ({
-    ...{ ...family, name: `${prefix}_${name}` },
+    ...family,
+    name: `${prefix}_${name}`,
     samples: measured.flatMap(({ labels, usage }) =>
       samples(usage).map(
         ([value, device]) => [device === undefined ? labels : { ...labels, device }, value] as const,

@@ -30,7 +30,9 @@ export class HeaderReader {
 function inflate(block: Buffer, window: Buffer): Buffer {
   try {
     return inflateRawSync(block, {
-      ...{ dictionary: window, maxOutputLength: most.bytes, finishFlush: constants.Z_SYNC_FLUSH },
+      dictionary: window,
+      maxOutputLength: most.bytes,
+      finishFlush: constants.Z_SYNC_FLUSH,
     });
   } catch (error) {
     throw new SpdyError('headers are badly compressed, or too long', { cause: error });

@@ -18,7 +18,9 @@ const plurals: Readonly<Record<string, string>> = { Endpoints: 'endpoints', Ingr
 export const absentKinds: readonly ServedKind[] = Object.entries(names).flatMap(([group, kinds]) =>
   kinds.map((kind) =>
     builtInKind({
-      ...{ group, kind, plural: plurals[kind] ?? `${kind.toLowerCase()}s` },
+      group,
+      kind,
+      plural: plurals[kind] ?? `${kind.toLowerCase()}s`,
       namespaced: kind !== 'PersistentVolume',
       schema: resourceSchema('Always empty: Muster runs Instances (instances.muster.dev).', {}),
       isAbsent: true,

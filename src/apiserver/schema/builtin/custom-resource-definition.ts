@@ -22,7 +22,8 @@ const column = field.object('One column that is shown when objects are listed.',
 const subresources = field.object('The sub-resources of the kind.', {
   status: {
     ...field.any('Enables the status sub-resource.'),
-    ...{ type: 'object', nullable: true },
+    type: 'object',
+    nullable: true,
   },
   scale: field.object('Enables the scale sub-resource.', {
     'specReplicasPath!': field.text('Path of the desired number of replicas.'),

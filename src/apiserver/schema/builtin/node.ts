@@ -59,11 +59,9 @@ function showNode(member: Member): JsonObject {
   const { addresses = [], roles = [], kernel = '', version = '' } = status;
   const architecture = architectures[status.architecture ?? ''] ?? status.architecture ?? '';
   const labels = {
-    ...{
-      'kubernetes.io/hostname': metadata.name,
-      'kubernetes.io/os': 'linux',
-      'kubernetes.io/arch': architecture,
-    },
+    'kubernetes.io/hostname': metadata.name,
+    'kubernetes.io/os': 'linux',
+    'kubernetes.io/arch': architecture,
     ...Object.fromEntries(roles.map((role) => [`node-role.kubernetes.io/${role}`, ''])),
   };
   const capacity = describeCapacity(status.capacity);
@@ -73,7 +71,8 @@ function showNode(member: Member): JsonObject {
     metadata: viewMetadata(member, labels),
     spec: isCordoned(member) ? { unschedulable: true } : {},
     status: {
-      ...{ capacity, allocatable: capacity },
+      capacity,
+      allocatable: capacity,
       addresses: [
         ...addresses.map((address) => ({ type: 'InternalIP', address })),
         { type: 'Hostname', address: metadata.name },
@@ -88,7 +87,11 @@ function showNode(member: Member): JsonObject {
         kubeletVersion: version,
         containerRuntimeVersion: version === '' ? '' : `muster://${version}`,
         // Typed clients require these fields. Members do not report them.
-        ...{ bootID: '', kubeProxyVersion: '', machineID: '', osImage: '', systemUUID: '' },
+        bootID: '',
+        kubeProxyVersion: '',
+        machineID: '',
+        osImage: '',
+        systemUUID: '',
       },
     },
   };

@@ -38,12 +38,17 @@ const roleRef = asOne(
 
 export const rbacKinds: readonly ServedKind[] = [
   builtInKind({
-    ...{ group, kind: 'Role', nameRule: 'path-segment' },
+    group,
+    kind: 'Role',
+    nameRule: 'path-segment',
     schema: resourceSchema('Permissions in one namespace.', { rules }),
     validateMore: (object) => checkRules(object, true),
   }),
   builtInKind({
-    ...{ group, kind: 'ClusterRole', nameRule: 'path-segment', namespaced: false },
+    group,
+    kind: 'ClusterRole',
+    nameRule: 'path-segment',
+    namespaced: false,
     schema: resourceSchema('Permissions in the whole cluster, or in the namespace of a RoleBinding.', {
       rules,
       aggregationRule: field.object('Builds the rules from other ClusterRoles.', {
@@ -56,13 +61,18 @@ export const rbacKinds: readonly ServedKind[] = [
     validateMore: (object) => checkRules(object, false),
   }),
   builtInKind({
-    ...{ group, kind: 'RoleBinding', nameRule: 'path-segment' },
+    group,
+    kind: 'RoleBinding',
+    nameRule: 'path-segment',
     schema: resourceSchema('Grants a role in one namespace.', { subjects, 'roleRef!': roleRef }),
     prepare: fillApiGroups,
     validateMore: (object, stored) => checkBinding(object, stored, ['Role', 'ClusterRole']),
   }),
   builtInKind({
-    ...{ group, kind: 'ClusterRoleBinding', nameRule: 'path-segment', namespaced: false },
+    group,
+    kind: 'ClusterRoleBinding',
+    nameRule: 'path-segment',
+    namespaced: false,
     schema: resourceSchema('Grants a ClusterRole in the whole cluster.', {
       subjects,
       'roleRef!': roleRef,

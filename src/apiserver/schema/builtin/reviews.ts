@@ -37,7 +37,9 @@ const rules = field.list('Rules.', field.any('One rule.'));
 
 function accessReview(kind: string, fields: Fields, isNamespaced = false): ServedKind {
   return builtInKind({
-    ...{ ...authorization, kind, namespaced: isNamespaced },
+    ...authorization,
+    kind,
+    namespaced: isNamespaced,
     schema: resourceSchema('Checks whether a request would be allowed.', {
       'spec!': field.object('The question.', { resourceAttributes, nonResourceAttributes, ...fields }),
       status: accessStatus,

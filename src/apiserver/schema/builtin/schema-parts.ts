@@ -19,12 +19,16 @@ export const field = {
   list: (description: string, items: OpenApiSchema): OpenApiSchema => ({ type: 'array', description, items }),
   /** A list whose items are identified by a key field, and owned individually. */
   keyedList: (description: string, items: OpenApiSchema, key: string): OpenApiSchema => ({
-    ...{ type: 'array', description, items },
+    type: 'array',
+    description,
+    items,
     'x-kubernetes-list-type': 'map',
     'x-kubernetes-list-map-keys': [key],
   }),
   map: (description: string, values: OpenApiSchema): OpenApiSchema => ({
-    ...{ type: 'object', description, additionalProperties: values },
+    type: 'object',
+    description,
+    additionalProperties: values,
   }),
   textMap: (description: string): OpenApiSchema => field.map(description, { type: 'string' }),
   /** Any JSON value. */

@@ -13,7 +13,9 @@ const times = {
 
 /** For `kubectl top pods`. */
 export const podMetricsKind = builtInKind({
-  ...{ ...group, kind: 'PodMetrics', plural: 'pods' },
+  ...group,
+  kind: 'PodMetrics',
+  plural: 'pods',
   schema: resourceSchema('The current resource usage of a running instance.', {
     ...times,
     containers: field.list(
@@ -24,7 +26,8 @@ export const podMetricsKind = builtInKind({
   view: {
     of: { group: musterGroup, version: 'v1alpha1', plural: 'instances' },
     show: (stored) => ({
-      ...{ apiVersion: 'metrics.k8s.io/v1beta1', kind: 'PodMetrics' },
+      apiVersion: 'metrics.k8s.io/v1beta1',
+      kind: 'PodMetrics',
       metadata: viewMetadata(stored as unknown as KubernetesObject), // it was validated
     }),
     isMeasured: true,
@@ -33,12 +36,16 @@ export const podMetricsKind = builtInKind({
 
 /** For `kubectl top nodes`. */
 export const nodeMetricsKind = builtInKind({
-  ...{ ...group, kind: 'NodeMetrics', plural: 'nodes', namespaced: false },
+  ...group,
+  kind: 'NodeMetrics',
+  plural: 'nodes',
+  namespaced: false,
   schema: resourceSchema('The current resource usage of a member.', { ...times, usage }),
   view: {
     of: { group: musterGroup, version: 'v1alpha1', plural: 'members' },
     show: (stored) => ({
-      ...{ apiVersion: 'metrics.k8s.io/v1beta1', kind: 'NodeMetrics' },
+      apiVersion: 'metrics.k8s.io/v1beta1',
+      kind: 'NodeMetrics',
       metadata: viewMetadata(stored as unknown as KubernetesObject), // it was validated
     }),
     isMeasured: true,

@@ -17,7 +17,10 @@ export function viewMetadata(
   return knownOf({
     name,
     uid: viewUid(uid, incarnation),
-    ...{ namespace, resourceVersion, creationTimestamp, deletionTimestamp },
+    namespace,
+    resourceVersion,
+    creationTimestamp,
+    deletionTimestamp,
     labels: Object.keys(all).length === 0 ? undefined : all,
     annotations: annotations.length === 0 ? undefined : Object.fromEntries(annotations),
     ownerReferences: [{ apiVersion, kind, name, uid, controller: true }],

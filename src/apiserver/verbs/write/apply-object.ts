@@ -89,8 +89,12 @@ function mergeApplied(
   const { kind } = context;
   const self = managerIdentity(context, options.fieldManager, 'Apply');
   const { object, managers } = applyToObject({
-    ...{ live, configuration, self, isForced: options.isForced },
-    ...{ time: formatTimestamp(clock.now()), findType: typesOfKind(registry, kind) },
+    live,
+    configuration,
+    self,
+    isForced: options.isForced,
+    time: formatTimestamp(clock.now()),
+    findType: typesOfKind(registry, kind),
     applyDefaults: (merged) => completeMerged(kind, merged),
   });
   return { input: object, tracking: { kind: 'apply', self, managers } };

@@ -42,7 +42,12 @@ export async function cordonMember(
       : setCordon(member, isRequested)) as unknown as JsonObject;
     const tracking = trackUpdate(members, { input, options, isPatch: true });
     const written = await replaceObject(deps, members, {
-      ...{ place, entry, input, duplicateFields, options, tracking },
+      place,
+      entry,
+      input,
+      duplicateFields,
+      options,
+      tracking,
     });
     return { ...written, object: nodes.served.view?.show(written.object) ?? written.object };
   });

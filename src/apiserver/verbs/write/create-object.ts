@@ -93,15 +93,19 @@ async function insertOnce(
   const admission = { operation: 'create', kind, place, user, object: prepared } as const;
   const { object: admitted, conditions, companions } = admitWrite(admission, deps);
   const object = trackWrite(tracking ?? trackUpdate(context, { input, options }), {
-    ...{ stored: undefined, object: admitted, isChanged: true },
-    ...{ time: formatTimestamp(deps.clock.now()), findType: typesOfKind(deps.registry, kind) },
+    stored: undefined,
+    object: admitted,
+    isChanged: true,
+    time: formatTimestamp(deps.clock.now()),
+    findType: typesOfKind(deps.registry, kind),
   });
   const key = storageKey(kind.prefix, place);
   const write = {
     operation: { kind: 'put', key, value: kind.codec.encode(object) },
     companions: [...buildFirstProfile(deps, kind, place), ...companions],
     conditions: [{ key, revision: 0 }, ...conditions],
-    ...{ isDryRun: options.isDryRun, term },
+    isDryRun: options.isDryRun,
+    term,
   } as const;
   deps.ownerLimits.check(context, { write, object });
   const warnings = await forecastWarnings(deps, user, { key, stored: undefined, object });

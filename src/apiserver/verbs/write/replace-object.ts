@@ -57,8 +57,11 @@ export async function replaceObject(
   } = admitWrite({ operation: 'update', ...admission }, deps);
   const isChanged = !isDeepStrictEqual(withRevision(admitted, entry.revision), stored);
   const object = trackWrite(tracking, {
-    ...{ stored, object: admitted, isChanged },
-    ...{ time: formatTimestamp(deps.clock.now()), findType: typesOfKind(deps.registry, kind) },
+    stored,
+    object: admitted,
+    isChanged,
+    time: formatTimestamp(deps.clock.now()),
+    findType: typesOfKind(deps.registry, kind),
   });
   if (!isChanged && managedFieldsOf(object) === managedFieldsOf(stored)) {
     await requireNewest(deps.store, entry, () => conflict(kind, place.name), exchange.signal);
@@ -67,7 +70,10 @@ export async function replaceObject(
   }
   const { isGone, ...replacement } = replaceStored(kind, entry.key, object);
   const write = {
-    ...{ ...replacement, companions, isDryRun: options.isDryRun, term },
+    ...replacement,
+    companions,
+    isDryRun: options.isDryRun,
+    term,
     conditions: [{ key: entry.key, revision: entry.revision }, ...conditions],
   };
   const charged = { write, kind, place, user, object, stored: { entry, object: stored } };

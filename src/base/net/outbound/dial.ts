@@ -60,7 +60,9 @@ export async function secure(
   const host = hostOf(url);
   try {
     const secured = connectTls({
-      ...{ socket, host, ALPNProtocols: ['http/1.1'] },
+      socket,
+      host,
+      ALPNProtocols: ['http/1.1'],
       ...(isIP(host) === 0 && { servername: host }),
       ...(caBundle === undefined ? { secureContext: await loadHostCas() } : { ca: caBundle }),
     }).on('error', () => undefined);

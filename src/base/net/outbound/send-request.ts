@@ -69,11 +69,17 @@ function buildOptions(
   forwarder: HttpProxy | undefined,
 ): Dispatcher.RequestOptions {
   return {
-    ...{ method, signal, body: body ?? null, reset: true },
+    method,
+    signal,
+    body: body ?? null,
+    reset: true,
     path: `${forwarder === undefined ? '' : url.origin}${url.pathname}${url.search}`,
     headers: {
-      ...{ 'user-agent': 'muster', 'accept-encoding': gzip ? 'gzip' : 'identity' },
-      ...{ ...headers, host: url.host, ...(forwarder && authorizeAt(forwarder)) },
+      'user-agent': 'muster',
+      'accept-encoding': gzip ? 'gzip' : 'identity',
+      ...headers,
+      host: url.host,
+      ...(forwarder && authorizeAt(forwarder)),
     },
   };
 }

@@ -5,7 +5,9 @@ import { Client } from 'undici';
 export function createSocketClient(socket: Socket): Client {
   const unused = [socket];
   return new Client('http://connected', {
-    ...{ allowH2: false, headersTimeout: 0, bodyTimeout: 0 },
+    allowH2: false,
+    headersTimeout: 0,
+    bodyTimeout: 0,
     connect(_, callback) {
       const next = unused.pop();
       queueMicrotask(() => {

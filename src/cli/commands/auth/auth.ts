@@ -111,7 +111,7 @@ async function describeLogin(
     name: member.metadata.name,
     server: `https://${clientAddressOf(member)}`,
   }));
-  return formatPersonKubeconfig({ ...{ user, caPem, certPem, keyPem, server }, members: others });
+  return formatPersonKubeconfig({ user, caPem, certPem, keyPem, server, members: others });
 }
 
 function readExpiry(text: string): number {

@@ -108,15 +108,14 @@ export async function joinCloud(flags: JoinFlags): Promise<void> {
     );
   const initiatorAddress = flags.initiatorAddress ?? preseed?.initiatorAddress;
   const token = await discoverToken({
-    ...{
-      name,
-      address,
-      report,
-      askPassphrase: readSecret,
-      passphrase: preseed?.passphrase,
-      initiatorCommand: 'muster cloud init',
-    },
-    ...{ lookupTimeout: preseed?.lookupTimeout ?? 300, sessionTimeout: preseed?.sessionTimeout ?? 3_600 },
+    name,
+    address,
+    report,
+    askPassphrase: readSecret,
+    passphrase: preseed?.passphrase,
+    initiatorCommand: 'muster cloud init',
+    lookupTimeout: preseed?.lookupTimeout ?? 300,
+    sessionTimeout: preseed?.sessionTimeout ?? 3_600,
     ...(initiatorAddress === undefined ? {} : { initiatorAddress }),
   });
   await carryOut({ kind: 'join', by: { token }, address, memberConfig: [] }, deps);

@@ -37,8 +37,12 @@ export async function createHosts(given: readonly string[], flags: CreateFlags):
   const { newCluster } = flags;
   await withSource(flags, async (source) => {
     const making = {
-      ...{ source, installation, clock: systemClock, report: console.error },
-      ...{ endMs: systemClock.now() + flags.timeout * 1_000, keepsFailed: flags.keepFailed === true },
+      source,
+      installation,
+      clock: systemClock,
+      report: console.error,
+      endMs: systemClock.now() + flags.timeout * 1_000,
+      keepsFailed: flags.keepFailed === true,
     };
     if (newCluster !== undefined) await foundCluster(newCluster, names[0] ?? '', making, flags);
     const failed = await withCluster(

@@ -22,7 +22,9 @@ export async function listHosts(connection: ClusterConnection, { output }: Outpu
     const { metadata, spec, status } = joined.get(name) ?? {};
     const machine = source === 'vm' ? name : metadata?.annotations?.[maasMachineAnnotation];
     return {
-      ...{ apiVersion: members.apiVersion, kind: 'Host', metadata: { name } },
+      apiVersion: members.apiVersion,
+      kind: 'Host',
+      metadata: { name },
       status: {
         source,
         place,

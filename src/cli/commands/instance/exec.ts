@@ -63,7 +63,9 @@ export async function openConsole(
     );
   console.error('To leave the console, press Ctrl-A and then q. Enter may show a prompt.');
   await attach(name, 'console?stdin=true&stdout=true&tty=true', flags, {
-    ...{ hasTerminal: true, hasInput: true, canDetach: true },
+    hasTerminal: true,
+    hasInput: true,
+    canDetach: true,
   });
 }
 

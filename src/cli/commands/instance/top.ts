@@ -15,7 +15,10 @@ interface Usage extends KubernetesObject {
 }
 
 const usages: Resource<Usage> = {
-  ...{ apiVersion: 'metrics.k8s.io/v1beta1', kind: 'PodMetrics', plural: 'pods', namespaced: true },
+  apiVersion: 'metrics.k8s.io/v1beta1',
+  kind: 'PodMetrics',
+  plural: 'pods',
+  namespaced: true,
 };
 
 /** Prints the current resource usage of running instances, busiest first. */

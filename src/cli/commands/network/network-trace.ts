@@ -95,7 +95,10 @@ async function readWorld({ clusterApi, signal }: ClusterConnection): Promise<Tra
     list(namespaces),
   ]);
   return {
-    ...{ acls, forwards, networks, nics: listTraceNics({ instances, networks, ports, profiles }) },
+    acls,
+    forwards,
+    networks,
+    nics: listTraceNics({ instances, networks, ports, profiles }),
     getAddressSet: (namespace, name) => sets.find((set) => keyOf(set) === `${namespace}/${name}`),
     getNamespaceLabels: (name) => spaces.find(({ metadata }) => metadata.name === name)?.metadata.labels,
   };

@@ -42,7 +42,10 @@ async function exchange(server: MaasServer, { path, form }: MaasRequest, limitMs
     // The signature is the secret itself, so neither a redirect nor a proxy may get it.
     redirect: 'manual',
     isDirect: true,
-    ...{ signal: AbortSignal.timeout(limitMs), idleMs: limitMs, gzip: true, maxBytes },
+    signal: AbortSignal.timeout(limitMs),
+    idleMs: limitMs,
+    gzip: true,
+    maxBytes,
   });
   return { status: response.status, text: await response.text() };
 }
@@ -51,14 +54,13 @@ async function exchange(server: MaasServer, { path, form }: MaasRequest, limitMs
 function sign(key: string): string {
   const [consumer = '', token = '', secret = ''] = key.split(':');
   const fields = {
-    ...{
-      version: '1.0',
-      signature_method: 'PLAINTEXT',
-      consumer_key: consumer,
-      token,
-      signature: `&${secret}`,
-    },
-    ...{ nonce: randomUUID(), timestamp: String(Math.floor(systemClock.now() / 1_000)) },
+    version: '1.0',
+    signature_method: 'PLAINTEXT',
+    consumer_key: consumer,
+    token,
+    signature: `&${secret}`,
+    nonce: randomUUID(),
+    timestamp: String(Math.floor(systemClock.now() / 1_000)),
   };
   const pairs = Object.entries(fields).map(([name, value]) => `oauth_${name}="${encodeURIComponent(value)}"`);
   return `OAuth ${pairs.join(', ')}`;

@@ -30,7 +30,8 @@ export function buildMachine(
   const marked = { namespace, labels: { [claimLabel]: claim } };
   const disks = Array.from({ length: shape.disks }, (_, index) => `disk${index + 1}`);
   const volumes = disks.map((disk) => ({
-    ...{ apiVersion: storageVolumes.apiVersion, kind: storageVolumes.kind },
+    apiVersion: storageVolumes.apiVersion,
+    kind: storageVolumes.kind,
     metadata: { ...marked, name: `${name}-${disk}` },
     spec: { pool, contentType: 'block' as const, size: shape.diskSize },
   }));
@@ -40,10 +41,14 @@ export function buildMachine(
     ...Object.fromEntries(disks.map((disk) => [disk, { type: 'disk', disk: { volume: `${name}-${disk}` } }])),
   };
   const instance = {
-    ...{ apiVersion: instances.apiVersion, kind: instances.kind },
+    apiVersion: instances.apiVersion,
+    kind: instances.kind,
     metadata: { ...marked, name },
     spec: {
-      ...{ type: 'virtual-machine' as const, image, resources: { cpus, memory }, devices },
+      type: 'virtual-machine' as const,
+      image,
+      resources: { cpus, memory },
+      devices,
       cloudInit: { userData },
       // Recreated from its image, the VM would have lost its member's data, and its join token is already used.
       healing: 'never' as const,

@@ -21,8 +21,13 @@ export interface MachineFlags {
 }
 
 const usual = {
-  ...{ cpus: 2, memory: '4GiB', rootSize: '20GiB', disks: 2, diskSize: '20GiB' },
-  ...{ storage: 'local', network: 'musterbr0' },
+  cpus: 2,
+  memory: '4GiB',
+  rootSize: '20GiB',
+  disks: 2,
+  diskSize: '20GiB',
+  storage: 'local',
+  network: 'musterbr0',
 };
 
 /** Validates the flags before anything is created, and makes the cluster fetch the image. */

@@ -64,7 +64,12 @@ export class LeadingTerm implements CommitTarget {
     this.#log = log;
     this.#logger = logger;
     this.#sequencer = new Sequencer({
-      ...{ clock, log, state, provenAtMs, leaseMs: options.leaseMs, counters: options.counters },
+      clock,
+      log,
+      state,
+      provenAtMs,
+      leaseMs: options.leaseMs,
+      counters: options.counters,
       findRefusal: options.findRefusal,
       onLost: options.onLost,
       onCommitted: (batch) => this.feed.publish(batch, state.compactedRevision),

@@ -99,7 +99,9 @@ export class LogTable implements TermLog {
       deadline.signal,
     );
     return rows.map(([position, key, operation]) => ({
-      ...{ position: Number(position), key: String(key), isDeletion: operation === 0 },
+      position: Number(position),
+      key: String(key),
+      isDeletion: operation === 0,
     }));
   }
 

@@ -140,7 +140,12 @@ async function restore(
   await markDatabase(dataDir.root, dataDir.database, id);
   const config = {
     // `isMoved`, because the backup holds the address that the member of this name had at that time.
-    ...{ clusterId: manifest.clusterId, id, name, address, isMoved: true as const, epoch },
+    clusterId: manifest.clusterId,
+    id,
+    name,
+    address,
+    isMoved: true as const,
+    epoch,
     ...(listen === undefined ? {} : { listen }),
   };
   await writeMember(dataDir, { config, authority, member: { certPem, keyPem } }, systemClock);

@@ -81,7 +81,10 @@ export async function openWorkshop(deps: WorkshopDeps, registry: Registry): Prom
     runWatched(deps, { doing, command, gate, freeBytes }, signal);
   const held = undo.move();
   return {
-    ...{ directory, ids, run, countFetched: gate.countBytes },
+    directory,
+    ids,
+    run,
+    countFetched: gate.countBytes,
     skopeo(doing, verb, words, signal) {
       const side = verb === 'copy' ? '--src-' : '--';
       const args = [

@@ -133,7 +133,8 @@ export class ContainerObserver {
     const start = isFirst ? state.start : state.start && withLimitsOfBoot(state.start);
     const running = {
       ...state,
-      ...{ init, cgroups },
+      init,
+      cgroups,
       ...(start === undefined ? {} : { start }),
       ...(monitor === undefined ? {} : { monitor }),
     };

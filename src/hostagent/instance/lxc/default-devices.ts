@@ -7,8 +7,13 @@ const nodes = [
   { target: '/dev/fuse', minor: 229 },
   { target: '/dev/net/tun', minor: 200 },
 ].map((node): NodeAttachment => ({
-  ...{ kind: 'node', isBlock: false, major: miscMajor, ...node },
-  ...{ mode: '0666', uid: 0, gid: 0 },
+  kind: 'node',
+  isBlock: false,
+  major: miscMajor,
+  ...node,
+  mode: '0666',
+  uid: 0,
+  gid: 0,
 }));
 
 /** The devices that LXD gives to every container, except those that the instance defines itself. */

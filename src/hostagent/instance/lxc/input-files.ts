@@ -42,8 +42,12 @@ export async function prepareInputFiles(
   await writeFileAtomic(join(store.directory, mountsFile), JSON.stringify(mounts));
   await updateInputFiles(store, values);
   const directories = mounts.paths.map((target): Attachment => ({
-    ...{ kind: 'directory', base: baseOf(store, target), source: '.', target },
-    ...{ isReadOnly: true, isShifted: false },
+    kind: 'directory',
+    base: baseOf(store, target),
+    source: '.',
+    target,
+    isReadOnly: true,
+    isShifted: false,
   }));
   // An init mounts /run unless it is mounted already, which would hide these.
   const isBelowRun = mounts.paths.some((path) => /^(\/var)?\/run\//.test(path));

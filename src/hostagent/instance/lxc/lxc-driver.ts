@@ -92,8 +92,12 @@ class LxcDriver implements InstanceDriver {
     this.#cpus = new CpuBalancer({ ...parts, listCgroups: (name) => this.#running.listCgroups(name) });
     this.#guests = new GuestSockets(parts);
     this.#lifecycle = new ContainerLifecycle({
-      ...{ ...parts, running: this.#running, observer: this.#observer },
-      ...{ cpus: this.#cpus, guests: this.#guests, confinement: new Confinement(deps) },
+      ...parts,
+      running: this.#running,
+      observer: this.#observer,
+      cpus: this.#cpus,
+      guests: this.#guests,
+      confinement: new Confinement(deps),
     });
   }
 

@@ -64,8 +64,17 @@ export async function prepareBoot(
   const needsGenerator = appArmorLabel !== undefined && restrictsMounts(spec) && launch === undefined;
   const environment = { ...(needsGenerator && generatorEnvironment), ...spec.environment };
   const config = buildLxcConfig({ ...spec, environment }, host, {
-    ...{ directory, plugDevices: join(directory, bootScriptFile), cgroup: cgroup.of(spec.name) },
-    ...{ attachments, kernel, remapped, launch, disk, ids, isStoredAsInside, appArmorLabel },
+    directory,
+    plugDevices: join(directory, bootScriptFile),
+    cgroup: cgroup.of(spec.name),
+    attachments,
+    kernel,
+    remapped,
+    launch,
+    disk,
+    ids,
+    isStoredAsInside,
+    appArmorLabel,
     lxcfs: hasLxcfs ? lxcfsDirectory : undefined,
   });
   await writeFileAtomic(join(directory, 'config'), config);

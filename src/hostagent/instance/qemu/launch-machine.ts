@@ -76,8 +76,11 @@ export async function launchMachine(
   const { platform, cpuOption } = await choosePlatform(tools, spec, resumed, signal);
   const rootDrive = await findRootDrive(commands, spec.rootfs, signal);
   const { options, words } = describeLaunch(spec, slots, platform.accelerator, {
-    ...{ cpuOption, hotplugMib: platform.hotplugMib, addedMib: resumed?.addedMib },
-    ...{ hasVhost: await canUseVhost(spec, platform.accelerator), nowMs: clock.now() },
+    cpuOption,
+    hotplugMib: platform.hotplugMib,
+    addedMib: resumed?.addedMib,
+    hasVhost: await canUseVhost(spec, platform.accelerator),
+    nowMs: clock.now(),
     ...rootDrive,
   });
   const oldLeases = resumed === undefined ? await readLeaseLines(tools.networksDirectory, nicsOf(spec)) : [];

@@ -159,7 +159,10 @@ function observe(instance: SimInstance | undefined): InstanceObservation | undef
   if (instance === undefined) return undefined;
   const { spec, running, pid, startedAtMs, stopRequestedAtMs, isFrozen = false } = instance;
   return {
-    ...{ name: spec.name, uid: spec.uid, epoch: spec.epoch, spec },
+    name: spec.name,
+    uid: spec.uid,
+    epoch: spec.epoch,
+    spec,
     state: running === undefined ? 'Stopped' : 'Running',
     ...(pid === undefined ? {} : { pid }),
     ...(startedAtMs === undefined ? {} : { startedAtMs }),

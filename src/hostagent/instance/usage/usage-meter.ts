@@ -127,7 +127,8 @@ function compareReadings(before: Reading, after: Reading, spaces: ReadonlyMap<st
     return [uid, withLoad(before.instances.get(uid) ?? usage, { ...usage, space })] as const;
   });
   return {
-    ...{ atMs: after.atMs, windowMs },
+    atMs: after.atMs,
+    windowMs,
     host: withLoad(before.host, after.host),
     instances: Object.fromEntries(instances),
   };

@@ -30,7 +30,8 @@ export function createDirDriver(deps: DirDriverDeps): StorageDriver {
   const tools = { ...deps, trees: createDirectories(deps) };
   const driver = createTreeDriver(tools);
   return {
-    ...{ name: 'dir', defaultSource: join },
+    name: 'dir',
+    defaultSource: join,
     ...driver,
     async apply(pool, step, signal, report) {
       await driver.apply(pool, step, signal, report);

@@ -38,7 +38,10 @@ export function describeGroup(files: PoolFiles, pool: PoolRef, signal: AbortSign
   const digest = sha256Hex(`${uid} ${source}`);
   const isOwn = source.startsWith('/');
   return {
-    ...{ pool, files, signal, isOwn },
+    pool,
+    files,
+    signal,
+    isOwn,
     name: isOwn ? `muster_${digest.slice(0, 12)}` : source,
     uuid: digest.replace(/^(.{6})(.{4})(.{4})(.{4})(.{4})(.{4})(.{6}).*/, '$1-$2-$3-$4-$5-$6-$7'),
     thinPool: provisioning === 'Thick' ? undefined : thinPool,

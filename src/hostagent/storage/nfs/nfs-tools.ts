@@ -46,7 +46,12 @@ export function createNfsTools(
   const root = join(mountPoint, `muster-${pool.uid}`);
   const gate = join(mappingsDirectory, `${pool.uid}.gate`);
   return {
-    ...{ files, pool, signal, mountPoint, root, gate },
+    files,
+    pool,
+    signal,
+    mountPoint,
+    root,
+    gate,
     pathOf: (disk) => join(root, encodeName(disk)),
     access: (args, timeoutMs = answerMs) => files.run(nfsProgram, [gate, ...args], signal, timeoutMs),
   };

@@ -44,7 +44,10 @@ export const clusterRoutes: RouteGroup = {
 /** `member_config` lists the source of each local pool, and the keys of networks that some member has set. */
 async function showCluster(call: Call): Promise<Reply> {
   const ask = (entity: string, name: string, key: string) => ({
-    ...{ entity, name, key, value: '' },
+    entity,
+    name,
+    key,
+    value: '',
     description: `"${key}" property for ${entity.replace('-', ' ')} "${name}"`,
   });
   const ofPools = ((await listIfAllowed(call, storagePools)) ?? [])
@@ -78,7 +81,13 @@ async function showResources(call: Call): Promise<Reply> {
   const disks = host.disks
     .filter(({ partOf }) => partOf === undefined)
     .map(({ path: device, model, type, sizeBytes: size, serial, isRemovable: removable }) => ({
-      ...{ id: device.replace('/dev/', ''), model, type, size, serial, removable, partitions: [] },
+      id: device.replace('/dev/', ''),
+      model,
+      type,
+      size,
+      serial,
+      removable,
+      partitions: [],
     }));
   return sync({
     cpu: { architecture: status?.architecture ?? '', sockets: [], total: status?.capacity?.cpus ?? 0 },

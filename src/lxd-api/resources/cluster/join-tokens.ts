@@ -23,15 +23,17 @@ function inSystem(call: Call): Call {
 function viewToken({ server }: Call, { metadata }: Secret, { expiresAt, ...token }: JoinToken): LxdOperation {
   const { uid: id = '', creationTimestamp: time = '' } = metadata;
   return {
-    ...{ id, class: 'token', description: 'Cluster join token', created_at: time, updated_at: time },
-    ...{
-      status: 'Running',
-      status_code: 103,
-      resources: null,
-      may_cancel: true,
-      err: '',
-      location: server.memberName,
-    },
+    id,
+    class: 'token',
+    description: 'Cluster join token',
+    created_at: time,
+    updated_at: time,
+    status: 'Running',
+    status_code: 103,
+    resources: null,
+    may_cancel: true,
+    err: '',
+    location: server.memberName,
     metadata: { ...token, expiresAt: expiresAt || '0001-01-01T00:00:00Z' },
   };
 }

@@ -60,18 +60,17 @@ function viewMember(member: Member) {
   const assigned = (status.roles ?? []).filter((role) => isDatabaseRole(role) && role !== 'database-voter');
   const { state = 'Offline', message = '' } = status;
   return {
-    ...{ server_name: metadata.name, url: `https://${status.address ?? spec.address}`, database: isVoter },
-    ...{
-      status: state,
-      message: state === 'Online' ? 'Fully operational' : message,
-      architecture: status.architecture ?? '',
-    },
-    ...{
-      roles: [...assigned, ...(isVoter ? ['database'] : []), ...roles],
-      failure_domain: failureDomain,
-      groups,
-    },
-    ...{ description: spec.description ?? '', config: showConfig(rules, member) },
+    server_name: metadata.name,
+    url: `https://${status.address ?? spec.address}`,
+    database: isVoter,
+    status: state,
+    message: state === 'Online' ? 'Fully operational' : message,
+    architecture: status.architecture ?? '',
+    roles: [...assigned, ...(isVoter ? ['database'] : []), ...roles],
+    failure_domain: failureDomain,
+    groups,
+    description: spec.description ?? '',
+    config: showConfig(rules, member),
   };
 }
 

@@ -67,13 +67,15 @@ export function viewVolume(volume: StorageVolume, users: readonly User[] = []) {
   const { metadata, spec, status } = volume;
   const neighbors = users.filter((user) => user.metadata.namespace === metadata.namespace);
   return {
-    ...{ name: nameInPool(volume), type: 'custom', description: spec.description ?? '', pool: spec.pool },
-    ...{ config: showConfig(volumeRules, volume), content_type: spec.contentType ?? 'filesystem' },
-    ...{
-      location: status?.member ?? '',
-      project: metadata.namespace,
-      created_at: metadata.creationTimestamp,
-    },
+    name: nameInPool(volume),
+    type: 'custom',
+    description: spec.description ?? '',
+    pool: spec.pool,
+    config: showConfig(volumeRules, volume),
+    content_type: spec.contentType ?? 'filesystem',
+    location: status?.member ?? '',
+    project: metadata.namespace,
+    created_at: metadata.creationTimestamp,
     used_by: usersOf(neighbors, ({ disk }) => disk?.volume === metadata.name),
   };
 }
@@ -82,7 +84,9 @@ export function viewSnapshot(volume: StorageVolume, snapshot: Snapshot) {
   const { description = '', expiresAt = '0001-01-01T00:00:00Z' } = snapshot.spec;
   return {
     ...viewVolume(volume),
-    ...{ name: `${nameInPool(volume)}/${shortNameOf(snapshot)}`, description, expires_at: expiresAt },
+    name: `${nameInPool(volume)}/${shortNameOf(snapshot)}`,
+    description,
+    expires_at: expiresAt,
     created_at: snapshot.status?.takenAt ?? snapshot.metadata.creationTimestamp,
   };
 }

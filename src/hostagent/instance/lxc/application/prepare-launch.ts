@@ -81,8 +81,12 @@ export async function prepareLaunch(
     throw new HostError('NotSupported', `starting an application: this member has no busybox; ${advice}`);
   });
   const lend = (path: string, name: string): Attachment => ({
-    ...{ kind: 'directory', base: dirname(path), source: basename(path), target: join(lentDirectory, name) },
-    ...{ isReadOnly: true, isShifted: false },
+    kind: 'directory',
+    base: dirname(path),
+    source: basename(path),
+    target: join(lentDirectory, name),
+    isReadOnly: true,
+    isShifted: false,
   });
   return { application: [lend(launchProgram, 'launch'), lend(busybox, 'busybox'), lend(orders, 'orders')] };
 }

@@ -51,7 +51,9 @@ export class GuestSockets {
       const directory = join(this.#deps.directory, name);
       const { owner, seed } = await readGuestRun(directory);
       const close = await serveGuest({
-        ...{ clock, owner, directory: join(directory, socketDirectory) },
+        clock,
+        owner,
+        directory: join(directory, socketDirectory),
         view: () => ({ seed, data: states.list().get(name)?.spec.guestData }),
       });
       this.#open.set(name, { atMs: start.atMs, close });

@@ -98,8 +98,11 @@ cd ${directory}; mkdir -p -m 755 ${generation}`,
     );
     for (const { name, base64, mode, uid, gid } of files) {
       const words = describeFileWork({
-        ...{ action: 'put', path: `${path}/${generation}/${name}`, makesParents: false },
-        ...{ owner: { mode, user: uid, group: gid }, required: ['user', 'group'] },
+        action: 'put',
+        path: `${path}/${generation}/${name}`,
+        makesParents: false,
+        owner: { mode, user: uid, group: gid },
+        required: ['user', 'group'],
       });
       await this.#run(
         `writing ${name}`,

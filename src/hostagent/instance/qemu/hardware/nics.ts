@@ -20,7 +20,13 @@ export function describeNic(
   const bus = `port${fixedPorts + slots.indexOf(id)}`;
   const queues = countQueues(spec);
   return {
-    ...{ driver: 'virtio-net-pci', id, netdev: id, mac: hwaddr, bus, romfile: '', host_mtu: mtu },
+    driver: 'virtio-net-pci',
+    id,
+    netdev: id,
+    mac: hwaddr,
+    bus,
+    romfile: '',
+    host_mtu: mtu,
     // Two vectors for each pair of queues, one for control and one for the configuration.
     // vhost-net resets queues only since Linux 6.2, so that feature would differ between members.
     ...(queues > 1 && { mq: true, vectors: 2 * queues + 2, queue_reset: false }),
