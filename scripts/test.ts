@@ -99,7 +99,7 @@ function setUp(extent: 'long' | 'tests'): void {
 
 async function runOne(run: Run): Promise<void> {
   const started = performance.now();
-  const outcome = await runMocha(run);
+  const outcome = await runMocha(run, durations[run.name]);
   const seconds = (performance.now() - started) / 1000;
   outcomes.set(run.name, outcome);
   if (flags.record && outcome.failed === 0) recordDuration(run.name, Math.ceil(seconds));

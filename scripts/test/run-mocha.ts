@@ -11,7 +11,7 @@ const leastCoveredPercent = 90;
 const mocha = path.join(root, 'node_modules', 'mocha', 'bin', 'mocha.js');
 
 /** A run that hangs must fail with its output before CI reaches its own limit. */
-const limitMinutes = { usual: 25, long: 60 };
+const limitMinutes = { usual: 25, unmeasuredLong: 60 };
 /** After its last line a runner only has to end. Until then it may still hold what a test has left. */
 const endGraceMs = 20_000;
 const maxLines = 150;
@@ -28,7 +28,7 @@ export interface Outcome extends Tally {
 }
 
 /** Runs the files in a process of their own. */
-export function runMocha({ level, files }: Run): Promise<Outcome> {
+export function runMocha({ level, files }: Run, recordedSeconds: number | undefined): Promise<Outcome> {
   const options = ['--timeout', String(level.timeoutMs), '--reporter', 'test/support/reporter.ts'];
   const child = spawn(process.execPath, [...coverageOf(level), mocha, ...options, ...files], {
     cwd: root,
@@ -44,7 +44,7 @@ export function runMocha({ level, files }: Run): Promise<Outcome> {
     // Not SIGTERM: a thread that spins below Node keeps a process from ending in order.
     child.kill('SIGKILL');
   };
-  const minutes = level.isLong === true ? limitMinutes.long : limitMinutes.usual;
+  const minutes = chooseLimitMinutes(level, recordedSeconds);
   const limit = setTimeout(giveUp, minutes * 60_000, `had not ended after ${minutes} minutes`);
   const listen = (text: string): void => {
     output += text;
@@ -63,6 +63,16 @@ export function runMocha({ level, files }: Run): Promise<Outcome> {
     resolve({ output, ...evaluate(code, counts) });
   });
   return promise;
+}
+
+/** A long run gets three times its recorded duration, so one in CI's share has the usual limit. */
+export function chooseLimitMinutes(
+  { isLong }: Pick<Level, 'isLong'>,
+  recordedSeconds: number | undefined,
+): number {
+  if (isLong !== true) return limitMinutes.usual;
+  if (recordedSeconds === undefined) return limitMinutes.unmeasuredLong;
+  return Math.max(limitMinutes.usual, Math.ceil((3 * recordedSeconds) / 60));
 }
 
 /** A runner that dies, says nothing or has no tests has failed, whatever it counted. */

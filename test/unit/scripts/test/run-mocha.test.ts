@@ -1,8 +1,13 @@
 import assert from 'node:assert/strict';
 
-import { findFailures, evaluate } from '../../../../scripts/test/run-mocha.ts';
+import { chooseLimitMinutes, findFailures, evaluate } from '../../../../scripts/test/run-mocha.ts';
 
 describe('scripts/test/run-mocha', () => {
+  it("gives a run of CI's share the usual limit, and a longer one more than it has needed", () => {
+    const limits = [300, 4_000, undefined].map((seconds) => chooseLimitMinutes({ isLong: true }, seconds));
+    assert.deepEqual(limits, [25, 200, 60]);
+  });
+
   const cases = [
     { name: 'takes the word of a runner that ended well', code: 0, counts: [7, 0], want: [7, 0] },
     { name: 'takes the word of a runner whose tests failed', code: 2, counts: [7, 2], want: [7, 2] },
