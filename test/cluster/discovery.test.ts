@@ -84,7 +84,7 @@ describe('cluster: muster init --discover', function () {
     return child.exitCode;
   }
 
-  it('lets two hosts in that know its passphrase, and nobody else', async () => {
+  it('admits two discovered hosts with the passphrase, and rejects a wrong passphrase', async () => {
     for (const number of [1, 2, 3]) {
       await mkdir(path.dirname(lab.member(number).dataDirectory), { recursive: true, mode: 0o711 });
     }

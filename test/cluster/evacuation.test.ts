@@ -62,7 +62,7 @@ describe('cluster: evacuation', function () {
     assert.deepEqual(await readContainers(cluster().lab.member(1)), before);
   });
 
-  it('treats each instance by its mode, and hands the lead on', async () => {
+  it('handles each instance by its evacuation mode, and transfers the leadership', async () => {
     assert.match(
       await muster('cluster evacuate n1 --yes'),
       /default\/stop remains on the member, stopped: .*\nn1 is evacuated/,
@@ -85,7 +85,7 @@ describe('cluster: evacuation', function () {
     );
   });
 
-  it('brings all home with their data, and starts what was stopped', async () => {
+  it('moves all instances back with their data, and starts those that were stopped', async () => {
     assert.match(await muster('cluster restore n1 --yes'), /auto +Move +n1.*stop +Start.*n1 is in service/s);
     await becomes(atHome);
     assert.equal(await inside('auto', 'cat /root/diary /srv/diary'), 'first\nsecond\nfirst\nsecond');

@@ -23,11 +23,11 @@ describe('cluster: first light', function () {
   const open = useTestCluster({ name: 'first', subnet: 11, members: 3, prepare: applyImage });
   const hostsBefore: HostState[] = [];
 
-  it('makes all three voters, one of them the leader', async () => {
+  it('makes all three members voters, and elects one leader', async () => {
     await waitForRoles(open(), { 'database-leader': 1, 'database-voter': 2 });
   });
 
-  it('applies, and changes nothing the second time', async () => {
+  it('creates an instance with kubectl apply, and changes nothing on a second apply', async () => {
     const instance = buildInstance('once');
     assert.match(await open().apply(instance), /^instance.muster.dev\/once created/);
     await waitUntilReady(open(), ['once']);
@@ -44,7 +44,7 @@ describe('cluster: first light', function () {
   });
 
   for (const member of [1, 2, 3]) {
-    it(`shows members, instances and images through member ${member}`, async () => {
+    it(`lists all members, instances and images through member ${member}`, async () => {
       const table = await open().kubectl(['get', 'members,instances,images', '-o', 'wide'], { member });
       const rows = [
         /^member.muster.dev\/n1 +Online .*database-/m,

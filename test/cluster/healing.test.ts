@@ -36,7 +36,7 @@ describe('cluster: healing a member that is cut off', function () {
   });
   let reconnect: () => Promise<void>;
 
-  it('stops a healable instance there before it starts elsewhere, within the bound that is shown', async () => {
+  it('heals an instance of a partitioned member within the reported bound, after it has stopped there', async () => {
     const { lab } = open();
     const [, bound] = /boundSeconds: (\d+)/.exec(await runMuster(open(), ['cluster', 'show', 'n3'])) ?? [];
     // The healing threshold of 1 s counts as the offline threshold of 11 s.

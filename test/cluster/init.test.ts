@@ -73,7 +73,7 @@ networks:
 cluster: {enabled: true, server_name: first}
 `;
 
-  it('founds a cluster of a preseed, and changes nothing when it is run again', async () => {
+  it('creates a cluster from a preseed, and changes nothing on a second run', async () => {
     const member = lab.member(1);
     const progress = await init(member, firstPreseed(member));
     assert.match(progress, /first is ready/);
@@ -91,7 +91,7 @@ cluster: {enabled: true, server_name: first}
     );
   });
 
-  it('lets two more hosts join at once, with a token and with the trust password', async () => {
+  it('joins two hosts by preseed concurrently, one with a token and one with the trust password', async () => {
     const { stdout: token } = await cluster(lab.member(1), 'add', 'host-2', '--quiet');
     const certificate = path.join(lab.member(1).dataDirectory, 'cluster.crt');
     const ways = [
@@ -114,7 +114,7 @@ cluster: {enabled: true, server_name: first}
     assert.equal(stdout.match(/Fully operational/g)?.length, 3, stdout);
   });
 
-  it('lets a host that was removed join again, and says at once when it is another member', async () => {
+  it('rejects a join by a host that is already a member, and accepts it after its removal', async () => {
     const member = lab.member(2);
     const join = async (name: string): Promise<string> => {
       const { stdout: token } = await cluster(lab.member(1), 'add', name, '--quiet');

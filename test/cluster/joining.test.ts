@@ -84,7 +84,7 @@ describe('cluster: joining by token', function () {
     assert.deepEqual(await listNames(), ['n1']);
   });
 
-  it('lets a host in once', async () => {
+  it('accepts a join token only once', async () => {
     const token = await issueToken('n2');
     await join(token, 'second');
     assert.deepEqual(await listNames(), ['n1', 'n2']);

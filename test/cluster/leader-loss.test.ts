@@ -59,7 +59,7 @@ describe('cluster: loss of the leader', function () {
     await waitUntilReady(open(), ['new'], { member });
   });
 
-  it('shows who leads now', async () => {
+  it('reports a new leader', async () => {
     await eventually('new leader', 10_000, async () => {
       const { leader: next } = await findLeader(open(), member);
       assert.notEqual(next.name, leader.name);
@@ -71,7 +71,7 @@ describe('cluster: loss of the leader', function () {
     await assertAnswers(open(), await listOnLeader());
   });
 
-  it('says that the killed member is offline, and goes on placing instances elsewhere', async () => {
+  it('reports the killed member as offline and its instances as Unknown, and places new instances elsewhere', async () => {
     await eventually('Offline', 40_000, async () => {
       const killed = (await listMembers(open(), member)).find(
         ({ metadata }) => metadata.name === leader.name,
@@ -115,7 +115,7 @@ describe('cluster: loss of the leader', function () {
     assert.deepEqual(await readContainers(leader), Object.fromEntries(untouched));
   });
 
-  it('answers through the member that came back', async () => {
+  it('serves requests through the restarted member', async () => {
     const number = Number(leader.name.slice(1));
     await applyInstances(open(), ['last'], { member: number });
     await assertAnswers(open(), (await listInstances(open(), number)).filter(isRunning));

@@ -77,7 +77,7 @@ describe('cluster: membership', function () {
     await waitForRoles(open(), six);
   });
 
-  it('hands the votes of members that are stopped to others, and moves nothing when they are back', async () => {
+  it('transfers the vote of a stopped member, and does not move it back when the member returns', async () => {
     for (const role of ['database-voter', 'database-leader']) {
       const before = await listMembers(open());
       const holder = before.find(({ status }) => status?.roles?.includes(role));
@@ -101,7 +101,7 @@ describe('cluster: membership', function () {
     }
   });
 
-  it('goes on without a voter that was killed, and has it catch up with what it missed', async () => {
+  it('replaces a killed voter, which creates the pool and network it missed when it returns', async () => {
     const { leader } = await findLeader(open());
     const voter = (await listMembers(open())).find(({ status }) => status?.roles?.includes('database-voter'));
     const victim = await labMember(voter?.metadata.name);
@@ -159,7 +159,7 @@ describe('cluster: membership', function () {
     return parts.map(({ status }) => status?.members?.find((part) => part.name === name)?.state);
   }
 
-  it('keeps a member that still has instances, and makes its host clean when it has left', async () => {
+  it('refuses to remove a member with instances or volumes, and cleans the host of a removed member, which can join again', async () => {
     const cluster = open();
     const { leader } = await findLeader(cluster);
     const asked = Number(leader.name.slice(1));
@@ -191,7 +191,7 @@ describe('cluster: membership', function () {
     await joinAgain(leaving, leader, asked);
   });
 
-  it('keeps what is on the host of a member that was removed by force, until somebody says otherwise', async () => {
+  it('removes a dead member by force, and keeps the data on its host until musterd reset', async () => {
     const cluster = open();
     const { leader } = await findLeader(cluster);
     const asked = Number(leader.name.slice(1));

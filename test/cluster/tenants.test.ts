@@ -51,7 +51,7 @@ describe('cluster: two tenants', function () {
   const pings = async (from: Owner, to: string): Promise<boolean> =>
     (await inside(from, 'ping', '-c', '1', '-W', '2', to)).code === 0;
 
-  it('neither reads what is the other’s', async () => {
+  it('denies a tenant read access to the objects of the other', async () => {
     const { blue, red } = owners;
     await mustCreate(blue, blue.path('secrets', ''), { metadata: { name: 'key' }, stringData: { a: 'b' } });
     const paths = [
@@ -141,7 +141,7 @@ describe('cluster: two tenants', function () {
     assert.equal((await blue.api.send('GET', blue.path('instances/web'))).code, 200);
   });
 
-  it('neither gets more rights than it has', async () => {
+  it('denies a tenant privilege escalation by role binding or impersonation', async () => {
     const { red } = owners;
     const subject = { subjects: [{ kind: 'User', name: red.user }] };
     const role = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' };

@@ -60,7 +60,7 @@ describe('cluster: upgrades', function () {
     await assert.rejects(tryHold(), /spec.hold needs feature level 2/);
   });
 
-  it('rises when the last member has been upgraded', async () => {
+  it('raises the feature level when the last member is upgraded', async () => {
     await restart(open().lab.member(3), '2');
     await waitFor(['Online', 'Online', 'Online'], 2);
     await tryHold();
@@ -85,7 +85,7 @@ describe('cluster: upgrades', function () {
     );
   });
 
-  it('takes it back when it is upgraded', async () => {
+  it('unblocks the member when it is upgraded', async () => {
     await restart(open().lab.member(3), '2');
     await waitFor(['Online', 'Online', 'Online'], 2);
   });

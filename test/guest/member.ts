@@ -16,7 +16,7 @@ for (const [pool, words, root] of [
   describe(`a member with a pool on ${words}`, function () {
     this.bail(true);
 
-    it('runs a container', () => {
+    it('runs a container on the pool', () => {
       muster(`storage create ${pool} ${words} size=2GiB`);
       muster(`launch busybox web --storage ${pool}`);
       assert.match(muster('exec web -- sh -c "echo before >/letter; cat /proc/mounts"'), root);

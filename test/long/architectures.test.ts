@@ -71,7 +71,7 @@ describe('long: a member of another architecture', function () {
       assert.match(await muster(`explain placement ${name}`), want);
     });
 
-  it('takes the instance that has waited for it, and runs it', async () => {
+  it('runs a pending aarch64 instance once an aarch64 member joins', async () => {
     const { lab } = cluster();
     await cluster().apply(buildInstance('arm', { image: 'arm' }));
     await explain('arm', /is waiting for a suitable member.*n1 +unsuitable +has architecture x86_64/s);

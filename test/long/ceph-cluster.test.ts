@@ -101,14 +101,14 @@ describe('long: three members on a Ceph of three OSDs', function () {
     await patch({ spec: { placement: null } });
   });
 
-  it('goes on writing when an OSD is killed', async () => {
+  it('keeps writing when an OSD is killed', async () => {
     await ceph.killOsd(0);
     await write('degraded');
     assert.match(await ceph.run('ceph', 'osd', 'stat'), / 2 up/);
     assert.equal(runsOf(open(), 'web').length, 2);
   });
 
-  it('runs it elsewhere when its member is killed, within the bound and with its last synced write', async () => {
+  it('restarts the instance elsewhere when its member is killed, within the bound and with its last synced write', async () => {
     const bound = (await open().get(members, 'n3')).status?.healing?.boundSeconds ?? 0;
     await open().kubectl(['cordon', 'n1']);
     await write('last');

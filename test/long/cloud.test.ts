@@ -63,7 +63,7 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
     await Promise.all(both.map((step) => type({ ...step, place: forHost(step.place ?? '') })));
   }
 
-  it('has instances on Ceph and OVN ten minutes after the packages, also when it is interrupted', async () => {
+  it('runs instances on Ceph and OVN within ten minutes of the installation, even if setup is interrupted', async () => {
     await run(`mkfs.ext4 -q ${diskOf(n2, 2)}`, n2);
     const startMs = performance.now();
     await Promise.all([n1, n2, n3].map(install));
@@ -125,7 +125,7 @@ describe('long: a cloud of bare Debian 13 hosts, as its page says', function () 
     for (const step of steps.slice(-1)) await type(step);
   });
 
-  it('goes on when a disk dies, and is whole again with another', async () => {
+  it('reports a failed disk, and is healthy again after its replacement', async () => {
     const [, device = ''] = await n2.listDisks();
     await runCommand('truncate', ['--size=0', path.join(n2.directory, 'disk-2.img')]);
     await runCommand('losetup', ['--set-capacity', device]);

@@ -95,7 +95,7 @@ describe('long: hosts from MAAS', function () {
 
   after(() => started.disposeAsync());
 
-  it('found a cluster, join it and are released, as the page says', async () => {
+  it('creates a cluster of MAAS machines, and releases them, as documented', async () => {
     const said = await runSection('docs/how-to/make-hosts.md', 'Machines of a MAAS server', musterProgram(), {
       directory: reader,
       env: { ...process.env, MAAS: maas.url, REPOSITORY: served.url },

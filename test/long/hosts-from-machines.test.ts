@@ -40,7 +40,7 @@ describe('long: hosts that are virtual machines', function () {
     await runMuster(cluster(), ['delete', 'failed', '--force']);
   });
 
-  it('found a cluster, join it and are deleted, as the page says', async () => {
+  it('form a cluster of VMs and are deleted again, as documented', async () => {
     const { lab, directory, kubectlEnv } = cluster();
     const { muster } = await buildPackages(
       { suite: 'bookworm', architecture: 'amd64' },

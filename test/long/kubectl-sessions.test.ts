@@ -75,7 +75,7 @@ describe('long: kubectl in an instance on another member', function () {
     }
   });
 
-  it('has kept samples of the instance meanwhile', async () => {
+  it('records usage samples of the instance in the state of its member', async () => {
     const state = '/apis/muster.dev/v1alpha1/members/n2/state?history=true';
     await eventually('a sample', 200_000, async () => {
       await delay(3_000);

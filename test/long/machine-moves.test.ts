@@ -73,7 +73,7 @@ describe('long: a virtual machine keeps its memory', function () {
     await muster('delete vm/moment');
   });
 
-  it('over an evacuation and a restore, stopped with it or moved live', async () => {
+  it('across an evacuation and a restore, by a stateful stop or a live move', async () => {
     const { source, target } = await findMembers();
     assert.match(await muster(`cluster evacuate ${source.name} -y --action stateful-stop`), /vm +Save/);
     await until('is stopped', ({ state }) => state === 'Stopped');
@@ -86,7 +86,7 @@ describe('long: a virtual machine keeps its memory', function () {
   });
 
   for (let move = 1; move <= moveCount; move += 1) {
-    it(`over live move ${move}`, async () => {
+    it(`across live move ${move}`, async () => {
       const { target } = await findMembers();
       await patch({ placement: { member: target.name } });
       const { status } = await until('has moved', ({ lastMove }) => lastMove?.to === target.name);

@@ -76,7 +76,7 @@ describe('long: evacuation, restore and rebalancing', function () {
     await becomes(/^n3,n3$/);
   });
 
-  it('kills what does not shut down by its deadline, and moves a stopped one as it is', async () => {
+  it('kills an instance that exceeds its stop timeout, and moves a stopped one without starting it', async () => {
     await launch(2, { boot: { stopSeconds: 2 } });
     await inside('c0', 'echo "::shutdown:/bin/sleep 9999" >>/etc/inittab; kill -HUP 1');
     await muster('stop c1');

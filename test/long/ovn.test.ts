@@ -186,7 +186,7 @@ describe('long: networks of type ovn on three members', function () {
   });
 
   describe('beyond it', () => {
-    it('translates what leaves to the address of its router', async () => {
+    it('applies SNAT to outbound traffic, with the address of its router', async () => {
       const { ipv4Address, ipv6Address } = (await wayOf('fabric')) ?? {};
       const counted = [
         `ip saddr ${ipv4Address} icmp type echo-request counter`,
@@ -373,7 +373,7 @@ describe('long: networks of type ovn on three members', function () {
   });
 
   describe('when hosts fail', () => {
-    it('is back within 4 s after the host of its gateway is killed, which also leads the southbound database', async () => {
+    it('restores traffic within 4 s after the host of its gateway is killed, which also leads the southbound database', async () => {
       const { lab } = cluster();
       const gateway = Number((await wayOf('fabric'))?.gateways?.[0]?.slice(1));
       const other = (gateway % 3) + 1;

@@ -118,7 +118,7 @@ describe('long: packages', function () {
         await useAndRemove();
       });
 
-      it('is installed from a repository, and from none that a stranger has signed', async () => {
+      it('is installed from a repository, but not from one signed with an untrusted key', async () => {
         await boot(suite, 'for muster');
         const files = [packages.muster, packages.cloud];
         await writeRepository(files, repository);

@@ -55,7 +55,7 @@ describe('long: networks on the members’ own interfaces', function () {
     for (const member of [1, 2, 3]) await on(member, `ip addr add fd95::${member}/64 dev eth0 nodad`);
   });
 
-  it('leaves out members without a parent, and moves an instance once its target has one', async () => {
+  it('skips members without a parent, and moves an instance once its target has one', async () => {
     const { status } = await applyNetwork(cluster(), 'lan', {
       type: 'macvlan',
       members: [{ name: 'n2', parent: 'eth0' }],

@@ -145,7 +145,7 @@ describe('long: a backup of the demo is restored on new hosts', function () {
     assert.match(stderr, /instance default\/web-\d is restored/);
   });
 
-  it('runs every instance with its data, those of the lost member on another one', async () => {
+  it('restores every instance with its data, and those of the lost member on another member', async () => {
     const refused = await tryMuster(cluster(), [
       'backup',
       'restore',

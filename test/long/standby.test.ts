@@ -77,7 +77,7 @@ describe('long: healing from copies on other members', function () {
     assert.equal((await findTraces(open(), 'fast')).filter((trace) => trace.includes('/.out-')).length, 2);
   });
 
-  it('starts from the copy when the member fails', async () => {
+  it('starts from the standby copy when the member fails', async () => {
     for (const name of pools) {
       await untilHeld(open(), name, (on) => on === 'n3');
       await runInside(open(), name, 'echo late | tee /srv/note >/note');

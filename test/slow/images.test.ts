@@ -111,7 +111,7 @@ describe('cluster: the life of an image', function () {
     await muster('delete --force back');
   });
 
-  it('follows its remote by itself, on every member, and removes the old version', async () => {
+  it('updates an image from its remote automatically on every member, and removes the old version', async () => {
     await waitForCopies([server.digest]);
     await writeFile(inTree('rootfs/etc/version'), 'two');
     await writeFile(inTree('templates/config.tpl'), 'of version two\n');

@@ -135,7 +135,7 @@ describe('cluster: bridges that span the members', function () {
     await cluster().kubectl(['delete', 'instance', 'thief']);
   });
 
-  it('lets another tenant neither join, reach, name nor send into a private network', async () => {
+  it('isolates a private network from a tenant on a fan network: no attachment, traffic, DNS or injected packets', async () => {
     await addNamespace(cluster(), 'red');
     await applyNetwork(cluster(), 'red', red);
     await cluster().apply(buildGuest({ name: 'guest', namespace: 'red', member: 'n2', nic }));

@@ -79,7 +79,7 @@ describe('cluster: instances whose objects are lost', function () {
     assert.deepEqual(Object.keys(held.containers), ['default_early', 'default_late']);
   });
 
-  it('keeps them after a recovery from the member that lagged, and takes them up again as they run', async () => {
+  it('keeps orphaned instances running after a recovery from a lagging member, and adopts them', async () => {
     for (const index of [1, 2]) await cluster().kill(member(index));
     for (const index of [1, 2, 3]) await waitUntilDatabaseIsClosed(member(index));
     const { dataDirectory } = member(3);

@@ -38,7 +38,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     assert.equal(await inside('web', 'cat /diary'), 'start\nstop\nstart\n');
   });
 
-  it('moves it into a pool of another driver by "muster move"', async () => {
+  it('moves the instance between pools of different drivers with "muster move"', async () => {
     await muster('move web --target n1 --storage local');
     await waitUntilSettled(cluster(), 'web', 'n1');
     assert((await findTraces(cluster(), 'web')).every((trace) => !trace.includes('/fast/')));

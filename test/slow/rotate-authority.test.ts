@@ -71,7 +71,7 @@ describe("cluster: exchanging the authority's key while a member is off", functi
     assert.match(await say(), /^Ended: .*n3 will be updated when it is back$/);
   });
 
-  it('is followed by a member that was off during all of it', async () => {
+  it('completes the CA rotation on a member that was offline throughout', async () => {
     await cluster().lab.start(member(3));
     await waitUntilServing(member(3));
     await eventually('all have finished', 60_000, async () => {

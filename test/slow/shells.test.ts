@@ -48,7 +48,7 @@ describe('cluster: shells in an instance, through another member', function () {
     return Number(stdout);
   };
 
-  it('runs what is asked for, with its streams and exit code', async () => {
+  it('runs a command with exec, with its streams and exit code', async () => {
     assert.deepEqual(
       await start('exec', '-i', 'far', '--', 'sh', '-c', 'hostname; cat; echo so >&2; exit 9').done('in'),
       {

@@ -93,7 +93,7 @@ describe('smoke: backups of real disks', function () {
     assert.equal(await runInside(cluster(), 'web', 'cat /data/mark'), 'later\n');
   });
 
-  it('restores the whole cluster on a new host, with the disks of a member that is not replaced', async () => {
+  it('restores the whole cluster on a new host, including the disks of a lost member', async () => {
     await restoreOnNewHosts(cluster(), [place()], 1);
     await muster(`backup restore ${place()} --replace n2=n1`);
     await waitUntilReady(cluster(), ['web']);

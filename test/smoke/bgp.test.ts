@@ -155,7 +155,7 @@ describe('smoke: BGP, against a router of FRR', function () {
     assert.doesNotMatch(readFileSync(join(host.dataDir, 'records', 'bgp.json'), 'utf8'), /sesame/);
   });
 
-  it('announces the addresses and external routes of a routed card while it runs, each to the peers of its network', async () => {
+  it('announces the addresses and external routes of a routed NIC while it runs, each to the peers of its network', async () => {
     const spec = {
       type: 'routed',
       grants: [{ instances: ['*'], routes: ['192.0.2.0/24', '198.51.100.0/24', '2001:db8::/64'] }],

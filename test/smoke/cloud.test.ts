@@ -49,7 +49,7 @@ describe('smoke: a cloud with Ceph and OVN, from the packages on three bare Debi
     assert.match(await run(`blkid -p ${diskOf(hosts[0], 2)}`), /ceph_bluestore/);
   });
 
-  it('takes the members with the role ovn-chassis as gateways', async () => {
+  it('uses the members with the ovn-chassis role as gateways', async () => {
     await run('for name in n2 n3; do muster cluster role add $name ovn-chassis; done');
     gateway = await waitFor('the gateways', async () => {
       const { status } = load(await run('muster network show default')) as Network;
@@ -82,7 +82,7 @@ describe('smoke: a cloud with Ceph and OVN, from the packages on three bare Debi
     await eventually('the ACL', 120_000, async () => assert.equal(await survey(), 'up\nblocked\n'));
   });
 
-  it('has a CephFS volume in containers on two members', async () => {
+  it('shares a CephFS volume between containers on two members', async () => {
     await run(`muster volume create remote-fs shared
       for name in web db; do muster volume attach remote-fs shared $name /srv; done`);
     for (const name of ['web', 'db'])

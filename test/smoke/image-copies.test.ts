@@ -30,14 +30,14 @@ describe('smoke: copies of an image', function () {
       return holders;
     });
 
-  it('keeps one where one is asked for, and does not let its member go', async () => {
+  it('keeps a single copy when the minimum is 1, and refuses to remove the member that has it', async () => {
     await muster('cluster set cluster.images_minimal_replica=1 cluster.offline_threshold=11');
     await applyImage(cluster());
     assert.deepEqual(await waitForCopies(1), [1]);
     await assert.rejects(muster('cluster remove n1'), /busybox/);
   });
 
-  it('makes another when a member with a copy is lost', async () => {
+  it('creates another copy when a member with a copy is lost', async () => {
     await muster('cluster set cluster.images_minimal_replica=2');
     const [, holder = 0] = await waitForCopies(2);
     const lost = cluster().lab.member(holder);
@@ -46,7 +46,7 @@ describe('smoke: copies of an image', function () {
     await cluster().lab.start(lost);
   });
 
-  it('gives one to a member that joins, where all are to have one', async () => {
+  it('copies an existing image to a joining member when all members must have a copy', async () => {
     const { lab } = cluster();
     await muster('cluster set cluster.images_minimal_replica=-1');
     await lab.add(lab.member(4), lab.member(1));

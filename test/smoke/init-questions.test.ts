@@ -77,7 +77,7 @@ describe('smoke: the questions of muster init, at a terminal', function () {
     await claim.release();
   });
 
-  it('founds a cluster on btrfs in a file and on a bridge that was there, and keeps the key of MAAS', async () => {
+  it('creates a cluster interactively with btrfs in a file and an existing bridge, and stores the MAAS key', async () => {
     const shown = await answerInit(lab.member(1), {
       ...{ 'member name': 'n1', 'storage backend': 'btrfs', subvolume: 'no', 'Size in GiB': '1' },
       ...{ 'connect to a MAAS': 'yes', 'host in MAAS': 'rack-1', 'URL of': 'https://maas.example/MAAS' },
@@ -90,7 +90,7 @@ describe('smoke: the questions of muster init, at a terminal', function () {
     assert.equal(await muster('cluster get images.auto_update_interval'), '0\n');
   });
 
-  it('asks the next host what is its own', async () => {
+  it('prompts a joining host for its pool source and parent interface', async () => {
     const token = (await muster('cluster add n2 --quiet')).trim();
     const shown = await answerInit(lab.member(2), {
       joining: 'yes',
@@ -103,7 +103,7 @@ describe('smoke: the questions of muster init, at a terminal', function () {
     });
   });
 
-  it('runs a container there', async () => {
+  it('runs a container on the joined member, on btrfs and its existing bridge', async () => {
     const image = path.join(claim.directory, 'busybox.tar');
     await buildBusyboxImage(image);
     await muster(`image import ${image} --alias busybox`);

@@ -31,7 +31,7 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
     return async (other: string) => assert.equal(await inside(other, describeFile), written);
   }
 
-  it('moves one to a cluster group and into a pool of another driver, with its last write', async () => {
+  it('moves an instance to a cluster group and into a pool of another driver, with its last write', async () => {
     await launchDiarist(cluster(), 'mover', 'n1', 'local');
     await muster('snapshot mover before');
     await muster('cluster group create far');
@@ -123,7 +123,7 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
     assert.equal(await inside('site', 'cat /proc/1/comm'), 'httpd');
   });
 
-  it('launches one from an image server, and follows that remote to a new version', async () => {
+  it('launches an instance from an image server, and updates the cached image to a new version', async () => {
     const { directory, lab } = cluster();
     const tree = path.join(directory, 'tree');
     await mkdir(tree);
@@ -185,7 +185,7 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
   describe('in the browser', () => {
     const flow = useBrowser(cluster);
 
-    flow('creates one on the web page, and writes a file in its shell', 'instances', async (visit) => {
+    flow('creates an instance on the web page, and uses its shell', 'instances', async (visit) => {
       await visit.press('New instance');
       await visit.fill('Name', 'clicked');
       await visit.press('Create');

@@ -37,7 +37,7 @@ describe('smoke: an instance goes to a linked cluster', function () {
     assertNeverTwice(open(), 'web');
   });
 
-  it('is replicated back, and starts there only after the promotion', async () => {
+  it('is replicated to the standby cluster, and starts there only after the promotion', async () => {
     const { a, b } = open();
     await letIn(a, 'b');
     await runMuster(a, ['project', 'demote-replica', 'default', '--from', 'b']);

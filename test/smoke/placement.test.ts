@@ -45,7 +45,7 @@ describe('smoke: where instances go', function () {
     await expectMembers(prefix, want);
   }
 
-  it('takes the member with the fewest instances, and says so', async () => {
+  it('places an instance on the named member, or else on the member with the fewest instances, and explains why', async () => {
     await place('named', { member: 'n1' }, ['n1']);
     await place('any', {}, ['n2', 'n3']);
     assert.match(
@@ -63,7 +63,7 @@ describe('smoke: where instances go', function () {
     await assert.rejects(muster('launch busybox astray --target @none'), /"none" does not exist/);
   });
 
-  it('keeps to scheduling modes and groups of members', async () => {
+  it('respects the scheduling modes and cluster groups of members', async () => {
     await muster('cluster group create fast');
     await patch('member/n2', { groups: ['fast'], scheduling: 'group' });
     await patch('member/n3', { groups: ['fast'], scheduling: 'manual' });
@@ -86,7 +86,7 @@ describe('smoke: where instances go', function () {
     await cluster().kubectl(['wait', '--for=delete', 'clustergroup/fast']);
   });
 
-  it('spreads strictly, and permissively', async () => {
+  it('spreads instances across members, strictly or permissively', async () => {
     await cluster().apply(buildGroup('apart', { policy: 'spread', rigor: 'strict' }));
     await place('apart', { placementGroup: 'apart' }, ['n1', 'n2', 'n3']);
     await place('more', { placementGroup: 'apart' }, [waits, waits, waits]);
@@ -98,7 +98,7 @@ describe('smoke: where instances go', function () {
     await expectMembers('more', ['n1', 'n2', 'n3']);
   });
 
-  it('keeps together strictly, and permissively', async () => {
+  it('keeps instances on one member, strictly or permissively', async () => {
     await cluster().apply(buildGroup('close', { policy: 'compact', rigor: 'strict' }));
     await muster('launch busybox first-0 --target n1 --placement-group close');
     await place('close', { placementGroup: 'close' }, ['n1']);
@@ -128,7 +128,7 @@ describe('smoke: where instances go', function () {
     await place('large', {}, [waits, 'n1', 'n2', 'n3'], { resources: { memory } });
   });
 
-  it('follows the placement program, and refuses a wrong one', async () => {
+  it('applies a CEL placement filter, and rejects an invalid one', async () => {
     const filter = (expression: string) =>
       patch('cluster/cluster', { placement: { filters: [{ name: 'own', expression }] } });
     await assert.rejects(

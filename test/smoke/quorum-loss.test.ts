@@ -30,7 +30,7 @@ describe('smoke: the loss of the quorum', function () {
     }
   });
 
-  it('recovers nothing while the daemon runs, or others do', async () => {
+  it('rejects a recovery while the daemon or another member is running', async () => {
     await assert.rejects(recover(3), /musterd is running on .*; stop it first/);
     await stopMember(member(3));
     await assert.rejects(recover(3), /these members are running: n1 \(.*\), n2 \(/);
@@ -47,7 +47,7 @@ describe('smoke: the loss of the quorum', function () {
     await cluster().lab.start(member(2));
   });
 
-  it('says soon that it cannot tell, and never that something is not there', async () => {
+  it('fails a request within 3 s without quorum, and never reports NotFound', async () => {
     await cluster().lab.start(member(3));
     await waitUntilServing(member(3));
     await cluster().kubectl(['get', 'instances'], { member: 3 });
@@ -79,7 +79,7 @@ describe('smoke: the loss of the quorum', function () {
     await Promise.all([cluster().lab.start(member(1)), cluster().lab.start(member(2))]);
   });
 
-  it('makes one survivor the cluster again', async () => {
+  it('recovers the cluster from one surviving member', async () => {
     await cluster().lab.start(member(3));
     await waitUntilServing(member(3));
     await cluster().kubectl(['create', 'configmap', 'before'], { member: 3 });
@@ -127,7 +127,7 @@ describe('smoke: the loss of the quorum', function () {
     );
   });
 
-  it('removes a Raft node that is left over, and no member', async () => {
+  it('removes a leftover Raft node, but not the node of a member', async () => {
     const database = await createDatabaseClient(path.join(member(3).dataDirectory, 'dqlite.sock')).connect(
       AbortSignal.timeout(10_000),
     );
@@ -140,7 +140,7 @@ describe('smoke: the loss of the quorum', function () {
     await assert.rejects(remove(member(2).address), /is the member n2: delete the Member n2 instead/);
   });
 
-  it('takes other addresses: edited on one member, and from its file on the other', async () => {
+  it('edits the addresses on one stopped member, and applies the resulting file on the other', async () => {
     const edit = async (index: number, input: string): Promise<string> => {
       const own = ['--data-dir', member(index).dataDirectory];
       const [command, ...rest] = onHostOf(member(index), [...musterdProgram(), 'cluster', 'edit', ...own]);

@@ -19,7 +19,7 @@ describe('smoke: three members on a VXLAN bridge', function () {
     cluster().kubectl(['patch', 'instance', name, '--type=merge', '-p', JSON.stringify({ spec })]);
   const nic = { network: 'fabric' };
 
-  it('lets every pair on three members reach each other by name, until an ACL forbids it', async () => {
+  it('connects instances on three members by name, until an ACL forbids it', async () => {
     await applyNetwork(cluster(), 'fabric', { type: 'bridge', bridge: { mode: 'vxlan' } });
     const guests = await launchGuests(cluster(), [
       { name: 'web', member: 'n1', nic },
@@ -49,7 +49,7 @@ describe('smoke: three members on a VXLAN bridge', function () {
     });
   });
 
-  it('evacuates an instance that does not shut down, by its own timeout', async () => {
+  it('evacuates an instance that does not shut down, and kills it after its own stop timeout', async () => {
     await patch('cache', { placement: null, boot: { stopSeconds: 2 } });
     // With the default timeout of 30 s, the second word would be written too.
     const shutdown = 'echo asked >/note; sleep 20; echo late >>/note; sleep 9999';

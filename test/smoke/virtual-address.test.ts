@@ -64,7 +64,7 @@ describe('smoke: the virtual address', function () {
     });
   });
 
-  it('moves when the member that has it is killed, and the API answers there again', async () => {
+  it('moves the address when its member is killed, and the API answers there again', async () => {
     const before = await oneHolder(15_000);
     await cluster().kill(before);
     const after = await eventually('another member has it', 30_000, async () => {

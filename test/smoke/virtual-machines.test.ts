@@ -26,7 +26,7 @@ describe('smoke: a VM on two members', function () {
     assert.match(sum, /^[0-9a-f]{32} /);
   });
 
-  it('moves it live, with its memory and its disk', async () => {
+  it('moves the VM live, with its memory and its disk', async () => {
     const bootId = await sh('cat /proc/sys/kernel/random/boot_id');
     // An emulated CPU on a busy host may never reach the default pause.
     await patch({ migration: { maxPauseMilliseconds: 120_000 } });

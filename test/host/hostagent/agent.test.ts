@@ -77,7 +77,7 @@ describe('host: hostagent/agent', function () {
     assert(answersPing(addressOf(instance)));
   });
 
-  it('is found by its name from another instance', async () => {
+  it('is resolved by DNS name from another instance', async () => {
     await create(instances, buildPlacedInstance('client'));
     const client = await untilReady({ namespace: 'default', name: 'client' });
     const names = ['-t', `${client.status?.pid ?? 0}`, '-n', '-m', '-r', '-w'];

@@ -146,7 +146,7 @@ describe('host: bridges', () => {
     });
 
     const cases = [
-      { name: 'translate to the member’s address', spec: {}, want: ['192.0.2.1', '2001:db8::1'] },
+      { name: 'apply NAT with the address of the member', spec: {}, want: ['192.0.2.1', '2001:db8::1'] },
       {
         name: 'translate to the address that is named',
         spec: { ipv4: { natAddress: '192.0.2.99' }, ipv6: { natAddress: '2001:db8::99' } },

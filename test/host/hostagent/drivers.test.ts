@@ -290,7 +290,7 @@ describe('host: hostagent drivers', function () {
     test.run('ip', 'link', 'delete', 'dev', 'theirs0');
   });
 
-  it('bridge gives an interface of the host back that is no longer named', async () => {
+  it('bridge releases an external interface that is removed from its spec', async () => {
     const { host, test } = open();
     const { bridge } = host.networks;
     test.run('ip', 'link', 'add', 'dev', 'uplink1', 'type', 'veth', 'peer', 'name', 'uplink2');

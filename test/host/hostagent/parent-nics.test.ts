@@ -79,7 +79,7 @@ describe('host: cards on a parent', function () {
     ['host-bridge', 'their0'],
     ['macvlan', 'wire0'],
   ] as const) {
-    it(`${type}: reaches the segment with the parent's MTU, and only as itself`, async () => {
+    it(`${type}: reaches the parent's LAN with the parent's MTU, and cannot spoof its IP or MAC address`, async () => {
       const nic = buildNic('bare', await make('lan', { type, parent }), { ipv4Address: '10.7.0.20' });
       await lab.plug('bare', nic);
       assert.equal(await lab.inside('bare', `${own(20)}; ${ping('10.7.0.9', '-Mdo -s1372')}`), 'yes');
@@ -148,7 +148,7 @@ describe('host: cards on a parent', function () {
     assert.equal(await lab.inside('bare', 'ip link show type macvlan'), '');
   });
 
-  it('physical: is lent to one at a time, again at a reboot, and comes back as it was', async () => {
+  it('physical: gives the interface to one instance at a time, also across a reboot, and returns it unchanged', async () => {
     const network = await make('nic', { type: 'physical', parent: 'spare0', unfilteredInstances: ['*'] });
     const nic = buildNic('web', network, { mtu: 1300 });
     await lab.start('web', nic);

@@ -102,7 +102,7 @@ describe('host: hostagent: pools whose disks are in trouble', function () {
     host.dispose();
   });
 
-  it('says what is wrong with a source that cannot be, and makes the pools after it', async () => {
+  it('reports the error of an invalid pool source, and still creates later pools', async () => {
     await createPool('nowhere', '/proc/nothing');
     await createPool('later');
     await untilPool('later', 'Created');

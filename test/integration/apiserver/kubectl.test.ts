@@ -73,7 +73,7 @@ describe('apiserver with kubectl', function () {
     assert.match(changed.stdout, /^\+ {4}app: mall$/m);
   });
 
-  it('gets, describes and explains', async () => {
+  it('supports kubectl get, describe, explain and api-resources', async () => {
     assert.match(await run('get instances -o wide'), /^NAME +TYPE +STATE .* IMAGE /);
     assert.match(await run('get inst -l app=shop -o name'), /instance.muster.dev\/web/);
     assert.match(await run('describe instance web'), /Kind: +Instance/);

@@ -85,7 +85,7 @@ describe('cli: muster cluster', function () {
     await refuse(['cluster', 'show', 'n3'], /member "n3" does not exist; the members are n1, n2/);
   });
 
-  it('makes, lists and revokes join tokens', async () => {
+  it('creates, lists and revokes join tokens', async () => {
     const token = await run('cluster', 'add', 'n9', '--quiet');
     assert.match(token, /^[\w+/=]+\n$/);
     assert.match(await run('cluster', 'list-tokens'), /n9 +20\S+Z +unused/);
@@ -97,7 +97,7 @@ describe('cli: muster cluster', function () {
     await refuse(['cluster', 'add', 'n1'], /already has a member named n1/);
   });
 
-  it('gives and takes roles and settings', async () => {
+  it('edits the roles, settings and failure domain of a member, and rejects a database role', async () => {
     await run('cluster', 'role', 'add', 'n1', 'control-plane,event-hub');
     await run('cluster', 'role', 'remove', 'n1', 'event-hub');
     await run('cluster', 'set', 'n1', 'scheduler.instance', 'manual');

@@ -55,7 +55,7 @@ describe('consensus/peer, members without a replica', function () {
   const hubOf = (spare: ConsensusMember): string | undefined =>
     attachments.findLast(({ member, isHub }) => isHub && member === spare.self.name)?.at;
 
-  it('follow a member that holds one, in place of the leader', async () => {
+  it('follow a database member other than the leader', async () => {
     const leader = await cluster.leader();
     for (const spare of spares) {
       const hub = hubOf(spare);

@@ -47,7 +47,7 @@ describe('daemon: pools and volumes in the words of lxc', function () {
     await cluster[Symbol.asyncDispose]();
   });
 
-  it('makes a pool and shows what members have of it', async () => {
+  it('creates a pool and shows its status on each member', async () => {
     assert.match(await succeed('storage create fast btrfs size=5GiB'), /pool fast is ready on all/);
     assert.match(await succeed('storage list'), /^fast +btrfs +True +\w+ +False/m);
     assert.match(await succeed('storage info fast'), /^n1 +Created .*GiB/m);

@@ -133,7 +133,7 @@ describe('daemon: certificates', function () {
     }
   });
 
-  it('takes in members as before, and a member that was off takes the newest', async () => {
+  it('serves a replaced certificate on every member, including one that was offline', async () => {
     await cluster.stop('n2');
     const newer = await issueChain('other.example.test');
     const { type, data } = buildApiCertificateSecret(newer);
@@ -193,7 +193,7 @@ describe('daemon: certificates', function () {
     await waitForMember('n2');
   });
 
-  it('renews the certificate of the authority on every member, and goes on letting hosts in', async () => {
+  it('renews the CA certificate on every member, and still accepts joins', async () => {
     const certificate = await waitUntilFound(
       'all have the same one, for years',
       async () => {

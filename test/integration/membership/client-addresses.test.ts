@@ -70,7 +70,7 @@ describe('daemon: addresses for clients', function () {
     assert.equal((await cluster.config('n1')).clientAddresses, undefined);
   });
 
-  it('does not talk to members there', async () => {
+  it('rejects the peer protocol on a client address', async () => {
     const [host, port] = clientAddress.split(':');
     const options = { host, port: Number(port), ALPNProtocols: [peerProtocol], rejectUnauthorized: false };
     const outcome = await new Promise<string>((resolve) => {
@@ -116,7 +116,7 @@ describe('daemon: addresses for clients', function () {
     assert.equal(await listAt(`127.0.0.7:${port}`), 1);
   });
 
-  it('lets a client find a member that answers when the first one of its kubeconfig does not', async () => {
+  it('fails over to another member when the first server in the kubeconfig does not answer', async () => {
     await setAddresses(null);
     const text = await waitUntilFound('the kubeconfig is current', async () => {
       const found = await readFile(kubeconfig, 'utf8');

@@ -17,7 +17,7 @@ describe('daemon/data-dir: what the host agent made', () => {
   });
   afterEach(() => rm(root(), { recursive: true, force: true }));
 
-  it('is taken over by a member that comes back, and by nobody else', async () => {
+  it('is accepted for a returning member, and counts as foreign files for a new member', async () => {
     const dataDir = describeDataDir(root());
     assert.equal(await findForeignEntry(dataDir, { mayHoldInstances: true }), undefined);
     assert.notEqual(await findForeignEntry(dataDir, { mayHoldInstances: false }), undefined);

@@ -113,7 +113,7 @@ describe('daemon: init, token, join', function () {
     assert.equal((peers as unknown[]).length, 3);
   });
 
-  it('gives no token for a member that exists', async () => {
+  it('issues no token for an existing member name', async () => {
     const { code, stderr } = await cluster.tryToken('n1', 'n2');
     assert.equal(code, 1);
     assert.match(stderr, /^musterd: the cluster already has a member named n2\n$/);
@@ -205,7 +205,7 @@ describe('daemon: init, token, join', function () {
     assert.equal((await cluster.join('n7', token)).code, 0);
   });
 
-  it('tells what a host may answer beforehand, and takes its answers', async () => {
+  it('returns the per-member settings to a token holder, and applies the answers at the join', async () => {
     const clusterApi = cluster.api('n1');
     const { apiVersion, kind } = storagePools;
     const source = path.join(cluster.root, 'pool-n1');

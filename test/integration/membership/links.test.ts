@@ -99,7 +99,7 @@ describe('daemon: links between two clusters of one member', function () {
 
   const held = { token: '' };
 
-  it('issues a token, and is pending', async () => {
+  it('issues a token, and leaves the link pending', async () => {
     const { stdout, stderr } = await muster('a', 'cluster link create b --auth-group site-b user.note=x -q');
     assert.equal(stderr, '');
     held.token = stdout.trim();
@@ -107,7 +107,7 @@ describe('daemon: links between two clusters of one member', function () {
     await assert.rejects(whoAmI(linkEndpoint(admin('a'), 'b')), /the link b is not active/);
   });
 
-  it('leaves nothing of a token that was tampered with', async () => {
+  it('rejects a token with a wrong fingerprint, secret or type, and leaves no link or Secret', async () => {
     const changes = [
       [{ fingerprint: 'f'.repeat(64) }, /does not match the token/],
       [{ secret: 'f'.repeat(64) }, /the link token is invalid/],
@@ -128,7 +128,7 @@ describe('daemon: links between two clusters of one member', function () {
     assert.equal((await recordOf('a', 'b'))?.peer, undefined);
   });
 
-  it('is active on both sides when the token is taken, which is gone then', async () => {
+  it('activates the link on both sides when the token is used, and deletes the token', async () => {
     assert.equal(
       (await muster('b', `cluster link create a --token ${held.token}`)).stderr,
       'Link a is active.\n',
@@ -199,7 +199,7 @@ describe('daemon: links between two clusters of one member', function () {
     assert(!(await listLinkSecrets('a')).includes('link-token-late'));
   });
 
-  it('gives the other cluster the rights of its groups, and no others', async () => {
+  it('grants the linked cluster only the permissions of its groups', async () => {
     const toA = linkEndpoint(admin('b'), 'a');
     assert.deepEqual(await whoAmI(toA), {
       username: 'system:link:b',
@@ -224,7 +224,7 @@ describe('daemon: links between two clusters of one member', function () {
     assert.match((await muster('b', '--cluster a auth add eve')).stderr, /does not work through a link/);
   });
 
-  it("takes a link's key for nobody else, and no other key for the link", async () => {
+  it("accepts a link's key only as that link, and no other key for the link", async () => {
     const [record, other] = [await recordOf('b', 'a'), await recordOf('b', 'used')];
     assert(record?.own !== undefined && record.peer !== undefined && other?.own !== undefined);
     const direct = { ...admin('a'), isServer: () => true, serverName: record.peer.serverName };
@@ -426,7 +426,7 @@ describe('daemon: links between two clusters of one member', function () {
     });
   });
 
-  it('ends an open watch at once when it is revoked, and leaves the other link alone', async () => {
+  it('ends an open watch at once when a link is revoked, and keeps the other link working', async () => {
     const api = open(linkEndpoint(admin('b'), 'a'));
     const watch = api.watch(members, { resourceVersion: '0' }, signal)[Symbol.asyncIterator]();
     await watch.next();

@@ -122,7 +122,7 @@ describe('daemon: moving a member to another address', function () {
     });
   });
 
-  it('takes a name of the address that it has, and no name without one', async () => {
+  it('accepts a DNS name as the member address, and rejects one that does not resolve', async () => {
     const port = await findFreePort();
     const [address, named] = [`127.0.0.1:${port}`, `localhost:${port}`];
     await moveTo('n2', 'gone.invalid:8443');

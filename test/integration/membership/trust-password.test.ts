@@ -86,7 +86,7 @@ describe('daemon: trust password', function () {
     assert.equal((await muster(['cluster', 'get', 'core.trust_password'])).stdout, 'true\n');
   });
 
-  it('sends it to nobody whom the fingerprint does not name, and asks where none is given', async () => {
+  it('rejects a wrong fingerprint, and requires confirmation when none is given', async () => {
     const other = await join('n2', password, '0'.repeat(64));
     assert.match(other.stderr, /presents a certificate that does not match the fingerprint 000/);
     const none = await join('n2', password, '');
@@ -123,14 +123,14 @@ describe('daemon: trust password', function () {
     await assert.rejects(cluster.config('n9'));
   });
 
-  it('lets a host in, and says nothing of the password', async () => {
+  it('joins a host with the password, and does not print it', async () => {
     const { code, stdout, stderr } = await join('n2', `${password}\n`);
     assert.equal(code, 0, stderr);
     assert.match(stderr, /joined cluster .* as n2/);
     assert.equal((stdout + stderr).includes(password), false);
   });
 
-  it('makes who guesses wait', async () => {
+  it('throttles repeated wrong passwords', async () => {
     const { address: addressOfMember } = await cluster.config('n1');
     const outcomes: string[] = [];
     const isSlowedDown = (): boolean =>

@@ -38,7 +38,7 @@ describe('daemon: two members', function () {
     );
   }
 
-  it('goes on with either of them when the other is stopped', async () => {
+  it('accepts writes on either member while the other is stopped cleanly', async () => {
     for (const [stopped, left] of [
       ['n1', 'n2'],
       ['n2', 'n1'],

@@ -48,7 +48,7 @@ export function describeJoinedBridge(
     });
     after(() => lab[Symbol.dispose]());
 
-    it('passes whole packets between all, also to a member that comes later, and none twice', async () => {
+    it('passes full-MTU packets between all members, including one added later, without fragments or duplicates', async () => {
       await keepOn(2);
       await keepOn(3);
       for (const [index, host] of lab.hosts.entries()) {

@@ -99,7 +99,7 @@ function answering(answers: Readonly<Record<string, string>>, asked: string[] = 
 }
 
 describe('cli/cloud: the questions', () => {
-  it('suggest the empty, whole disks that are built in, and the free interface', async () => {
+  it('suggest the empty, unpartitioned internal disks, and the unused interface', async () => {
     const survey = surveyOf();
     const desired = await interview(
       answering({ 'IPv4 gateway': '192.0.2.1/24', 'Free uplink addresses': '192.0.2.9-192.0.2.20' }),

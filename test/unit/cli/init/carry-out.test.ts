@@ -78,7 +78,7 @@ describe('cli/init: where a member cannot be made', () => {
     await assert.rejects(joining, /is for member n7, not n8; .*"muster cluster add n8"/);
   });
 
-  it('tells an ordinary user at once what to do', async () => {
+  it('rejects init and join by a non-root user, and suggests sudo', async () => {
     const own = { dataDir, name: 'n1', address: '192.0.2.1:8443' };
     const ways = [
       () => initHost({ dataDir, preseed: '/nowhere', sessionTimeout: 1 }),

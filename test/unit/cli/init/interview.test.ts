@@ -106,7 +106,7 @@ describe('cli/init/interview', () => {
     });
   });
 
-  it('takes no disk on a joining host because another member has one of that name', async () => {
+  it('defaults to the parent interface of another member on a joining host, but not to its disk', async () => {
     const source = { entity: 'storage-pool', name: 'local', key: 'source', value: '/dev/sdb' };
     const parent = { entity: 'network', name: 'lan', key: 'parent', value: 'br0' };
     const questions = [source, parent].map((entry) => ({ ...entry, description: entry.key }));
@@ -130,7 +130,7 @@ describe('cli/init/interview', () => {
     Answers,
     Readonly<Record<string, object | undefined>>,
   ][] = [
-    ['zfs in a fifth of what is free', allDrivers, {}, local({ driver: 'zfs', size: '12GiB' })],
+    ['a ZFS pool in a fifth of the free space', allDrivers, {}, local({ driver: 'zfs', size: '12GiB' })],
     [
       'btrfs without zfs, of 5 GiB at least',
       { drivers: ['btrfs', 'dir', 'lvm'], freeBytes: 1 },
@@ -204,7 +204,7 @@ describe('cli/init/interview', () => {
       { 'Network bridged-br0': { type: 'host-bridge', parent: 'br0' }, ...nic('bridged-br0') },
     ],
     [
-      'macvlan on another interface',
+      'macvlan NICs on an interface that is not a bridge',
       {},
       { 'use an existing bridge': 'yes', 'Name of the existing bridge': 'eth0' },
       { 'Network macvlan-eth0': { type: 'macvlan', parent: 'eth0' }, ...nic('macvlan-eth0') },
@@ -229,7 +229,7 @@ describe('cli/init/interview', () => {
     ],
   ];
   for (const [title, survey, answers, wanted] of outcomes) {
-    it(`plans ${title}, also from the printed answers`, async () => {
+    it(`plans ${title}, from the answers printed as a preseed`, async () => {
       const { preseed, problems } = await ask(answers, [], {}, survey);
       assert.deepEqual(problems, []);
       const plan = planInit(parsePreseed(formatPreseed(preseed)), host);

@@ -57,7 +57,7 @@ profiles:
     });
   });
 
-  it('founds a cluster with the pools, networks, profiles and projects of the file', () => {
+  it('plans the pools, networks, profiles and projects of a preseed for a new cluster', () => {
     const made = plan(`
 config:
   core.https_address: 192.0.2.1
@@ -151,7 +151,7 @@ cluster:
     });
   });
 
-  it('joins with the trust password, which goes to nobody but the owner of the certificate', async () => {
+  it('plans a join with the trust password, pinned to the fingerprint of an inline certificate', async () => {
     const certificate = await createAuthority('x', createPrivateKeyPem(), Date.parse('2030-01-01'));
     const made = plan(
       dump({

@@ -40,7 +40,7 @@ const cases: readonly Case[] = [
   },
   { title: 'all of them are served already', addresses: ['[::]:8443'], mainHost: '::', listeners: [] },
   {
-    title: 'a name: those of its addresses that are here',
+    title: 'a DNS name: listens on its local addresses only',
     addresses: ['api.example:8443'],
     listeners: ['192.0.2.1:8443'],
   },

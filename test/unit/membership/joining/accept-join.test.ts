@@ -140,7 +140,7 @@ describe('daemon/join/accept-join', () => {
       want: /^400 .*other members cannot connect to/,
     },
     {
-      name: 'a name without an address',
+      name: 'an unresolvable name',
       change: { address: 'gone:8443' },
       want: /^400 other members cannot connect to gone:8443: the name gone does not resolve/,
     },

@@ -24,7 +24,7 @@ async function buildAuthority() {
 }
 
 describe('daemon/pki/certificates', () => {
-  it('makes an authority that signs for itself and for ten years', async () => {
+  it('creates a self-signed CA that is valid for ten years', async () => {
     const authority = new X509Certificate((await buildAuthority()).certPem);
     assert.equal(authority.ca, true);
     assert.equal(authority.verify(authority.publicKey), true);

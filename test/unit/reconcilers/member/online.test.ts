@@ -33,7 +33,7 @@ describe('reconcilers/member/online', () => {
       state: { state: 'Online', message: 'Fully operational', since: '2026-01-01T12:00:00Z' },
     },
     {
-      name: 'misses one after the threshold, since its last heartbeat',
+      name: 'marks a member offline after the threshold, with the time of its last heartbeat',
       member: onlineBefore(),
       silence: heard(20_000),
       want: 'settled False: NoHeartbeat: No heartbeat since 2026-01-01T11:59:40Z',

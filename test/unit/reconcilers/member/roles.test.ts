@@ -69,7 +69,7 @@ describe('reconcilers/member/roles', () => {
     { name: 'leaves a single member alone', given: 'V*', want: [] },
     { name: 'makes the second member a stand-by', given: 'V* -', want: ['b stand-by'] },
     {
-      name: 'keeps the second a spare without stand-bys',
+      name: 'keeps the second member a spare when maxStandby is 0',
       given: 'V* -',
       targets: { maxVoters: 3, maxStandby: 0 },
       want: [],
@@ -168,7 +168,7 @@ describe('reconcilers/member/roles', () => {
       want: ['d voter', 'b spare'],
     },
     {
-      name: 'hands it on within the failure domain',
+      name: 'transfers the vote of a stopping member within its failure domain',
       given: 'V*1 V2l V3 S1 S2',
       want: ['e voter', 'b stand-by'],
     },
@@ -192,7 +192,7 @@ describe('reconcilers/member/roles', () => {
       want: ['f stand-by', 'b spare'],
     },
     {
-      name: 'has further members of the control plane stand by',
+      name: 'makes additional control-plane members stand-bys',
       given: 'V*c Vc Vc -c -c -',
       want: ['d stand-by', 'e stand-by'],
     },
