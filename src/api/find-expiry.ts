@@ -5,8 +5,8 @@ import type { Operation } from './generated/operation.ts';
 const defaultTtlSeconds = 3_600;
 
 /**
- * Returns when a finished object is deleted. By default an applied one is kept, or its GitOps tool would create and run it
- * again.
+ * Returns when a finished object is deleted. An object from `kubectl apply` or server-side apply is kept by default, because
+ * its GitOps tool would otherwise create and run it again.
  */
 export function findExpiryMs({ metadata, spec }: BackupRestore | Operation, finishedAt = ''): number {
   const isApplied =

@@ -7,7 +7,10 @@ export type AffinityTerm = NonNullable<InstancePlacement['affinity' | 'antiAffin
 type Selecting =
   AffinityTerm | NonNullable<InstancePlacement['memberAffinity' | 'topologySpreadConstraints']>[number];
 export type AclPeer = NetworkACLIngressRuleFrom;
-/** The schemas of placement describe their selectors in other words, so the generator gives them another type. */
+/**
+ * A union of two types, because the placement schemas word their selectors' descriptions differently, and so get their own
+ * generated type.
+ */
 export type LabelSelector = DisruptionBudgetSelector | Selecting['labelSelector'];
 type Requirement = NonNullable<LabelSelector['matchExpressions']>[number];
 
@@ -19,7 +22,7 @@ export function labelOf(labels: Labels, key: string): string | undefined {
   return Object.hasOwn(labels, key) ? labels[key] : undefined;
 }
 
-/** As in Kubernetes: everything that it says has to hold, and an empty one selects all. */
+/** As in Kubernetes, all requirements of the selector must match, and an empty selector matches everything. */
 export function selects({ matchLabels = {}, matchExpressions }: LabelSelector, labels: Labels): boolean {
   for (const key in matchLabels) if (labels[key] !== matchLabels[key]) return false;
   if (matchExpressions === undefined) return true;

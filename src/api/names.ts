@@ -40,7 +40,7 @@ export const contactAnnotation = 'muster.dev/contact';
 
 /** On an object that Muster applied: the manifest file that it comes from. */
 export const manifestAnnotation = 'muster.dev/manifest';
-/** How a client of LXD's API wrote the values that have another spelling in the spec. */
+/** An annotation with the values as a client of LXD's API wrote them, where the spec spells them differently. */
 export const spellingsAnnotation = 'muster.dev/lxd-spellings';
 /** Names the tool that manages an object. Muster's value is `managedByMuster`. */
 export const managedByLabel = 'app.kubernetes.io/managed-by';

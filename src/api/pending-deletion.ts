@@ -7,7 +7,10 @@ import type { KubernetesObject } from './meta.ts';
  * check which instances may still start using it, and hosts check whether they may remove its parts.
  */
 
-/** A deleted object is closed only to instances without a root disk. The others were created with it. */
+/**
+ * Whether the instance may not start to use an object because that object is being deleted. An instance that already has its
+ * root disk may still use it.
+ */
 export function isClosedTo(
   { status }: Pick<Instance, 'status'>,
   { metadata }: Pick<KubernetesObject, 'metadata'>,

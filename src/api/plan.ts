@@ -6,7 +6,7 @@ export const plans = { apiVersion: musterApiVersion, kind: 'Plan', plural: 'plan
 export const planPath = `/apis/${plans.apiVersion}/${plans.plural}`;
 
 export interface PlanSpec {
-  /** For objects that name none. */
+  /** The namespace of objects that name none. */
   readonly namespace?: string | undefined;
   /** Manifests, which are planned as `kubectl apply` would send them. */
   readonly files?: readonly { readonly file: string; readonly text: string }[] | undefined;
@@ -68,7 +68,7 @@ export interface PlannedObject {
   readonly name: string;
   readonly file?: string;
   readonly line?: number;
-  /** Empty for an object of the request that stays as it is. */
+  /** Empty for an object in the request that would stay unchanged. */
   readonly effects: readonly Effect[];
 }
 

@@ -38,7 +38,7 @@ export function keyBeside(
   return formatKey({ namespace, name });
 }
 
-/** The path of an object, or of the collection when there is no name; all namespaces when there is none. */
+/** Returns the path of an object, or of the collection if no name is given. Without a namespace, it covers all namespaces. */
 export function resourcePath<T extends KubernetesObject>(
   { apiVersion, plural, namespaced }: Resource<T>,
   { name, namespace }: { readonly name?: string; readonly namespace?: string },

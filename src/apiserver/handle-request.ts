@@ -166,7 +166,7 @@ async function answerQuery(
   { info, user, deps }: Checked<ResourceRequest>,
 ): Promise<Answer> {
   if (info.verb !== 'list' || info.version !== musterVersion) return unknownPath;
-  // Authorize again without the field selector, through which a permission on one name may have passed.
+  // Authorize again without the field selector, because the first check may have passed with a permission on only one name.
   checkRight(deps.authorizer, user, attributesOf(info, new URLSearchParams()));
   return jsonAnswer(
     200,

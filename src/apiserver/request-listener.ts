@@ -18,7 +18,7 @@ import type { ApiMetrics } from './metrics/api-metrics.ts';
 import { isLxdPath } from './paths/lxd-api.ts';
 import { isStoredSubresource } from './subresources/stored-subresources.ts';
 
-const maxUnknown = 2_000; // a limit before authentication; flow control shares it out afterwards
+const maxUnknown = 2_000; // concurrent requests, counted before authentication; flow control applies afterwards
 const readMethods = new Set(['GET', 'HEAD']);
 /** The status code logged for a request whose client disconnected first. It is never sent. */
 const clientClosedRequest = 499;

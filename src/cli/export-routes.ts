@@ -33,7 +33,7 @@ export function asClient(connection: ClusterConnection): Client {
   return { ...connection, lasting: connection.signal };
 }
 
-/** A name that is taken, or a subject without a disk, is a mistake in the command line. */
+/** Rethrows a taken name, or an instance or volume without a disk, as a usage error. */
 export function throwAsUsage(error: unknown): never {
   throw isApiError(error, 'AlreadyExists', 'Conflict') ? new UsageError(error.message) : error;
 }

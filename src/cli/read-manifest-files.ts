@@ -11,7 +11,7 @@ interface ManifestFile {
 
 interface DirectoryOptions {
   readonly isRecursive: boolean;
-  /** A GitRepository reads all subdirectories and skips hidden files. kubectl applies those too. */
+  /** Reads as a GitRepository does: all subdirectories, but no hidden files, which kubectl would apply. */
   readonly isRepository: boolean;
 }
 

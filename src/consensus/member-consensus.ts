@@ -36,12 +36,13 @@ const databaseName = 'dqlite';
 const reserveName = 'reserve';
 // The prefix of the membership keys: peers and tombstones.
 const internalPrefix = '/muster/';
-const defaultPatienceMs = 3_000; // two elections
+const defaultPatienceMs = 3_000; // enough for two elections
 // A new leader waits for the previous leader's lease to expire, so all members must use the same value, across releases
 // too.
 const defaultLeaseMs = 100;
 const leaseLatencies = 5;
-// Clusters of up to nine members use no hubs. The extra hop costs a millisecond, and would save little at that size.
+// With this default, clusters of up to nine members use no hubs (members that relay for the leader). The extra hop costs a
+// millisecond, and would save little at that size.
 const defaultDirectSpares = 4;
 const bootstrapLimitMs = 30_000;
 

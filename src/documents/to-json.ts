@@ -132,7 +132,7 @@ function readByType(text: string, schema: Schema): unknown {
   if (schema.type === 'boolean') return readBoolean(text) ?? text;
   const plain = readPlain(text);
   if (typeof plain === 'number') return Number.isFinite(plain) ? plain : text;
-  // Such as 1_000.
+  // kubectl reads more forms as numbers than YAML 1.2 does, such as 1_000.
   const theirs = schema.type === undefined ? undefined : readAsKubectl(text);
   return typeof theirs === 'number' ? theirs : plain;
 }

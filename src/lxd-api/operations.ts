@@ -19,7 +19,10 @@ const codes = { Running: 103, Success: 200, Failure: 400, Cancelled: 401 } as co
 const keptMs = 60_000;
 const maxRunningPerCaller = 1_000;
 const maxFinished = 5_000;
-/** For both limits, an operation counts once more per this many characters, because an exec shows its whole environment. */
+/**
+ * An operation counts toward the limits on operations once per this many characters of its JSON, because an exec includes
+ * its whole environment.
+ */
 const charsPerUnit = 4_096;
 const inert = {
   connect: undefined,

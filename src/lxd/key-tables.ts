@@ -197,7 +197,10 @@ function readSwap(value: string): string | undefined {
   return isOn ? 'unlimited' : '0';
 }
 
-/** `or` never reads a value: it lets get and unset find one that is stored in `spec.config`. */
+/**
+ * LXD's older keys. Their `or` rule never parses a value: it only lets get and unset find one that is stored in
+ * `spec.config`.
+ */
 const olderKeys: KeyTable['keys'] = {
   ...Object.fromEntries(
     Object.entries(olderCloudInitKeys).map(([field, key]) => [
@@ -205,7 +208,7 @@ const olderKeys: KeyTable['keys'] = {
       { ...text('cloudInit', field), or: text('config', key) },
     ]),
   ),
-  // Incus' name for security.devlxd, which is treated like an older one.
+  // Incus' name for security.devlxd. It is treated like an older key, so security.devlxd wins if both are set.
   'security.guestapi': flag('security', 'guestSocket'),
 };
 

@@ -82,7 +82,7 @@ const serveExport: Serve = async ({ logger, spoolDirectory }, of, { query, respo
   } catch (error) {
     // A client may disconnect as soon as it has the last byte.
     if (response.writableEnded) return;
-    // The client sees only that the download is cut off.
+    // Log the cause, because the client sees only that the download is cut off.
     if (response.headersSent)
       logger.warn(
         { ...of, namespace: client.namespace, reason: describeError(error) },

@@ -51,7 +51,7 @@ export function createUsageReader({ memberName, clock, find }: UsageDeps): Usage
     if (member === memberName) return readOwn().then((usage) => usage && toSamples(usage));
     // `resourceVersion=0` reads from that member's cache, because it may have no quorum.
     const path = `${stateOf(member)}?samples=true&resourceVersion=0`;
-    const answer = (await askMember(member, path, new AbortController().signal)) as MemberSamples; // as above
+    const answer = (await askMember(member, path, new AbortController().signal)) as MemberSamples; // the samples of that member's `readOwn`
     // A member of an earlier release answers its counters instead.
     return Array.isArray(answer.instances) ? answer : undefined;
   };

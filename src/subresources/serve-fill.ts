@@ -81,7 +81,7 @@ async function findFilled(
     const volume = object as StorageVolume; // `kind` was checked
     return { volume: volumeIdOf(volume), isDisk: (volume.spec.contentType ?? 'filesystem') !== 'filesystem' };
   }
-  const instance = object as Instance; // the only other kind
+  const instance = object as Instance; // the kind is Instance if it is not StorageVolume
   const { name, namespace = 'default' } = instance.metadata;
   const hostName = instanceHostName(namespace, name);
   const { state = 'Stopped' } = (await host.instances.observe(hostName, signal)) ?? {};

@@ -30,7 +30,7 @@ export async function serveLog(
     const instance = asked.object as unknown as Instance; // the API server has validated it
     const chunks = await openInstance(driver, instance, open, 'in any state');
     const output = await beginAnswer(asked);
-    // Otherwise the log of a silent console would still be followed after the client has disconnected.
+    // Abort on disconnect, or the log of a silent console would still be followed after the client has gone.
     output.once('close', () => over.abort(new Error('the client has gone')));
     await pipeline(takeBytes(chunks, maxBytes), output);
   } finally {

@@ -42,10 +42,10 @@ export async function serveSftp(
     () => {
       asked.readAgain().then(
         (now) => {
-          if (hasLeft(instance, now as unknown as Instance)) end(); // validated as above
+          if (hasLeft(instance, now as unknown as Instance)) end(); // the API server has validated it
         },
         (error: unknown) => {
-          // An election must not end the session.
+          // Ignore all other errors, so that a leader election does not end the session.
           if (isApiError(error, 'NotFound')) end();
         },
       );

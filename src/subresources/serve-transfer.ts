@@ -132,7 +132,7 @@ function requireLinkedFetch({ query, user }: SubresourceRequest, admit: Admit): 
       'Forbidden',
       'only members may transfer disks; use "muster export" to write one to a file',
     );
-  if (isMachine) return; // the VM's own member decides
+  if (isMachine) return; // the member that runs the VM checks these calls
   const call = query.has('machine') ? undefined : readCall(query);
   if (call === undefined || !['archive', 'blocks', 'files', 'state', 'survey'].includes(call.kind))
     throw apiError('Forbidden', 'a linked cluster may fetch only the files of a snapshot');
@@ -149,7 +149,7 @@ async function sendMachine(
   allowsLiveMoves: TransferDeps['allowsLiveMoves'],
 ): Promise<void> {
   const { object, request, signal, user } = asked;
-  const instance = object as unknown as Instance; // a Snapshot has no move
+  const instance = object as unknown as Instance; // a Snapshot has no move in its status, and is refused below
   const { name, namespace = 'default' } = instance.metadata;
   const link = linkOfUser(user.name);
   const terms = link === undefined ? findMove(instance, asked) : findOffer(instance, link);

@@ -15,7 +15,7 @@ export interface Violation {
   readonly rule: keyof RestrictionSpec;
   /** The setting, such as `spec.security.nesting`. */
   readonly asked: string;
-  /** Distinguishes violations of the same setting, so that a tolerated one cannot be changed into another. */
+  /** Distinguishes violations of the same setting, so that a tolerated violation cannot be changed into a different one. */
   readonly detail?: unknown;
 }
 

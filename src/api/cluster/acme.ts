@@ -1,6 +1,6 @@
 import type { Cluster } from '../generated/cluster.ts';
 
-/** In the data directory: the only programs that may be run for DNS-01. */
+/** The subdirectory of the data directory that holds the only programs that may be run for DNS-01 challenges. */
 export const acmeHooksDirectory = 'acme-hooks';
 
 export interface AcmeSettings {

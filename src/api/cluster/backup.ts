@@ -18,8 +18,8 @@ export interface BackupSummary {
 }
 
 /**
- * On the Snapshots that a backup is made from: its schedule. On the Images through which a restore delivers a disk: the uid
- * of the object that the disk belongs to.
+ * On the Snapshots that a backup is made from: the name of the backup's schedule. On the Images through which a restore
+ * delivers a disk: the uid of the object that the disk belongs to.
  */
 export const backupLabel = 'muster.dev/backup';
 
@@ -45,10 +45,13 @@ export const restoreRejectedReason = 'Rejected';
 /** The reason of a BackupRestore that was undone because the API refused one of its requester's writes. */
 export const restoreRefusedReason = 'Refused';
 
-/** On the objects that a BackupRestore has created: its UID. A failed restore deletes them by it. */
+/** On the objects that a BackupRestore has created: the restore's UID, by which a failed restore finds and deletes them. */
 export const restoredByAnnotation = 'muster.dev/restored-by';
 
-/** On an instance whose disk came from a backup, and on the Snapshot that delivers such a disk: the instance's name there. */
+/**
+ * On an instance whose disk came from a backup, and on the Snapshot that delivers such a disk: the instance's name in the
+ * backup.
+ */
 export const restoredFromAnnotation = 'muster.dev/restored-from';
 
 /** The reason of a BackupRestore that failed after `status.committed`. Nothing was undone. */

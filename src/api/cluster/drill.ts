@@ -4,7 +4,7 @@ export const drillLabel = 'muster.dev/drill';
 /** The condition of a BackupSchedule that holds the result of its last drill. */
 export const restorableCondition = 'Restorable';
 
-/** `id` has twelve hexadecimal digits. */
+/** Returns the name of a backup drill's temporary Namespace. `id` has twelve hexadecimal digits. */
 export function nameDrillNamespace(id: string): string {
   return `muster-drill-${id}`;
 }

@@ -26,7 +26,7 @@ export interface ExportIndex {
 export interface ExportedDisk {
   /** SHA-256 of the archive entry, which is in the format of an image. */
   readonly digest: string;
-  /** The size of the metadata at its start; 0 for a VM disk image. */
+  /** The size of the metadata at the start of the archive entry; 0 for a VM disk image. */
   readonly metadataBytes: number;
 }
 

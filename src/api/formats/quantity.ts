@@ -77,7 +77,7 @@ function toBytes(whole: string, fraction: string, factor: bigint): bigint {
   return (scaled + scale - 1n) / scale;
 }
 
-/** Each unit with and without LXD's closing B. */
+/** Returns the factor of each unit, both with and without the suffix B that LXD writes. */
 function powers(units: readonly string[], base: bigint): (readonly [string, bigint])[] {
   return units.flatMap((unit, index) => {
     const factor = base ** BigInt(index + 1);

@@ -7,7 +7,10 @@ export type RunLease = InstanceStatusRunLease;
  * on the same value, so it is not configurable.
  */
 export const runLeaseMs = 30_000;
-/** The longest timeout of a watchdog that counts as armed. A guard keeps it across an upgrade, so it must not shrink. */
+/**
+ * The longest watchdog timeout that counts as armed. A running guard process keeps the value that it was started with across
+ * an upgrade, so a later release must not lower it.
+ */
 export const watchdogMs = 20_000;
 /** How long a watchdog may go unfed before it resets its host: Intel's chipset watchdog (iTCO_wdt) counts down twice. */
 export const watchdogResetMs = 2 * watchdogMs;

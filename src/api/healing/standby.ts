@@ -45,7 +45,7 @@ export function readLineage({
   diskID,
 }: Pick<InstanceStatus, 'diskID' | 'rebuilt' | 'restored'> = {}): string | undefined {
   if ((rebuilt ?? restored) === undefined) return undefined;
-  // The first ID is left out, so that copies from releases without IDs stay valid.
+  // The disk's initial ID is left out, so that copies from releases without disk IDs stay valid.
   const replaced = diskID?.endsWith('-0') === false ? [diskID] : [];
   return sha256Hex(JSON.stringify([rebuilt, restored?.snapshot, restored?.request, ...replaced])).slice(
     0,

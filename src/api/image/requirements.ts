@@ -7,7 +7,7 @@ type Properties = Readonly<Record<string, string>>;
 
 export const requirementPrefix = 'requirements.';
 
-/** The properties that are requirements. */
+/** Returns the image properties that state requirements. */
 export function pickRequirements(properties: Properties = {}): Properties {
   return Object.fromEntries(Object.entries(properties).filter(([key]) => key.startsWith(requirementPrefix)));
 }
@@ -22,7 +22,8 @@ export function findUnmetRequirement(
   { isMachine, security }: Pick<ExpandedInstance, 'isMachine' | 'security'>,
   hostCgroup?: 'v1' | 'v2',
 ): string | undefined {
-  // An existing disk may be of an older version, or have run under a release that ignored requirements.
+  // Skip an instance that has its disk: the disk may be from an older image version, or have run under a release that ignored
+  // requirements.
   const { rebuild } = readDiskRequests({ spec, status });
   const isRebuilding = rebuild !== undefined && rebuild !== status?.rebuilt;
   if (status?.imageDigest !== undefined && !isRebuilding) return undefined;
@@ -36,7 +37,7 @@ export function findUnmetRequirement(
 
 type Read = (name: string) => string;
 
-// As LXD reads a boolean.
+// These are the spellings of booleans that LXD accepts.
 const isTrue = (text: string): boolean => ['true', '1', 'yes', 'on'].includes(text);
 const isFalse = (text: string): boolean => ['false', '0', 'no', 'off'].includes(text);
 

@@ -16,15 +16,15 @@ export interface FillOrder {
   readonly pid: number;
   /** The query parameter is `folder`. */
   readonly directory: string;
-  /** The host ID that owns the files of the container's root. */
+  /** The host ID that owns the files of the container's root user. */
   readonly base: number;
-  /** `snapshot`: the source is immutable. `changing`: it is in use, and this pass only shortens the `last` one. */
+  /** `snapshot`: the source is immutable. `changing`: the source is in use, and this pass only shortens the `last` pass. */
   readonly pass: 'changing' | 'last' | 'snapshot';
 }
 
 /**
- * One line of the response. The last line has an error, or reports whether the data is shared with the directory, not
- * copied.
+ * One line of the `fill` response. The last line has an error, or reports whether the disk shares its data with the source
+ * directory instead of holding a copy.
  */
 export type FillNews =
   { readonly error: string } | { readonly isShared: boolean } | { readonly progress: string };

@@ -29,7 +29,7 @@ export interface ExpandedInstance extends Readonly<InputFields> {
   readonly cloudInit: InstanceCloudInit;
   readonly readiness: InstanceReadiness;
   readonly security: InstanceSecurity;
-  /** This and the next four are absent if no layer sets them. */
+  /** `backup`, `linux`, `liveness`, `raw` and `snapshots` are absent if neither a profile nor the instance sets them. */
   readonly backup?: InstanceBackup;
   readonly linux?: InstanceLinux;
   readonly liveness?: InstanceLiveness;
@@ -87,7 +87,7 @@ export function expandPresent(
   };
 }
 
-/** A literal and a reference replace each other, and SSH keys add up. */
+/** For each seed file, the last layer with a literal or a `From` reference wins. The SSH keys of all layers are combined. */
 function mixCloudInit(layers: readonly InstanceCloudInit[]): InstanceCloudInit {
   const sshKeys = layers.flatMap((layer) => layer.sshKeys ?? []);
   const files = seedFields.map(([field]) => {
@@ -127,5 +127,5 @@ function mix<T extends object>(layers: readonly (T | undefined)[]): T {
       if (value !== undefined) Reflect.set(mixed, key, value);
     }
   }
-  return mixed as T; // -- every value comes from a layer, and no layer has fields that are required
+  return mixed as T; // every value comes from a layer, and no layer has required fields
 }

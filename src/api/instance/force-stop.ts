@@ -10,7 +10,7 @@ export function forceStopAnnotations(status: InstanceStatus | undefined): Record
   return { [forceStopAnnotation]: nameRun(status) };
 }
 
-/** Whether it is killed at once when it has to stop. */
+/** Whether the instance is killed without a graceful shutdown when it has to stop. */
 export function isStopForced({ metadata, status }: Instance): boolean {
   if (readStay({ status }).hold === 'Kill') return true;
   return status?.pid !== undefined && metadata.annotations?.[forceStopAnnotation] === nameRun(status);

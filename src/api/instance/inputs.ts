@@ -15,7 +15,7 @@ export interface Reference {
 
 export const pluralOfSource = { ConfigMap: 'configmaps', Secret: 'secrets' } as const;
 
-/** The fields of `cloudInit` that have a twin ending in `From`, with their files in the seed. */
+/** The fields of `cloudInit` that also have a reference variant ending in `From`, each with its file name in the seed. */
 export const seedFields = [
   ['userData', 'user-data'],
   ['vendorData', 'vendor-data'],
@@ -76,7 +76,8 @@ export function listReferencesWithProfiles(
 export function mixInputLists(layers: readonly InputFields[]): Omit<InputFields, 'cloudInit'> {
   const env = new Map<string, InstanceEnv>();
   for (const entry of layers.flatMap((layer) => layer.env ?? [])) {
-    // An override keeps its place, so that later entries expand it, unless it expands others itself.
+    // An override keeps the position of the entry that it replaces, so that later entries can refer to it. An override that
+    // itself refers to variables with `$(NAME)` moves to the end.
     if (entry.value?.includes('$(') === true) env.delete(entry.name);
     env.set(entry.name, entry);
   }

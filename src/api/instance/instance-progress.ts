@@ -42,7 +42,7 @@ export function classifyProgress({ metadata, status }: Instance | StorageVolume)
  * Classifies whether a requested start or stop has happened. Other problems existed before it, and are returned in `lacks`.
  */
 export function evaluateRunning(instance: Instance, running: boolean): Progress {
-  // Such a start or stop may leave the spec as it is, and so the generation.
+  // A start or stop that overrules `status.autostart` or `status.exit` may change neither the spec nor the generation.
   if ((isAutostartIgnored(instance) || isExitIgnored(instance)) && instance.status?.state !== 'Unknown')
     return wait({ message: `waiting for member ${instance.status?.member ?? ''}` });
   if (hasEnded(instance)) return wait({ message: 'it is ephemeral, and is being deleted' });

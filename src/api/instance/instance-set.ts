@@ -13,7 +13,7 @@ export const instanceSetLabel = 'muster.dev/instance-set';
 export const templateHashLabel = 'muster.dev/template-hash';
 /** On an instance: the `spec.restartedAt` of its set that it has been restarted for, or was created with. */
 export const restartedAnnotation = 'muster.dev/restarted-at';
-/** On a set: the ID of a failed rollout to try again. It means nothing to later rollouts, so it need not be removed. */
+/** On a set: the ID of a failed rollout to retry. Later rollouts ignore the annotation, so it need not be removed. */
 export const retryAnnotation = 'muster.dev/retry-rollout';
 
 /** Names are derived from the ordinal, so that a replica cannot be created twice. */
@@ -75,7 +75,7 @@ function withClaims(set: InstanceSet, spec: InstanceSpec, replica: string): Inst
   return copy;
 }
 
-/** The set with the template that has this hash. Undefined if that is not in its history. */
+/** Returns the set with the template that has this hash, or undefined if the set's history has no such template. */
 export function atRevision(set: InstanceSet, hash: string | undefined): InstanceSet | undefined {
   const found = set.status?.revisions?.find((revision) => revision.hash === hash);
   if (found === undefined) return hash === hashTemplate(set) ? set : undefined;
@@ -87,7 +87,7 @@ export function readTemplateHash({ metadata }: Instance): string | undefined {
   return metadata.labels?.[templateHashLabel];
 }
 
-/** A changed hash costs every instance its disk, so key order must not matter, and this function must never change. */
+/** A changed hash replaces every replica and its disk, so key order must not matter, and this function must never change. */
 export function hashTemplate({ spec: { template } }: InstanceSet): string {
   const text = JSON.stringify([template.metadata?.labels ?? {}, template.spec], (_key, value: unknown) =>
     isJsonObject(value)

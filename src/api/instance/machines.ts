@@ -44,7 +44,7 @@ export function findUnservedForMachine(asked: Asked): readonly string[] {
     ...(asked.boot?.firmware === 'BIOS' && asked.security.secureBoot === true
       ? ['boot.firmware BIOS together with security.secureBoot']
       : []),
-    // The target of a live move would compute another size.
+    // The target of a live move would compute a different memory size from the percentage.
     ...(resources.memory?.endsWith('%') === true && migration?.stateful === true
       ? ['memory in percent together with migration.stateful']
       : []),

@@ -2,12 +2,13 @@ import { wantsRunning } from '../defaults.ts';
 import type { Instance } from '../generated/instance.ts';
 
 /**
- * Holds `status.autostart.bootID`, which hands the decision back to `spec.running`. A start or stop writes it, because
- * `spec.running` may already have the desired value. Later boots ignore it, so it need not be removed.
+ * An annotation that holds `status.autostart.bootID`, which makes `spec.running` decide again whether the instance runs. A
+ * start or stop writes it, because `spec.running` may already have the desired value. Later boots ignore it, so it need not
+ * be removed.
  */
 export const autostartAnnotation = 'muster.dev/ignore-autostart';
 
-/** Holds `status.exit.id`, and does the same for an instance that `boot.restartPolicy` left stopped. */
+/** Like `autostartAnnotation`, for an instance that `boot.restartPolicy` left stopped. Holds `status.exit.id`. */
 export const exitAnnotation = 'muster.dev/ignore-exit';
 
 type Known = Pick<Instance, 'metadata' | 'spec' | 'status'>;

@@ -12,8 +12,8 @@ export const failoverCondition = 'FailoverArmed';
 export const fencingReason = 'Fencing';
 
 /**
- * The endpoint at which a member of the primary cluster asks its failover target, over the link. The response is an
- * `Estate`: the namespaces whose instances may be started, and on which members.
+ * The endpoint at which a member of the primary cluster asks its failover target, over the link, which instances it may
+ * start. The response is an `Estate`: the namespaces whose instances may be started, and on which members.
  */
 export const startsPath = '/muster/v1/link/starts';
 

@@ -5,8 +5,8 @@ export const replicaModeLabel = 'muster.dev/replica-mode';
 /** On a Namespace: the ClusterLink from which it receives instances as a standby. LXD: replica.cluster. */
 export const replicaClusterAnnotation = 'muster.dev/replica-cluster';
 /**
- * On a standby Namespace, set by the API server: when it became a standby. On a replica: that value when it was last
- * written.
+ * On a standby Namespace, set by the API server: when it became a standby. On a replica: its namespace's value at the time
+ * when the replica was last written.
  */
 export const standbySinceAnnotation = 'muster.dev/standby-since';
 /** On a replica or a copy: the uid of its original. */
@@ -35,7 +35,7 @@ export type ReplicaMode = 'leader' | 'standby';
 export interface ReplicaState {
   readonly mode: ReplicaMode | undefined;
   readonly cluster: string | undefined;
-  /** The stamp of a standby namespace, which changes with each demotion. */
+  /** When the namespace became a standby. The value changes with each demotion. */
   readonly since: string | undefined;
 }
 

@@ -16,7 +16,10 @@ export interface ZoneContent {
   readonly digest: string;
 }
 
-/** The controller counts the zone's versions by the digest, and each member computes the same content independently. */
+/**
+ * Builds a zone's records. The controller detects new versions by the content's digest, and each member computes the same
+ * content independently.
+ */
 export function buildZoneContent(
   zone: NetworkZone,
   zones: readonly NetworkZone[],

@@ -18,7 +18,7 @@ export function allocatableOf(member: Member | undefined): Readonly<Record<'cpus
   return { cpus, memoryBytes: allocatableMemoryBytes(memoryBytes) };
 }
 
-/** By how much reservations exceed what may be booked. They fit unless this is positive. */
+/** Returns by how much the reservations exceed the overcommit limit. They fit unless the result is positive. */
 export function excessOf(reserved: number, allocatable: number, percent: number): number {
   return reserved - (allocatable * percent) / 100;
 }

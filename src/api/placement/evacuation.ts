@@ -49,7 +49,7 @@ export function isCordoned({ spec }: Member): boolean {
 
 export interface QuorumVerdict {
   readonly problem?: string;
-  /** The members whose votes a successful verdict depends on. */
+  /** The members whose votes are needed to keep the quorum. */
   readonly reliesOn: readonly string[];
 }
 

@@ -30,7 +30,8 @@ export function listCephPartsOn(
 ): readonly string[] {
   const monitors = cluster?.status?.monitors ?? [];
   const { monitors: counted = [] } = cluster?.status?.report ?? {};
-  // Ceph counts on a dropped monitor until the keeper removes it. Its member is no longer known, so it blocks every member.
+  // Ceph counts a dropped monitor toward its quorum until the Ceph controller removes it. That monitor's member is no longer
+  // known, so it blocks the removal of every member.
   const unseated = counted.filter((name) => monitors.every((seat) => seat.name !== name));
   return [
     ...disks.filter(({ spec }) => spec.member === member).map(({ metadata }) => `disk ${metadata.name}`),
@@ -60,7 +61,7 @@ export function findLackOfPlaces(
   return `Ceph keeps ${copies} copies on different ${what}, and only ${places} would be left; add one first, or lower spec.copies of the CephCluster`;
 }
 
-/** The same for the removal of a member. Returns undefined if the member has no disk. */
+/** Returns why too few disks would remain after this member's removal, or undefined if enough remain or it has no disk. */
 export function findLackWithout(
   member: string,
   cluster: CephCluster | undefined,

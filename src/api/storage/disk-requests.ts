@@ -1,4 +1,4 @@
-// A disk is replaced on request of spec.restore, spec.rebuild, or an Operation in status.operation.
+// A disk's contents are replaced when spec.restore, spec.rebuild, or an Operation in status.operation requests it.
 import type { ObjectMeta } from '../meta.ts';
 import type { InstanceSpec, InstanceStatus, InstanceStatusOperation } from '../generated/instance.ts';
 
@@ -14,7 +14,10 @@ export interface DiskOwner {
 
 type StoredOwner = DiskOwner & { readonly metadata: Pick<ObjectMeta, 'uid'> };
 
-/** The start of the object's uid, and the number of replacements. Also defined before the member has reported it. */
+/**
+ * Returns the disk's ID: the start of the object's uid, and the number of times that the disk was replaced. The ID is
+ * defined even before the member has reported it.
+ */
 export function readDiskID({ metadata: { uid = '' }, status }: StoredOwner): string {
   return status?.diskID ?? `${uid.slice(0, 8)}-0`;
 }
@@ -31,7 +34,10 @@ export function isSameRestore(a: Requests['restore'], b: Requests['restore']): b
   return a?.snapshot === b?.snapshot && a?.request === b?.request;
 }
 
-/** The Operation that may replace the disk now. Requests in the spec go first; the disk that it names is then gone. */
+/**
+ * Returns the Operation that may replace the disk now. Requests in the spec go first, and replace the disk that the
+ * Operation names, so that it no longer applies.
+ */
 export function findErasing(owner: DiskOwner): InstanceStatusOperation | undefined {
   const { operation, diskID = operation?.diskID } = owner.status ?? {};
   if (operation?.diskID === undefined || operation.diskID !== diskID) return undefined;
@@ -39,7 +45,10 @@ export function findErasing(owner: DiskOwner): InstanceStatusOperation | undefin
   return hasImage && Object.keys(findDueRequests(owner)).length === 0 ? operation : undefined;
 }
 
-/** What the member applies. The request of an Operation is the disk's ID, so the host itself never repeats one. */
+/**
+ * Returns the rebuild and restore requests that the member applies. An Operation uses the disk's ID as its request value, so
+ * the host never repeats an Operation.
+ */
 export function readDiskRequests(owner: DiskOwner): Requests {
   const { action, diskID, snapshot = '' } = findErasing(owner) ?? {};
   return {
@@ -48,15 +57,18 @@ export function readDiskRequests(owner: DiskOwner): Requests {
   };
 }
 
-/** The member must report `Started` first. That write and a cancellation conflict, so only one of them succeeds. */
+/**
+ * Whether the member must report `Started` before it replaces the disk. That write conflicts with a cancellation, so only
+ * one of the two succeeds.
+ */
 export function awaitsStart(owner: DiskOwner): boolean {
   const operation = findErasing(owner);
   return operation !== undefined && operation.phase !== 'Started';
 }
 
 /**
- * Updates the disk's ID and the operation's phase in a member's report. `recorded` is what the host's record says was applied
- * last, and `phase` how far a replacement is.
+ * Updates the disk's ID and the operation's phase in a member's report. `recorded` holds the requests that the host applied
+ * last, and `phase` is the progress of the current replacement.
  */
 export function reportReplacement(
   stored: StoredOwner,

@@ -2,8 +2,8 @@
 export const metadataBytesHeader = 'muster-metadata-bytes';
 
 /**
- * On an Image that holds the disk of an export: its `create` templates have already been applied, if it ever ran. On a
- * Snapshot: it is the temporary one of an export in progress.
+ * On an Image that holds the disk of an export: the image's `create` templates have already been applied, if the instance
+ * ever ran. On a Snapshot: marks the temporary snapshot of an export in progress.
  */
 export const exportedAnnotation = 'muster.dev/exported';
 

@@ -27,10 +27,10 @@ export function nameSnapshotOf({ kind, name }: SnapshotOf, snapshot: string): st
 
 /** Returns the snapshots of that kind of source, oldest first, without the temporary one of a standby copy. */
 export function selectSnapshots(all: readonly Snapshot[], kind: string): readonly Snapshot[] {
-  // A rename or a transfer recreates the objects, and keeps `takenAt`.
+  // Prefer `takenAt`, because a rename or a transfer recreates the objects but keeps that field.
   const timeOf = ({ metadata, status }: Snapshot): string =>
     status?.takenAt ?? metadata.creationTimestamp ?? '';
-  // Timestamps have whole seconds, and a script takes several snapshots in one.
+  // The revision breaks ties: timestamps have whole seconds, and a script can take several snapshots within one second.
   const revisionOf = ({ metadata }: Snapshot): number => Number(metadata.resourceVersion ?? 0);
   return all
     .filter(({ metadata, spec }) => spec.of.kind === kind && metadata.labels?.[standbyLabel] === undefined)

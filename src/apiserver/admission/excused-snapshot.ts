@@ -9,8 +9,9 @@ import { forbiddenWrite } from '../registry/refusals.ts';
 import type { AdmissionRequest, AdmissionRule } from './admission-rule.ts';
 
 /**
- * Backups and standby copies take snapshots in tenants' namespaces regardless of a Restriction. A tenant who could edit one
- * could keep a forbidden snapshot, and one who could delete those of a backup could make every cluster backup incomplete.
+ * Backups and standby copies take snapshots in tenants' namespaces regardless of a Restriction. A tenant who could edit such
+ * a snapshot could keep it although it is forbidden, and a tenant who could delete a backup's snapshots could make every
+ * cluster backup incomplete.
  */
 export const admitExcusedSnapshot: AdmissionRule = (request, { authorizer }) => {
   const { operation, kind, place, user, subresource } = request;

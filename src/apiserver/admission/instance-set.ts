@@ -81,10 +81,11 @@ function nameLongest(set: InstanceSet): string {
 
 /** A template is validated as the Instance that will be created from it. */
 function checkTemplate(request: AdmissionRequest, deps: WriteDeps, set: InstanceSet): readonly StatusCause[] {
-  // Claims are left out: their substitution relies on the schema that is checked here.
+  // `volumeClaimTemplates` is left out, because substituting the claims relies on the schema that is checked here.
   const replica = buildReplica({ ...set, spec: { ...set.spec, volumeClaimTemplates: [] } }, nameLongest(set));
   return [
-    // The controller would delete that instance with its own permissions, and later its disk when the template changes.
+    // The controller would delete the instance in `renamedFrom` with its own permissions, and later that instance's disk when
+    // the template changes.
     ...(replica.spec.renamedFrom === undefined
       ? []
       : [fieldCause.forbidden('spec.renamedFrom', 'an InstanceSet cannot take over an existing instance')]),

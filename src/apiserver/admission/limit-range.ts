@@ -55,7 +55,7 @@ export const admitLimitRange: AdmissionRule = (request, deps) => {
 
 function readRanges({ store }: WriteDeps, namespace: string): readonly Range[] {
   return store.range(`${limitRangePrefix}${namespace}/`).entries.flatMap(({ key, value }) => {
-    const { spec } = decodeStoredJson(value) as { spec?: { limits?: Limits[] } }; // -- validated when written
+    const { spec } = decodeStoredJson(value) as { spec?: { limits?: Limits[] } }; // validated when written
     const name = key.slice(key.lastIndexOf('/') + 1);
     const whomToAsk = (): string => describeWhomToAsk(store, key, namespace);
     return (spec?.limits ?? []).map((limits) => ({ name, limits, whomToAsk }));

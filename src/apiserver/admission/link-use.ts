@@ -48,7 +48,7 @@ export const admitLinkSnapshot: AdmissionRule = (request, deps) => {
   if (operation === 'delete' && metadataOf(stored ?? {}).annotations?.[takenForAnnotation] !== link)
     checkRights(request, deps, toGiveAway);
   if (operation !== 'create' || object === undefined) return undefined;
-  if (!isForFetching(object as unknown as Snapshot)) checkRights(request, deps, onDisks('patch')); // validated before
+  if (!isForFetching(object as unknown as Snapshot)) checkRights(request, deps, onDisks('patch')); // validated before admission
   const metadata = metadataOf(object);
   const annotations = { ...metadata.annotations, [takenForAnnotation]: link };
   return { object: withMetadata(object, { ...metadata, annotations }) };
@@ -72,7 +72,7 @@ function admitFetch(request: AdmissionRequest, deps: WriteDeps): Admitted | unde
   if (spec.from.namespace !== undefined) {
     if (cluster !== undefined || spec.from.cluster !== undefined)
       throw forbiddenWrite(kind, place.name, 'spec.from.namespace cannot be used with a linked cluster');
-    // A restore of the cluster's backup recreates such snapshots.
+    // The transfer user is exempt, because a restore of the cluster's backup recreates such snapshots.
     if (user.name !== transferUser)
       checkRight(deps.authorizer, user, {
         verb: 'get',

@@ -18,9 +18,9 @@ export const admitLiveTransfer: AdmissionRule = (
 ) => {
   const { group, plural } = kind.served;
   if (group !== musterGroup || plural !== instances.plural || subresource !== undefined) return undefined;
-  const [before, after] = [stored, object].map((one) => (one as unknown as Instance | undefined)?.spec); // validated before
+  const [before, after] = [stored, object].map((one) => (one as unknown as Instance | undefined)?.spec); // validated before admission
   if (after?.live === undefined) return undefined;
-  // A leftover request becomes active again when a new hold is set.
+  // Check an unchanged `spec.live` too if a new hold is set, because that reactivates a leftover request.
   const isNewRun = after.hold !== undefined && after.hold !== before?.hold;
   if (!isNewRun && isDeepStrictEqual(before?.live, after.live)) return undefined;
   // Use the link's name: the other cluster does not know it, and must not reach a third cluster through this field.

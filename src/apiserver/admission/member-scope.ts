@@ -180,7 +180,7 @@ function othersOf(member: string, object: JsonObject): readonly unknown[] {
 
 function withoutFinalizers({ metadata, ...rest }: JsonObject): JsonObject {
   if (!isJsonObject(metadata)) return rest;
-  // The last two are maintained by the server, and differ while an update is being prepared.
+  // The server maintains `managedFields` and `resourceVersion`, which differ while an update is being prepared.
   const { finalizers: _finalizers, managedFields: _fields, resourceVersion: _version, ...others } = metadata;
   return { ...rest, metadata: others };
 }

@@ -11,7 +11,7 @@ import { viewStore } from './store-view.ts';
 
 const memberPrefix = storagePrefix(musterGroup, members.plural);
 
-/** The writes that the controller makes for `spec.evacuation.remove`. */
+/** The permissions for the writes that the controller makes to carry out `spec.evacuation.remove`. */
 const removalRights = (name: string) => [
   { verb: 'delete', resource: members.plural, name },
   { verb: 'delete', resource: cephDisks.plural },

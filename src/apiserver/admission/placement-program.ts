@@ -9,7 +9,7 @@ import type { AdmissionRule } from './admission-rule.ts';
 export const admitPlacementProgram: AdmissionRule = ({ kind: { served }, object, place, subresource }) => {
   if (served.group !== musterGroup || served.plural !== clusters.plural || subresource !== undefined)
     return undefined;
-  const { placement = {} } = (object?.['spec'] ?? {}) as ClusterSpec; // -- it has passed its schema
+  const { placement = {} } = (object?.['spec'] ?? {}) as ClusterSpec; // validated before admission
   const causes = (['filter', 'score'] as const).flatMap((role) =>
     (placement[`${role}s`] ?? []).flatMap(({ expression }, index) => {
       const checked = checkPlacementExpression(expression, role);

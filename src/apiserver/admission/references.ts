@@ -36,7 +36,7 @@ export const admitReferences: AdmissionRule = (request, deps) => {
   const { namespace = '' } = place;
   const view = viewStore(deps.store);
   const list = (of: JsonObject): readonly Reference[] => {
-    const spec = asObject(valueAt(of, path)) as InstanceSpec; // validated before, a template by admitInstanceSet
+    const spec = asObject(valueAt(of, path)) as InstanceSpec; // validated before admission, or by admitInstanceSet for a template
     return plural === profiles.plural
       ? listReferences(spec)
       : listReferencesWithProfiles(spec, (name) => view.get(profiles, { namespace, name }));

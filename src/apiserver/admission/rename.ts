@@ -31,7 +31,7 @@ function isCluster({ user }: AdmissionRequest): boolean {
 }
 
 function checkHeir({ kind, object, place, user }: AdmissionRequest, deps: WriteDeps): void {
-  const name = (object as unknown as Instance).spec.renamedFrom; // validated before
+  const name = (object as unknown as Instance).spec.renamedFrom; // validated before admission
   if (name === undefined) return;
   const { namespace = '' } = place;
   checkRight(deps.authorizer, user, {
@@ -51,7 +51,7 @@ function checkHeir({ kind, object, place, user }: AdmissionRequest, deps: WriteD
  * starts the rename by setting `status.renamedTo`.
  */
 function checkPromise({ kind, object, place, stored }: AdmissionRequest, deps: WriteDeps): void {
-  const [before, after] = [stored, object] as unknown as [Instance, Instance]; // validated before
+  const [before, after] = [stored, object] as unknown as [Instance, Instance]; // validated before admission
   if (before.status?.renamedTo !== undefined || after.status?.renamedTo === undefined) return;
   const problem = findObstacle(before, deps) ?? findShrinking(before, after.status.renamedTo.name, deps);
   if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem);
@@ -76,7 +76,7 @@ function findObstacle(former: Instance, { quotas, store }: WriteDeps): string | 
     return `a rename recreates the instance's snapshots, which would exceed quota ${overrun.name}; delete some first`;
   if (isProtectedFromDeletion(former, store))
     return `a rename would delete instance ${name}; set its spec.security.protectedFromDeletion to false first`;
-  // It would not be shut down, so the new instance would boot without its unflushed writes.
+  // An instance with saved memory state was not shut down, so the new instance would boot without its unflushed writes.
   return isStopStateful(former)
     ? `instance ${name} has saved memory state, which cannot be renamed; start it and unset its spec.statefulStop first`
     : undefined;
@@ -119,5 +119,5 @@ function checkFormer({ kind, place, stored }: AdmissionRequest, { store }: Write
 }
 
 function decode({ value }: { readonly value: Uint8Array }): Instance {
-  return decodeStoredJson(value) as Instance; // by its place, and validated when written
+  return decodeStoredJson(value) as Instance; // stored under the prefix of Instances, and validated when written
 }

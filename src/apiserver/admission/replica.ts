@@ -113,7 +113,7 @@ function evaluateOther(
   if (stored === undefined)
     return `namespace ${name} is a standby, and accepts new instances and volumes only from its replicator`;
   if (kind.served.plural !== instances.plural) return undefined;
-  const [before, after] = [stored, object].map((one) => (one as unknown as Instance).spec.running); // validated before
+  const [before, after] = [stored, object].map((one) => (one as unknown as Instance).spec.running); // validated before admission
   const isPerson = user.name !== transferUser && linkOfUser(user.name) === undefined;
   return isPerson && !wantsRunning({ running: before }) && wantsRunning({ running: after })
     ? `namespace ${name} is a standby, so its instances cannot start; "muster project promote-replica ${name}" makes it the leader`

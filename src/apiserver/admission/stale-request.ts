@@ -39,7 +39,10 @@ export const admitStaleRequest: AdmissionRule = ({ kind: { served }, object, sto
 
 const maxRemembered = 100;
 
-/** A Git revert brings back a former value, which need not be a time. So each value is remembered when it is replaced. */
+/**
+ * Rejects a rebuild or restore request that was used before, as a Git revert would bring back. A request need not be a
+ * timestamp, so each value is remembered when it is replaced.
+ */
 export const admitRepeatedRequest: AdmissionRule = ({ kind: { served }, object, stored, place }) => {
   if (
     served.group !== musterGroup ||

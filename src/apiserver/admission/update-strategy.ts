@@ -111,7 +111,7 @@ function listFixedFields(
     [isNew('from'), 'from', 'the source of the root disk'],
     [hasDisk && isNew('image'), 'image', 'the image'],
     [hasDisk && isNew('architecture'), 'architecture', 'the architecture'],
-    // Without a pool, a profile is missing: it may be next in the same manifest.
+    // An unknown pool is not a change: it means that a profile is missing, which may come later in the same manifest.
     [
       hasDisk && old?.pool !== undefined && next?.pool !== undefined && old.pool !== next.pool,
       'devices',

@@ -11,7 +11,7 @@ import type { ObjectRule } from './admission-rule.ts';
 export const admitVolumeSchedule: ObjectRule = ({ kind: { served }, object, place }) => {
   if (object === undefined || served.group !== musterGroup || served.plural !== storageVolumes.plural)
     return undefined;
-  const schedule = (object as unknown as StorageVolume).spec.snapshots?.schedule ?? ''; // validated before
+  const schedule = (object as unknown as StorageVolume).spec.snapshots?.schedule ?? ''; // validated before admission
   try {
     parseSchedule(schedule, '');
     return undefined;
@@ -26,7 +26,7 @@ export const admitVolumeSchedule: ObjectRule = ({ kind: { served }, object, plac
 /** The member would also refuse to shrink a disk, but by then placement would have given the space to other objects. */
 export const admitVolumeSize: ObjectRule = ({ kind: { served }, object, stored, place }) => {
   if (served.group !== musterGroup || served.plural !== storageVolumes.plural) return undefined;
-  const [before, after] = [stored, object] as unknown as (StorageVolume | undefined)[]; // validated before
+  const [before, after] = [stored, object] as unknown as (StorageVolume | undefined)[]; // validated before admission
   const size = after?.spec.size;
   if (size === undefined || size === before?.spec.size) return undefined;
   const problem = evaluateSize(size, before);

@@ -46,9 +46,9 @@ export function isMoreThanMetadata(level: AuditLevel): boolean {
 
 const secretResources = new Set([
   'authentication.k8s.io/tokenreviews',
-  [musterGroup, plans.plural].join('/'), // its files may hold Secrets
+  [musterGroup, plans.plural].join('/'), // the files of a plan may hold Secrets
   '/secrets',
-  '/configmaps', // users often put secrets there
+  '/configmaps', // users often put secrets in ConfigMaps
   '/serviceaccounts/token',
 ]);
 

@@ -8,9 +8,10 @@ export interface KeyCacheDeps {
   readonly onStale: (error: unknown) => void;
 }
 
-// A key that the provider has withdrawn is accepted for at most this long.
+// Keys older than this are fetched again. A key that the provider has withdrawn stays accepted until a fetch succeeds.
 const maxAgeMs = 10 * 60_000;
-// Anyone can send a token with an unknown key, and must not be able to flood the provider that way.
+// The minimum time between refreshes. Any client can send a token with an unknown key, and could otherwise flood the
+// provider.
 const cooldownMs = 30_000;
 
 /** Caches a provider's keys. Unlike jose's remote key set, it drops them only when the provider has sent new ones. */
@@ -18,7 +19,7 @@ export function createKeyCache({ fetchKeys, clock, onStale }: KeyCacheDeps): JWT
   let keys: JWTVerifyGetKey | undefined;
   let pending: Promise<JWTVerifyGetKey> | undefined;
   let [fetchedAtMs, triedAtMs] = [-Infinity, -Infinity];
-  // The wall clock can be set back.
+  // Uses the absolute difference, because the wall clock can be set back.
   const isOlder = (atMs: number, limitMs: number): boolean => Math.abs(clock.now() - atMs) >= limitMs;
 
   async function load(): Promise<JWTVerifyGetKey> {
@@ -35,7 +36,7 @@ export function createKeyCache({ fetchKeys, clock, onStale }: KeyCacheDeps): JWT
   const refresh = (): Promise<JWTVerifyGetKey> => (pending ??= load().finally(() => (pending = undefined)));
 
   return async (header, token) => {
-    // Only the request that starts a refresh waits for it, so a provider that hangs does not hold up the others.
+    // Only the request that starts a periodic refresh waits for it, so a hung provider does not delay tokens with known keys.
     const isDue = isOlder(fetchedAtMs, maxAgeMs) && isOlder(triedAtMs, cooldownMs);
     const current = keys === undefined || isDue ? await refresh() : keys;
     try {

@@ -41,7 +41,8 @@ export async function discoverProvider(
       throw new Error(`${url} answered ${status} without keys`);
     return body as unknown as JSONWebKeySet; // createLocalJWKSet validates it
   };
-  // A provider that has moved its keys would otherwise look as if it were down, and its former keys would stay valid.
+  // Repeats discovery after a failed fetch. A provider that has changed its `jwks_uri` would otherwise appear to be down, and
+  // its former keys would stay valid.
   const fetchMovedKeys = async (error: unknown): Promise<JSONWebKeySet> => {
     const before = configuration['jwks_uri'];
     configuration = await fetchConfiguration(settings).catch(() => configuration);

@@ -23,7 +23,8 @@ export interface OidcIssuer extends TokenIssuer {
 
 // Only asymmetric algorithms, because a secret shared with the provider would not prove who signed.
 const algorithms = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'ES512', 'PS256', 'PS384', 'PS512', 'EdDSA'];
-// As in Kubernetes, for nbf alone: the provider's clock may be ahead, but a token never outlives its exp.
+// As in Kubernetes, clock skew is tolerated only for `nbf`: the provider's clock may be ahead, but a token never outlives
+// `exp`.
 const notBeforeToleranceSeconds = 300;
 const reserved = 'system:';
 

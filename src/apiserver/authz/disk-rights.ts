@@ -8,7 +8,7 @@ import { isPathAttributes, type Attributes } from './policy-rule.ts';
  */
 export function asContentAccess(attributes: Attributes): Attributes | undefined {
   if (isPathAttributes(attributes)) return undefined;
-  // Snapshots and Images do not have the name of the instance or volume.
+  // Drop the name, because the Snapshots and Images involved are not named like the instance or volume.
   const { name: _name, ...place } = attributes;
   const { group, resource, subresource } = place;
   if (group !== musterGroup || ![instances.plural, storageVolumes.plural].includes(resource))

@@ -14,8 +14,8 @@ const userPrefix = 'system:member:';
 const maxWitnesses = 50_000;
 
 /**
- * The key of the instance that last justified each read. It is checked again each time, and only spares the search for it:
- * every open watch is authorized again every few seconds.
+ * Caches the key of the instance that last justified each read, because every open watch is authorized again every few
+ * seconds. The cached instance is still checked each time; only the search for it is saved.
  */
 type Witnesses = Map<string, string>;
 

@@ -65,7 +65,10 @@ export async function removeStored(
   await remove(context, kind, object, { isDryRun: false, uid, resourceVersion, propagationPolicy });
 }
 
-/** Every pass asks this of each object that is left in a namespace, so an entry is decoded only once. */
+/**
+ * Returns an entry's deletion state. Memoized, because every pass checks each object that is left in a terminating
+ * namespace.
+ */
 export const readDeletion = memoize(({ value }: StoredEntry) => {
   const { deletionTimestamp, finalizers = [] } = metadataOf(decodeStoredJson(value) as JsonObject); // validated when written
   return { isDeleting: deletionTimestamp !== undefined, finalizers };

@@ -79,7 +79,7 @@ async function reconcileTokenSecret(
     await removeStored(context, { kind, object: secret }, 'Background');
     return;
   }
-  // Its tokens are already invalid, and new ones would be too.
+  // The ServiceAccount is being deleted, so its tokens are already invalid, and new ones would be too.
   if (account.deletionTimestamp !== undefined) return;
   const filled = await fill(context, secret, account);
   if (filled !== undefined) await editStored(context, { kind, entry }, filled);
@@ -121,7 +121,10 @@ async function fill(
   };
 }
 
-/** False for a token from before a CA rotation, and for one of the account that the Secret named earlier. */
+/**
+ * Whether the token is valid for this account. False for a token from before a CA rotation, and for a token of the account
+ * that the Secret named earlier.
+ */
 async function isTokenOf(uid: string, tokens: ControllerContext['tokens'], token: unknown): Promise<boolean> {
   if (asText(token) === '') return false;
   const user = await tokens.verify(decodeSecretText(asText(token))).catch(ignoreReasons('Unauthorized'));

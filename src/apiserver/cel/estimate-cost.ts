@@ -118,7 +118,7 @@ function estimateCall(node: Kind<'call'>, known: Known): Estimate {
   };
 }
 
-/** `a + b` of two lists has the items of both; the declared sizes of the first one are the better guess. */
+/** Gives a list result, as of `a + b`, the type of its first list argument, whose declared sizes are the better estimate. */
 function keepElements(type: CelType, [first]: readonly Estimate[]): CelType {
   return type.kind === 'list' && first?.type.kind === 'list' ? first.type : type;
 }

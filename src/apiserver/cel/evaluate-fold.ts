@@ -65,7 +65,7 @@ function roundsOf(node: Fold, scope: Scope | undefined, { evaluate }: FoldContex
   return (range as readonly CelValue[]).map((item, index) => build(BigInt(index), item, item));
 }
 
-/** One deciding iteration is enough, even if others fail. */
+/** Evaluates `all` or `exists`. An iteration that determines the result wins, even if other iterations fail. */
 function decide(node: Fold, rounds: readonly Round[], context: FoldContext, deciding: boolean): boolean {
   let failure: CelEvaluationError | undefined;
   for (const round of rounds) {

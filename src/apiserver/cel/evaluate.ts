@@ -131,7 +131,7 @@ function evaluateCall(node: Kind<'call'>, scope: Scope | undefined, budget: CelB
 }
 
 function callOverload({ run }: Overload, args: readonly CelValue[]): CelValue {
-  return run(...(args as never[])); // -- hasType has compared them with the signature.
+  return run(...(args as never[])); // hasType has compared them with the signature
 }
 
 function evaluateList({ items }: Kind<'list'>, scope: Scope | undefined, budget: CelBudget): CelValue {
@@ -164,7 +164,7 @@ function contentOf(value: CelValue): CelValue | undefined {
   throw new CelEvaluationError('no such overload');
 }
 
-/** One deciding operand is enough, even if the other fails. */
+/** Evaluates `&&` or `||`. An operand that determines the result wins, even if the other operand fails. */
 function evaluateLogic(node: Kind<'and' | 'or'>, scope: Scope | undefined, budget: CelBudget): boolean {
   const deciding = node.kind === 'or';
   try {

@@ -48,7 +48,7 @@ const shape = (fold: FoldKind, nameCount: 1 | 2, parts: 'body' | 'both' | 'predi
   hasBody: parts !== 'predicate',
 });
 
-/** By name and number of arguments. */
+/** The iterating macros, keyed by name and number of arguments. */
 const folds: ReadonlyMap<string, FoldShape> = new Map([
   ['all/2', shape('all', 1, 'predicate')],
   ['all/3', shape('all', 2, 'predicate')],

@@ -11,7 +11,7 @@ export const reserved: ReadonlySet<string> = new Set([
   ...['true', 'false', 'null', 'in', 'as', 'break', 'const', 'continue', 'else', 'for', 'function'],
   ...['if', 'import', 'let', 'loop', 'package', 'namespace', 'return', 'var', 'void', 'while'],
 ]);
-/** From the loosest to the tightest; all of them group to the left. */
+/** Binary operators from the lowest precedence to the highest. All are left-associative. */
 const binaryLevels: readonly (readonly string[])[] = [
   ['<', '<=', '>=', '>', '==', '!=', 'in'],
   ['+', '-'],
@@ -179,7 +179,7 @@ class Parser {
   }
 
   #buildLiteral(token: Token, isNegative: boolean): Expression {
-    const value = token.value as Literal; // -- every literal token has one.
+    const value = token.value as Literal; // every literal token has a value
     const { offset } = token;
     const isTooBig =
       (typeof value === 'bigint' && value > (isNegative ? 2n ** 63n : 2n ** 63n - 1n)) ||

@@ -47,7 +47,8 @@ export async function serveStreams(
   await Promise.race([over, complete.promise]);
   deadline.lift();
   if (connection.destroyed) return;
-  // kubectl takes an empty error stream for success, also when the connection breaks. After a blank, only a whole Status parses.
+  // kubectl takes an empty error stream for success, even if the connection breaks. So write a space first: the stream then
+  // parses only if a complete Status follows.
   streams.get('error')?.write(' ');
   feed(streams, program);
   const shown = showProgram(program, async (channel, content) => {

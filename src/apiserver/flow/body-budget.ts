@@ -32,7 +32,8 @@ export const bodyQuotas: Readonly<Record<BodySender, BodyQuota>> = {
     totalBytes: 96 * megabyte,
     withinMs: 60_000,
   },
-  // Flow control already limits their concurrent requests, and other clients must not be able to use up their budget.
+  // Members and controllers have no shared budget: flow control already limits their concurrent requests, and other clients
+  // must not be able to starve them.
   cluster: {
     maxBytes: largestBytes,
     perAddressBytes: Infinity,

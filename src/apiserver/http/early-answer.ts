@@ -25,7 +25,8 @@ export function endEarlyAnswer({ request, response, clock }: Exchange): void {
   };
   const cancel = clock.after(lingerMs, () => {
     finish();
-    // Asks the client to stop sending. Any earlier, Go's clients would treat the response as lost.
+    // Closing the stream asks the client to stop sending. If it were closed earlier, Go's clients would treat the response as
+    // lost.
     stream?.close();
   });
   request

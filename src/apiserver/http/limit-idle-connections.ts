@@ -4,7 +4,8 @@ import type { TLSSocket } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
 import type { AnyResponse } from './exchange.ts';
 
-// HTTP/1.1 has one request at a time, and sends its head at once; Go's clients keep HTTP/2 sessions for 90 s.
+// The HTTP/1.1 limit is short, because a client sends a request's head at once. The HTTP/2 limit is longer, because Go's
+// clients keep idle sessions for 90 s.
 const idleLimitMs = { http1: 30_000, http2: 180_000 };
 
 /**

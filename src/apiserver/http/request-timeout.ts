@@ -14,7 +14,10 @@ export function readTimeoutMs(query: URLSearchParams): number {
   return ms === 0 ? longestMs : Math.min(ms, longestMs);
 }
 
-/** Separate from `readTimeoutMs`, because an error can be sent only once the request is being handled. */
+/**
+ * Rejects an invalid `?timeout=`. Separate from `readTimeoutMs`, because an error can be sent only once the request is being
+ * handled.
+ */
 export function checkTimeout(query: URLSearchParams): void {
   const text = query.get('timeout') ?? '';
   if (text === '' || text === '0' || whole.test(text)) return;

@@ -14,7 +14,7 @@ export interface IssuedCertificate extends CertificateAndKey {
   readonly except: readonly string[];
 }
 
-/** What lets LXD's clients pin one certificate for the whole cluster; see `src/membership/pki/pinned-certificate.ts`. */
+/** The certificates that let LXD's clients pin one for the whole cluster; see `src/membership/pki/pinned-certificate.ts`. */
 export interface PinnedCertificates {
   /** Replaces the member's certificate for clients. */
   readonly anchor: CertificateAndKey;
@@ -107,8 +107,9 @@ function buildContexts(state: Shown, common: Common): Record<keyof Shown, Secure
 }
 
 /**
- * The handshake names the cluster's CA, so that a browser does not offer unrelated client certificates. Go's TLS then
- * withholds a self-signed one, so the CA is left out with every certificate under which LXD's clients send requests.
+ * The handshake normally names the cluster's CA as the acceptable issuer, so that a browser does not offer unrelated client
+ * certificates. Go's TLS would then withhold a self-signed client certificate, so the CA is omitted with every server
+ * certificate that LXD's clients get.
  */
 function describeContext(
   one: CertificateAndKey,
@@ -119,7 +120,7 @@ function describeContext(
   return { ...rest, ...(isForLxd ? {} : { ca }), cert: one.certPem, key: one.keyPem };
 }
 
-/** A client may send an invalid name, on which Node throws. */
+/** Whether the certificate covers the name. False for an invalid name from a client, on which Node throws. */
 function carriesName({ certPem }: CertificateAndKey, serverName: string): boolean {
   try {
     return new X509Certificate(certPem).checkHost(serverName) !== undefined;

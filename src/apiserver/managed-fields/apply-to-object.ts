@@ -7,7 +7,10 @@ import { managedFieldsOf } from './managed-fields-of.ts';
 
 type Success = Extract<Applied, { readonly kind: 'applied' }>;
 
-/** Applies, or throws a 409 with every conflict. Fields from kubectl's own client-side apply do not conflict. */
+/**
+ * Runs a server-side apply, or throws a 409 with every conflict. Fields from kubectl's own client-side apply do not
+ * conflict.
+ */
 export function applyToObject(applied: Omit<ApplyRequest, 'managers'>): Success {
   const request = { ...applied, managers: decodeStoredManagers(managedFieldsOf(applied.live)) };
   const success = applyOrRefuse(request);

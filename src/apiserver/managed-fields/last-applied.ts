@@ -32,7 +32,7 @@ export function rewriteLastApplied(object: JsonObject, configuration: JsonObject
     [lastAppliedAnnotation]: `${encodeSorted(withoutOwn(configuration))}\n`,
   };
   const isTooLong = Buffer.byteLength(Object.entries(rewritten).flat().join('')) > maxAnnotationsBytes;
-  const metadata = object['metadata'] as JsonObject; // the annotations were in it
+  const metadata = object['metadata'] as JsonObject; // an object, because the annotations were read from it
   return { ...object, metadata: { ...metadata, annotations: isTooLong ? others : rewritten } };
 }
 
@@ -48,7 +48,7 @@ function readLastApplied(object: JsonObject): JsonObject | undefined {
 }
 
 function withoutOwn(configuration: JsonObject): JsonObject {
-  const { managedFields: _managers, ...metadata } = configuration['metadata'] as JsonObject; // checked before
+  const { managedFields: _managers, ...metadata } = configuration['metadata'] as JsonObject; // the configuration has already been checked
   const { [lastAppliedAnnotation]: _last, ...annotations } = annotationsOf(configuration);
   // kubectl writes `annotations` even when it is empty. Matching its text keeps its next apply a no-op.
   return { ...configuration, metadata: { ...metadata, annotations } };

@@ -42,7 +42,7 @@ export function decodeStoredManagers(list: unknown): readonly Manager[] {
   return list.flatMap((entry: unknown) => {
     const manager = decodeManager(entry);
     if (manager === undefined) return [];
-    rawEntries.set(manager, entry as JsonObject); // it has been decoded, so it is one
+    rawEntries.set(manager, entry as JsonObject); // only an object decodes to a manager
     return [manager];
   });
 }

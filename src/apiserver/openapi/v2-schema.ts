@@ -34,13 +34,13 @@ function rewrite(keyword: string, value: unknown): unknown {
   switch (keyword) {
     case 'properties':
       return Object.fromEntries(
-        Object.entries(value as Readonly<Record<string, OpenApiSchema>>) // -- the keyword says so.
+        Object.entries(value as Readonly<Record<string, OpenApiSchema>>) // the keyword's value is a map of schemas
           .map(([name, child]) => [name, toV2Schema(child)]),
       );
     case 'items':
-      return toV2Schema(value as OpenApiSchema); // -- as above.
+      return toV2Schema(value as OpenApiSchema); // the keyword's value is a schema
     case 'additionalProperties':
-      return typeof value === 'object' ? toV2Schema(value as OpenApiSchema) : value; // -- as above.
+      return typeof value === 'object' ? toV2Schema(value as OpenApiSchema) : value; // the keyword's value is a schema or a boolean
     default:
       return value;
   }

@@ -16,7 +16,7 @@ interface Operation {
 const operationNames = ['add', 'copy', 'move', 'remove', 'replace', 'test'] as const;
 const maxOperations = 10_000;
 const maxCopiedSize = 3 * 1024 * 1024; // as much as a body may have
-const maxMovedItems = 100_000_000; // a tenth of a second
+const maxMovedItems = 100_000_000; // moving this many items takes about a tenth of a second
 
 /** The document between two operations, with the cost so far. */
 interface Draft {

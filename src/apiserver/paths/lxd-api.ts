@@ -35,7 +35,7 @@ type CredentialCheck = () => Promise<boolean>;
 export interface CredentialChecks {
   /** Returns a check of this request's credential that still works after its connection has closed. */
   readonly keepCredential: () => CredentialCheck;
-  /** Cuts this request when that check fails. */
+  /** Closes this request once `check`, the credential check of another request, fails. */
   readonly dependOnCredential: (check: CredentialCheck) => void;
 }
 
@@ -115,7 +115,10 @@ async function authenticate(
   return user;
 }
 
-/** Returns when the response or the upgraded connection has closed. It is cut once the credential or its groups are gone. */
+/**
+ * Returns when the response or the upgraded connection has closed. Closes it early if the credential becomes invalid or its
+ * groups change.
+ */
 async function serve(
   exchange: Exchange,
   user: User | undefined,
@@ -132,7 +135,8 @@ async function serve(
     keepCredential: () => checkOn(copyHandshake(connectionOf(request))),
     dependOnCredential(other) {
       check = other;
-      // With the right secret the request is no longer anonymous. The limit on a user's operations bounds these.
+      // A websocket with a valid operation secret is no longer anonymous, so it releases its flow control slot. The limit on
+      // a user's operations bounds the number of such websockets.
       asUpgrade(response)?.once('taken', () => log.leave?.());
     },
   };

@@ -30,8 +30,7 @@ interface ChargedWrite {
   readonly stored?: CountedWrite['stored'];
 }
 
-// Each lost race means that another member's write succeeded, so this many in a row need many members writing to the
-// namespace.
+// Each conflict means that another member's write succeeded, so only many members writing to one namespace reach this limit.
 const maxAttempts = 100;
 
 /**

@@ -98,7 +98,8 @@ function measure(claim: InstanceClaim, profiles: ReadonlyMap<string, ProfileClai
     unlimited: {
       addresses: 0,
       cpu: Number(expanded.resources.cpus === undefined),
-      // A percentage has no size until the instance is placed, and its size changes with a move.
+      // A memory limit in percent counts as unlimited: it has no size until the instance is placed, and a move changes its
+      // size.
       memory: Number(expanded.resources.memory === undefined || memoryPercent !== undefined),
       storage: Number(diskBytes === 0),
     },
@@ -127,5 +128,5 @@ function add(total: ComputeUse, more: ComputeUse, less: ComputeUse): ComputeUse 
 }
 
 function mapAmounts(amountOf: (resource: InstanceResource) => number): Amounts {
-  return Object.fromEntries(instanceResources.map((key) => [key, amountOf(key)])) as Amounts; // has every key
+  return Object.fromEntries(instanceResources.map((key) => [key, amountOf(key)])) as Amounts; // `instanceResources` lists every key of Amounts
 }

@@ -14,7 +14,7 @@ export function findOriginSize(
 ): number {
   if (stored !== undefined || ![instancePrefix, volumePrefix].includes(kind.prefix)) return 0;
   const { get } = viewStore(store);
-  const { from, renamedFrom } = (object as unknown as Instance).spec; // validated before; a volume has the same `from`
+  const { from, renamedFrom } = (object as unknown as Instance).spec; // validated before admission; a volume has the same `from`
   if (renamedFrom !== undefined) return usage.computeOf(namespace).storageOf(renamedFrom);
   if (from?.kind !== 'Snapshot') return 0;
   const of = get(snapshots, { namespace, name: from.name })?.spec.of;

@@ -7,12 +7,13 @@ import type { CountedWrite } from './evaluate-write.ts';
 import { instancePrefix } from './prefixes.ts';
 
 /**
- * Whether the write creates an instance that replaces an equal one. It may exceed a quota that is not exceeded yet, and counts like
- * any other: so a full namespace gets one rename at a time, and nothing else until the old instance is gone.
+ * Whether the write begins a rename, by creating an instance that replaces an equal one. Such a write may exceed a quota
+ * that is not exceeded yet, and counts toward usage like any other. So a full namespace allows one rename at a time, and no
+ * other addition until the old instance is gone.
  */
 export function beginsRename({ kind, object, place, stored }: CountedWrite, store: StoreReader): boolean {
   if (kind.prefix !== instancePrefix || stored !== undefined) return false;
-  const { spec } = object as unknown as Instance; // validated before
+  const { spec } = object as unknown as Instance; // validated before admission
   const former = viewStore(store).get(instances, { ...place, name: spec.renamedFrom ?? '' });
   if (former?.status?.imageDigest === undefined || former.metadata.deletionTimestamp !== undefined)
     return false;
@@ -23,7 +24,7 @@ export function beginsRename({ kind, object, place, stored }: CountedWrite, stor
 /** Whether the write turns an instance that is waiting for a renamed instance's disk into an independent one. */
 export function abandonsRename({ kind, object, stored }: CountedWrite): boolean {
   if (kind.prefix !== instancePrefix || stored === undefined) return false;
-  const [before, after] = [stored.object, object] as unknown as [Instance, Instance]; // validated before
+  const [before, after] = [stored.object, object] as unknown as [Instance, Instance]; // validated before admission
   const { renamedFrom } = before.spec;
   return (
     renamedFrom !== undefined &&

@@ -88,19 +88,19 @@ function noteClaim(ledger: ComputeLedger, key: string, entry: StoredEntry | unde
 
 /** Extracts the claim of an instance or profile, so that the rest of the object is not kept in memory. */
 export function claimOf(object: unknown): InstanceClaim & ProfileClaim {
-  const { spec, status } = object as Partial<Instance>; // -- validated by now
+  const { spec, status } = object as Partial<Instance>; // validated against its schema
   const { devices, profiles, resources } = spec ?? {};
   return { devices, profiles, resources, runsWith: status?.runsWith, mayHoldData: mayHoldData(object) };
 }
 
 /** Whether an instance or volume has a disk, or is about to get the data of another. */
 export function mayHoldData(object: unknown): boolean {
-  const { spec, status } = object as Partial<Instance>; // -- validated by now; a volume has the same fields, or none
+  const { spec, status } = object as Partial<Instance>; // validated against its schema; a volume has the same fields, or lacks them
   return status?.member !== undefined || spec?.renamedFrom !== undefined || spec?.from?.kind === 'Snapshot';
 }
 
 /** The size that a volume asks for, or that of an image's file; 0 where it is not set. */
 export function sizeOf(object: unknown): number {
-  const { spec, status } = object as Partial<Pick<StorageVolume, 'spec'> & Pick<Image, 'status'>>; // -- validated by now
+  const { spec, status } = object as Partial<Pick<StorageVolume, 'spec'> & Pick<Image, 'status'>>; // validated against its schema
   return status?.sizeBytes ?? readBytes(spec?.size);
 }

@@ -3,7 +3,8 @@ import type { JsonObject } from '../../base/json-object.ts';
 import type { ResourceKind } from './resource-kind.ts';
 
 /**
- * A write visits each field many times, and this many keep a member busy for a second. The largest CRDs have half as many.
+ * A write visits each field many times, so an object at this limit keeps a member busy for a second. The largest CRDs have
+ * half as many fields.
  */
 const maxFields = 50_000;
 

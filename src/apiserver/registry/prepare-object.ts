@@ -94,7 +94,7 @@ function withNextGeneration(served: ServedKind, object: JsonObject, stored: Json
  * generation. Only for Muster's kinds, whose controllers set it again after each change. Other controllers may not.
  */
 function doubtReady({ group }: ServedKind, object: JsonObject): JsonObject {
-  const status = object['status'] as { conditions?: readonly Condition[] } | undefined; // as it was stored
+  const status = object['status'] as { conditions?: readonly Condition[] } | undefined; // the stored status, which was validated when written
   if (group !== musterGroup || status?.conditions === undefined) return object;
   const doubt = { status: 'Unknown', reason: 'Changed', message: 'the change has not been reconciled yet' };
   const conditions = status.conditions.map((known) =>
@@ -181,7 +181,7 @@ function checkMetadataShape({ served }: ResourceKind, metadata: unknown): JsonOb
   return Object.fromEntries(Object.entries(metadata).filter(([, value]) => value !== null));
 }
 
-const nameLetters = 'bcdfghjklmnpqrstvwxz2456789'; // without vowels, no words can form
+const nameLetters = 'bcdfghjklmnpqrstvwxz2456789'; // no vowels, so that a generated name cannot spell a word
 const maxPrefixLength = 58;
 
 export function generateName(prefix: string): string {

@@ -14,7 +14,7 @@ export function keepsUnknown(schema: OpenApiSchema): boolean {
 
 export interface PlacedSchema {
   readonly schema: OpenApiSchema;
-  /** The schema's path in its definition. */
+  /** The schema's path in its CRD. */
   readonly path: string;
 }
 

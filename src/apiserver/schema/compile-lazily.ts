@@ -8,11 +8,16 @@ import { integerFormats, stringFormats } from './value-formats.ts';
 
 type Validate = (value: unknown) => readonly ErrorObject[];
 
-/** Replaces `properties`. Its one error holds those of the properties, because ajv rewrites the errors of a keyword. */
+/**
+ * A custom keyword that replaces `properties`. It reports a single error that wraps the properties' errors, because ajv
+ * rewrites the errors of a custom keyword.
+ */
 const lazyKeyword = 'x-muster-lazy-properties';
 const maxCached = 4_096;
 const cache = new Map<string, Validate>();
-/** By `allErrors`. They keep all that they have compiled, so they are dropped together with the cache. */
+/**
+ * One compiler for each value of `allErrors`. A compiler retains all that it has compiled, so it is dropped with the cache.
+ */
 const compilers = new Map<boolean, Ajv>();
 
 /** `schema` comes from `toJsonSchema`. The errors are those that ajv would report for the whole schema. */
@@ -47,7 +52,7 @@ function deferProperties({ properties, ...schema }: JsonObject): JsonObject {
     ...schema,
     ...(names.length > 0 && { [lazyKeyword]: properties }),
     ...(isJsonObject(additionalProperties) && {
-      // The names stay, because they determine which properties are additional.
+      // Keep the property names, because they determine which properties are additional.
       properties: Object.fromEntries(names.map((name) => [name, true])),
       additionalProperties: deferProperties(additionalProperties),
     }),

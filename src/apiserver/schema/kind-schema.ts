@@ -91,7 +91,10 @@ function validateValues(
     .map(({ cause }) => cause);
 }
 
-/** The root always changes, through its resourceVersion, so this never exempts a whole object. */
+/**
+ * Whether the value at `place` equals the stored one. False for the root, which changes with every resourceVersion, so that
+ * a whole object is never exempt from validation.
+ */
 function isUnchanged(place: readonly string[], object: JsonObject, stored: JsonObject | undefined): boolean {
   if (stored === undefined || place.length === 0 || place[0] === 'metadata') return false;
   const before = valueAt(stored, place);

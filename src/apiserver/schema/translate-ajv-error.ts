@@ -64,7 +64,7 @@ function bestBranches(errors: readonly ErrorObject[]): readonly ErrorObject[] {
 function translate(error: ErrorObject, path: string): StatusCause {
   const field = path === '' ? '<nil>' : path;
   const value: unknown = error.data;
-  const params = error.params as Readonly<Record<string, unknown>>; // -- ajv types it as any.
+  const params = error.params as Readonly<Record<string, unknown>>; // ajv types it as any
   switch (error.keyword) {
     case 'required':
       return fieldCause.required(childPath(path, String(params['missingProperty'])));
@@ -93,7 +93,7 @@ function translate(error: ErrorObject, path: string): StatusCause {
 }
 
 function translateType(error: ErrorObject, path: string): StatusCause {
-  const types = (error.schema as readonly string[]).filter((type) => type !== 'null'); // -- as we wrote it.
+  const types = (error.schema as readonly string[]).filter((type) => type !== 'null'); // `toJsonSchema` writes the type as a list
   const found = typeName(error.data);
   const field = path === '' ? '<nil>' : path;
   const wanted = types.join(',');

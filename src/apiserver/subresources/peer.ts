@@ -89,7 +89,7 @@ function readPatched(peer: Peer, patched: JsonObject): Peer {
 /** Only the member itself may change its address, because only it knows that it is already listening there. */
 function checkAddress(context: ResourceContext, member: JsonObject, { address }: Peer): void {
   checkIsItself(context);
-  const { spec } = member as unknown as Member; // as it was validated when it was stored
+  const { spec } = member as unknown as Member; // validated when written
   if (spec.address === address) return;
   throw conflict(context.kind, context.info.name ?? '', `its spec now has the address ${spec.address}`);
 }
@@ -124,7 +124,7 @@ function checkIsItself({ kind, info: { name = '' }, user }: ResourceContext): vo
 function renameMember(member: JsonObject, name: string, nowMs: number): JsonObject {
   const { annotations = {}, ...metadata } = metadataOf(member);
   const { [renameAnnotation]: _desired, ...kept } = annotations;
-  const status = structuredClone(member['status'] ?? {}) as NonNullable<Member['status']>; // a stored Member's
+  const status = structuredClone(member['status'] ?? {}) as NonNullable<Member['status']>; // the status of a stored Member
   // The outcome is unknown until the member has restarted under the new name.
   const message = `renamed from ${metadata.name}; restarting under the new name`;
   setCondition(status, { type: 'Renamed', status: 'Unknown', reason: 'Restarting', message }, nowMs);

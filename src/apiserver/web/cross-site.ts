@@ -15,7 +15,7 @@ export function refuseCrossSite(exchange: Exchange): void {
   throw apiError('Forbidden', 'cross-site request refused: only the page at /ui/ may send it');
 }
 
-/** A browser adds these to a WebSocket handshake, and a page can neither set nor remove its headers. */
+/** Headers that a browser adds to a WebSocket handshake, and that a page can neither set nor remove. */
 const browserHeaders = [
   'user-agent',
   'accept-language',

@@ -53,7 +53,7 @@ export async function putSession(
     .toSorted((one, other) => other.revision - one.revision)
     .slice(maxPerOwner - 1, 2 * maxPerOwner);
   const gone = [...crowd, ...(former === undefined || former.key === key ? [] : [former])];
-  const value = kind.codec.encode(session as unknown as JsonObject); // plain data
+  const value = kind.codec.encode(session as unknown as JsonObject); // a Session is plain JSON data
   const result = await store.commit(
     {
       conditions: former === undefined ? [] : [{ key: former.key, revision: former.revision }],

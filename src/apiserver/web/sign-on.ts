@@ -35,7 +35,7 @@ interface Attempt {
 const purpose = 'sign-on';
 // The provider is not asked again, so a user that it has disabled keeps access for up to this long.
 const lifeMs = 12 * 3_600_000;
-const maxNextLength = 1_500; // a cookie holds 4 kB
+const maxNextLength = 1_500; // the path is stored in a cookie, which holds 4 kB
 
 /** The code flow of OpenID Connect with PKCE, and with a client secret if the settings name one. */
 export function startSignOn(exchange: Exchange, deps: SignOnDeps): Promise<Answer> {

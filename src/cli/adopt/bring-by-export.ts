@@ -103,6 +103,6 @@ async function fetchExport(adoption: Adoption, disk: Disk, isAlone: boolean) {
   try {
     return await download(await api.open(pathOf(disk, `/backups/${name}/export`), signal));
   } finally {
-    await api.change('DELETE', pathOf(disk, `/backups/${name}`), {}, lasting).catch(() => undefined); // it expires
+    await api.change('DELETE', pathOf(disk, `/backups/${name}`), {}, lasting).catch(() => undefined); // a leftover backup expires
   }
 }

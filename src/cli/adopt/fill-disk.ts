@@ -35,7 +35,7 @@ export async function fillSnapshots(
 }
 
 interface Pass extends Pick<FillOrder, 'pass'> {
-  /** The object whose config describes how its files are stored. */
+  /** The source object whose config describes how the disk's files are stored. */
   readonly of: Described;
   readonly snapshot?: string;
 }

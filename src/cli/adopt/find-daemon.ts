@@ -21,7 +21,7 @@ export interface LocalDaemon {
 
 const incusDirectory = '/var/lib/incus';
 const usualDirectories = ['/var/snap/lxd/common/lxd', '/var/lib/lxd', incusDirectory];
-// Incus' own client prefers a socket here to the one in /var/lib/incus, where its data still is.
+// Incus' client prefers a socket in this directory to the one in /var/lib/incus, although the data stays there.
 const incusRunDirectory = '/run/incus';
 const socketName = 'unix.socket';
 

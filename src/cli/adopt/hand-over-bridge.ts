@@ -118,7 +118,10 @@ function writeBridge(
   return api.change('PUT', `/networks/${encodeURIComponent(name)}`, { description, config }, signal);
 }
 
-/** Reads only the instances' own specs, where each adopted instance has its NICs in order to keep their MAC addresses. */
+/**
+ * Lists the instances that use the network. Profiles are not read: an adopted instance has its NICs in its own spec, to keep
+ * their MAC addresses.
+ */
 async function listUsers(
   { clusterApi, inventory, signal }: Adoption,
   network: string,

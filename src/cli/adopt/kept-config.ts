@@ -13,7 +13,7 @@ export interface Kept {
 const changedKeys = /^(boot\.autostart|linux\.kernel_modules|raw\.qemu|ipv[46]\.[\w.]+)$/;
 
 const modulesKey = 'linux.kernel_modules';
-/** No such module exists, so an original that names it cannot start. */
+/** The name of a kernel module that does not exist. An original that requires it cannot start. */
 export const blockingModule = 'adopted-by-muster';
 
 export function readKept({ config }: Pick<Described, 'config'>): Kept | undefined {
@@ -43,7 +43,8 @@ export function keepAndChange(
 
 export function configAsItWas(object: Pick<Described, 'config'>): Values {
   const { [modulesKey]: modules, ...kept } = readKept(object)?.config ?? {};
-  // These modules get a grant. A user who cannot set the key itself must not be able to claim that it was set.
+  // The saved modules get a host access grant, so they count only while the real key names the blocking module. Otherwise a
+  // user who may not set that key could forge its saved value.
   const isBlocked = object.config?.[modulesKey] === blockingModule && modules !== undefined;
   const config = { ...object.config, ...kept, ...(isBlocked && { [modulesKey]: modules }) };
   return Object.fromEntries(Object.entries(config).filter(([key, value]) => key !== keptKey && value !== ''));

@@ -8,7 +8,10 @@ export const oldNameAnnotation = 'muster.dev/old-name';
 export const oldIdAnnotation = 'muster.dev/old-id';
 export const stageAnnotation = 'muster.dev/adoption';
 
-/** The stage of an instance or volume. In `copying` and `undone` it is held, and the original is authoritative. */
+/**
+ * The adoption stage of an instance or volume. In `copying` and `undone`, the adopted object is held (`spec.hold`), and the
+ * original is authoritative.
+ */
 export type Stage = 'confirmed' | 'copying' | 'taken' | 'undone';
 
 export function stageOf(object: KubernetesObject | undefined): Stage | undefined {

@@ -142,11 +142,11 @@ function idOf(disk: Disk): string {
 /** Waits until the disk is created and nothing blocks a start. */
 export async function waitUntilPrepared(adoption: Adoption, disk: Disk, object: Adopted): Promise<void> {
   if (isInstance(disk))
-    await waitForInstance(adoption, object as Instance, { evaluate: classifyProgress, done: 'is created' }); // as planned
+    await waitForInstance(adoption, object as Instance, { evaluate: classifyProgress, done: 'is created' }); // the plan built this object as an Instance
   else
     await waitAtMost(adoption, 'making', `volume ${object.metadata.name}`, (bounded) =>
       waitForVolume(bounded, object as StorageVolume),
-    ); // as planned
+    ); // the plan built this object as a StorageVolume
 }
 
 export function setStage(

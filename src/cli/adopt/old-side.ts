@@ -43,7 +43,7 @@ export async function park(side: OldSide, instance: PlannedInstance, isForced: b
   const { api, lasting } = side;
   const found = await readOriginal(side, instance);
   await setConfig(side, instance, keepAndChange(found, { 'boot.autostart': 'false' }, !isStopped(found)));
-  // That write has waited for any stop that was in progress.
+  // Read the state again, because the write above has waited for any stop that was in progress.
   if (!isStopped(await readOriginal(side, instance))) {
     // A frozen instance would not react to the shutdown request.
     if (found.status === 'Frozen')
@@ -76,7 +76,7 @@ export async function unpark(side: OldSide, instance: PlannedInstance): Promise<
   await setConfig(side, instance, kept.config);
   if (kept.wasRunning === true && isStopped(await readOriginal(side, instance)))
     await side.api.change('PUT', pathOf(instance, '/state'), { action: 'start' }, side.signal);
-  // Last, so that a run that is interrupted before this can be repeated.
+  // Clear the saved config last, so that a run that is interrupted earlier can be repeated.
   await setConfig(side, instance, { [keptKey]: '' });
 }
 

@@ -119,7 +119,7 @@ function planProject(ground: Ground, project: OldProject) {
       ];
     }),
   );
-  // The other images were cached by a launch, and would be downloaded again.
+  // Skip the images that a launch only cached and that have no alias. The next launch downloads them again.
   const kept = project.images.filter(({ cached, aliases }) => cached !== true || (aliases ?? []).length > 0);
   return {
     shared: [

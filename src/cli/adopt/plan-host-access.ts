@@ -62,7 +62,10 @@ export function planHostAccess(instance: PlannedInstance): HostGrant | undefined
     : { instances: [`${namespace}/${name}`], ...Object.fromEntries<unknown>(granted) };
 }
 
-/** LXD lets any tenant set these sysctls, and the kernel then refuses them. In Muster the host's root would set them. */
+/**
+ * Returns the host-wide sysctls of an unprivileged instance. LXD lets any tenant request them, and the kernel then refuses
+ * them. In Muster the host's root would set them.
+ */
 export function listUnearnedSysctls(instance: PlannedInstance): readonly string[] {
   const { linux, security } = expandPlanned(instance);
   return security.privileged === true ? [] : listHostSysctls(linux);
@@ -71,7 +74,7 @@ export function listUnearnedSysctls(instance: PlannedInstance): readonly string[
 function expandPlanned({ object, needs }: PlannedInstance): ExpandedInstance {
   const own = needs
     .filter(({ resource }) => resource.kind === profiles.kind)
-    .map((one) => one.object as Profile); // by its kind
+    .map((one) => one.object as Profile); // the kind was checked
   return expandPresent(object, (name) => own.find(({ metadata }) => metadata.name === name));
 }
 
@@ -79,12 +82,12 @@ function expandPlanned({ object, needs }: PlannedInstance): ExpandedInstance {
 export function planNetworkAccess(planned: Iterable<Planned>): readonly HostGrant[] {
   return [...planned]
     .filter(({ resource }) => resource.kind === networks.kind)
-    .flatMap(({ object }) => listNetworkGrants(object as Network)); // by its kind
+    .flatMap(({ object }) => listNetworkGrants(object as Network)); // the kind was checked
 }
 
 /**
- * A granted path is trusted, including its symlinks. A tenant's path is not, so grant the directory that it was restricted
- * to.
+ * Returns the path to grant. A granted path is trusted, including its symlinks, but a path that a tenant chose is not. So
+ * for a restricted project this is the directory that the project was restricted to.
  */
 function findBase(source: string, allowedPaths: readonly string[]): string {
   const [path = '', ...allowed] = [source, ...allowedPaths].map((one) => one.replace(/(?<=.)\/+$/, ''));

@@ -58,8 +58,8 @@ export async function adoptProxy(adoption: Adoption): Promise<void> {
 }
 
 /**
- * Admits the instance's namespace: an old bridge is open only to adopted namespaces, and a project may be newer than its
- * Network.
+ * Lets the instance's namespace use the source's bridges that the instance needs. Such a bridge is open only to adopted
+ * namespaces, and a project may be newer than the bridge's Network.
  */
 export async function admitToBridges(
   { clusterApi, plan, signal }: Adoption,

@@ -59,7 +59,7 @@ interface ServerAnswer {
 }
 
 export const defaultProject = 'default';
-/** A key of the default project that holds the source's ID, from the first `take` on. */
+/** The config key of the source's default project in which the first `muster adopt take` stores the source's ID. */
 export const idKey = 'user.muster.id';
 
 /** Reads the source without changing it. Offline members are skipped. */

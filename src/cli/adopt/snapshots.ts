@@ -30,7 +30,8 @@ export async function listMissingSnapshots(
       await clusterApi.get(snapshots, named, signal),
       originals[index],
     ];
-    // Handle a killed run's Snapshots: the disk must not change under a pending one, and one that awaits an export never ends.
+    // Handle the Snapshots that a killed run left. Delete one that awaits an export, which would never finish. Wait for any
+    // other, because the disk must not change while it is pending.
     if (known?.spec.image !== undefined && known.status?.takenAt === undefined)
       await clusterApi.delete(snapshots, named, {}, signal);
     else if (known !== undefined) {

@@ -24,7 +24,7 @@ export async function runDrill(
   await getSchedule(connection, name);
   const patch = { spec: { drill: { run: randomBytes(6).toString('hex') } } };
   const patched = await clusterApi.mergePatch(backupSchedules, { name }, patch, {}, signal);
-  // An earlier release drops the field.
+  // The API of an earlier release silently drops `spec.drill`.
   if (patched.spec.drill === undefined)
     throw new Error('this cluster does not support drills; upgrade all members first');
   if (wait === false) return;

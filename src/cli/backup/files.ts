@@ -124,7 +124,7 @@ async function pullThroughDraft(
   if (!(await isDirectory(parent)))
     throw new UsageError(`directory ${parent} does not exist; pass --create-dirs to create it`);
   using interrupt = deferSignals(endingSignals);
-  // Private, so that no other user can put a link into it, and a failure leaves nothing behind.
+  // Work in a private directory, so that no other user can put a symlink into it, and a failure leaves nothing behind.
   const scratch = await mkdtemp(path.join(parent, 'muster-part-')).catch((error: unknown) => {
     if (!['EACCES', 'EPERM', 'EROFS'].includes(systemCodeOf(error) ?? '')) throw error;
     throw new Error(`directory ${path.resolve(parent)} is not writable; pull into another directory`);

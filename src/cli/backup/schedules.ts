@@ -155,7 +155,7 @@ export async function runSchedule(
   for (;;) {
     await sleep(lookEveryMs);
     const { spec, status: { request, running, lastRun } = {} } = await getSchedule(connection, name);
-    // A run that another user has requested since counts too.
+    // Compare with the current `spec.run`, so that a run that another user has requested since also ends the wait.
     if (request === spec.run && running === undefined && lastRun !== undefined) {
       line.clear();
       reportRun(lastRun);

@@ -94,7 +94,7 @@ async function askDriver({ asker, survey: { hosts } }: Talk): Promise<LocalDrive
   return (await asker.text(`Storage driver (${localDrivers.join(', ')})`, {
     byDefault,
     check,
-  })) as LocalDriver; // it is checked
+  })) as LocalDriver; // `check` accepts only these drivers
 }
 
 async function askCeph(talk: Talk): Promise<CephSetup | undefined> {

@@ -43,7 +43,10 @@ export function setupFromPreseed(preseed: CloudPreseed, survey: Survey): CloudSe
   };
 }
 
-/** Disks that the member already uses count as matches. A filter matches only whole disks, and without `wipe` only empty ones. */
+/**
+ * Chooses a member's disks by the preseed's filters. Disks that the member already uses count toward a filter's minimum and
+ * maximum. Only unused whole disks and loop devices are chosen, and without `wipe` only empty ones.
+ */
 function applyFilters(
   filters: readonly PreseedFilter[],
   { name: member, disks }: CloudHost,

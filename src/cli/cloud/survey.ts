@@ -39,7 +39,7 @@ export interface CloudHost extends HostResources {
 export interface Survey extends CloudObjects {
   /** The online members. */
   readonly hosts: readonly CloudHost[];
-  /** Absent once instances use the profile, because their disks and NICs must not change. */
+  /** The default profile, or undefined once instances use it, because their disks and NICs must not change. */
   readonly freeProfile: Profile | undefined;
 }
 

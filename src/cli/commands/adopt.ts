@@ -212,7 +212,10 @@ async function keepUntaken(adoption: Adoption, groups: readonly Group[]): Promis
   return untaken;
 }
 
-/** A parked original without an adopted object means that it was deleted: the object is created before the original stops. */
+/**
+ * Whether an adopted object was deleted. It is created before its original is stopped and blocked from starting, so a
+ * blocked original without an adopted object proves the deletion.
+ */
 async function wasDeleted(adoption: Adoption, { instances }: Group): Promise<boolean> {
   const parked = instances.filter(({ original }) => readKept(original) !== undefined);
   for (const instance of parked) await requireNoTwin(adoption, instance);

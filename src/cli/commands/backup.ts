@@ -53,7 +53,7 @@ async function save(response: IncomingMessage, file: string): Promise<void> {
   const draft = `${file}.part`;
   const hash = createHash('sha256');
   let receivedBytes = 0;
-  // It holds every secret of the cluster.
+  // Only the owner may read the file, because a backup holds every secret of the cluster.
   const handle = await open(draft, 'w', 0o600);
   try {
     for await (const chunk of response as AsyncIterable<Buffer>) {

@@ -47,7 +47,7 @@ export async function editInstance(connection: ClusterConnection, name: string |
 
 export async function editProfile(connection: ClusterConnection, name: string): Promise<void> {
   const profile = await getProfile(connection, name);
-  // From the specs, because the profile's status lags.
+  // Read the instances' specs, because the profile's status lags.
   const all = await listIfAllowed(connection, instances, connection.namespace);
   const isInUse = all?.some(({ spec }) => instanceProfiles(spec).includes(name)) ?? true;
   await editObject(connection, profiles, profile, { form: profileForm, site: { isInUse } });

@@ -140,7 +140,7 @@ async function readSet(
   return set;
 }
 
-/** The patch is conditional on the version that `decide` saw. The API's warnings name the disks that it erases. */
+/** Patches the set, conditional on the version that `decide` saw. The API's warnings name the disks that the change erases. */
 async function change(
   connection: ClusterConnection,
   word: string,

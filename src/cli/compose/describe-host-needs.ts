@@ -48,7 +48,10 @@ function listDisks({ spec }: Instance): readonly InstanceDeviceDisk[] {
   return Object.values(spec.devices ?? {}).flatMap(({ disk }) => disk ?? []);
 }
 
-/** A granted path may be a symbolic link. A service that can write above it could point it anywhere, so the outer one is granted. */
+/**
+ * Returns the outermost parent that a service can write to, or else the path itself. A granted path may be a symlink, and a
+ * service that can write to its parent could point it anywhere.
+ */
 function findPathToGrant(path: string, writable: ReadonlySet<string>): string {
   const parents = [...path.matchAll(/(?<=.)\//g)].map(({ index }) => path.slice(0, index));
   return parents.find((parent) => writable.has(parent)) ?? path;

@@ -16,7 +16,9 @@ export function readReplicas(service: Fields, note: Scope['note']): number {
   return 1;
 }
 
-/** Returns the services that another expects to complete, unless they ask to be restarted regardless. */
+/**
+ * Returns the services that another service expects to run to completion, except those that ask to be restarted regardless.
+ */
 export function listOneShots(services: Fields): ReadonlySet<string> {
   const awaited = services.names().flatMap((name) => {
     const service = services.map(name);

@@ -29,7 +29,7 @@ const defaultTmpfsSize = '1GiB';
 /** Muster relabels nothing and copies nothing into a volume, and the caching options are for Docker Desktop. */
 const satisfiedOptions = /^(|r[ow]|[zZ]|cached|consistent|delegated|default|nocopy|r?private)$/;
 const propagations = /^r?(shared|slave)$/;
-/** The kernel cannot map the owners of most of these file systems. */
+/** These paths get no idmapped mount, because the kernel cannot map the owners on most of their file systems. */
 const systemPaths = /^\/($|(dev|proc|sys|run|var\/run)(\/|$))/;
 
 export function readVolumes(setting: Setting): void {
@@ -124,7 +124,7 @@ function readLongMount(mount: Fields): Mount {
     ...listOtherKeys(tmpfs, []).map(
       (key) => `${key}=${key === 'mode' ? readMode(tmpfs) : tmpfs.requireText(key)}`,
     ),
-    // A missing source is never created, which the command reports once for all mounts.
+    // `create_host_path` gets no note here: a missing source is never created, which the command reports once for all mounts.
     ...listOtherKeys(bind, ['create_host_path', 'propagation', 'selinux']).map((key) => `bind.${key}`),
     ...listOtherKeys(mount.map('volume'), ['nocopy']).map((key) => `volume.${key}`),
     ...listOtherKeys(mount.map('image'), []).map((key) => `image.${key}`),
@@ -176,7 +176,7 @@ function addBind(
     setting.note(`${source} is mounted, but Muster does not have Docker's API`);
 }
 
-/** A mount that arrives later would be neither read-only nor shifted, so such a disk cannot propagate the member's mounts. */
+/** A read-only or shifted disk cannot propagate the member's mounts, because a propagated mount would be neither. */
 function readPropagation(
   { readOnly, shifted }: InstanceDeviceDisk,
   { options, target }: Pick<Mount, 'options' | 'target'>,

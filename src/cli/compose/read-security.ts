@@ -3,7 +3,7 @@ import { findMeant } from '../../base/name-known.ts';
 import { setByPath } from '../../lxd/key-tables.ts';
 import { listPairs, listTexts, quote, type Rule, type Setting } from './setting.ts';
 
-/** The kernel checks these against the host's user namespace. */
+/** Capabilities that the kernel checks against the host's user namespace, so they have little effect in a container. */
 const hostWide: ReadonlySet<string> = new Set([
   ...['AUDIT_CONTROL', 'AUDIT_READ', 'BLOCK_SUSPEND', 'BPF', 'IPC_LOCK', 'LINUX_IMMUTABLE', 'PERFMON'],
   ...['SYSLOG', 'SYS_NICE', 'SYS_PACCT', 'SYS_RESOURCE', 'WAKE_ALARM'],

@@ -250,7 +250,7 @@ function readDevices(setting: Setting): void {
     const [source = '', target = source] = long
       ? [long.requireText('source'), long.text('target')]
       : readText(item).split(':');
-    // Every container has these two.
+    // Every container already has /dev/fuse and /dev/net/tun.
     if (source !== target || !['/dev/fuse', '/dev/net/tun'].includes(source))
       setting.note(`${quote(source)} is ignored; add a device of the type unix-char, unix-block, gpu or usb`);
   }

@@ -40,7 +40,7 @@ const costOfReference = 8;
 const invalidReference =
   'invalid variable reference; write ${NAME} or ${NAME:-default} on one line, or $$ for a dollar sign';
 
-/** Returns the index of the brace that balances, or else of the last one in the line, or -1. */
+/** Returns the index of the matching closing brace, or else of the last closing brace in the line, or -1. */
 function findClosingBrace(text: string, start: number): number {
   let [open, last] = [1, -1];
   for (let index = start; open > 0 && index < text.length && text[index] !== '\n'; index += 1) {

@@ -151,7 +151,7 @@ function addObjects(
   name: string,
 ): void {
   for (const object of added) {
-    // The replicas of a set resolve under its name, so it can conflict with an instance.
+    // DNS resolves a set's name to its replicas, so that name can conflict with an instance's.
     const key = `${object.kind === instanceSets.kind ? instances.kind : object.kind} ${object.metadata.name}`;
     const other = objects.get(key);
     const isShared = [images, imageRemotes, networkACLs, secrets].some(({ kind }) => kind === object.kind);
@@ -178,7 +178,7 @@ async function buildService(
   const { host, alias } = splitImage(service.requireText('image'));
   const source = { remote: host === undefined ? 'docker' : toName(host), alias };
   const image = nameRemoteImage(source);
-  // The default network is local to each member, and so is a volume.
+  // Keep the project's instances on one member, because the default network and the volumes are local to each member.
   const affinity = [{ labelSelector: { matchLabels: labels }, topologyKey: 'kubernetes.io/hostname' }];
   const remote = {
     ...headOf(imageRemotes, source.remote),

@@ -39,7 +39,7 @@ export interface ClusterReading {
   readonly unreachable: ReadonlyMap<string, string>;
 }
 
-const skewLimitMs = 5_000; // as LXD warns
+const skewLimitMs = 5_000; // the skew at which LXD warns
 const namedAtMost = 10;
 
 export const quorumHelp =

@@ -61,14 +61,15 @@ export function evaluateHostChecks(reading: HostCheckReading): readonly Finding[
 }
 
 /**
- * musterd may be configured with another lxcfs than this command would check, so the members' reports are used instead. The
- * exception is a member that the package's unit runs, for which a probe now is fresher than its report.
+ * Selects the local checks to show. For lxcfs the members' reports are preferred, because musterd may be configured with
+ * another lxcfs than this command checks. The exception is a member that the package's unit runs, for which the local check
+ * is fresher.
  */
 function selectLocal({ local, ownName, members }: HostCheckReading): readonly HostCheck[] {
   const isPackagedMember = ownName !== undefined && local.some(({ type }) => type === 'ShutdownUnitActive');
   const isLxcfsReported = members.some(({ status }) => findCondition(status, 'LxcfsRunning') !== undefined);
   return local.filter(({ type }) => {
-    if (type === 'ShutdownUnitActive') return isPackagedMember; // it starts with the member
+    if (type === 'ShutdownUnitActive') return isPackagedMember; // the shutdown unit starts with the member
     return type !== 'LxcfsRunning' || isPackagedMember || !isLxcfsReported;
   });
 }

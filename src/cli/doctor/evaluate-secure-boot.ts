@@ -3,7 +3,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { secureBootTemplate } from '../../api/instance/machines.ts';
 import { good, warning, type Finding } from './finding.ts';
 
-/** Microsoft signs new Linux and Windows boot loaders with these. */
+/** The CAs with which Microsoft signs new Linux and Windows boot loaders. */
 const currentAuthorities = ['Microsoft UEFI CA 2023', 'Windows UEFI CA 2023'];
 
 /** Undefined on a host without the package ovmf. */

@@ -51,7 +51,7 @@ export async function readHost(dataDir: string): Promise<HostReading> {
 }
 
 export function readLocalSettings(dataDir: string): Promise<HostSettings> {
-  // An ordinary user's PATH lacks the directories of modprobe.
+  // Add the sbin directories, because an ordinary user's PATH does not lead to modprobe.
   const env = { PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` };
   return readHostSettings(
     dataDir,

@@ -58,9 +58,13 @@ function buildApplication(): Buffer {
   return file;
 }
 
-/** With one sector in each cluster: 2 is /EFI, 3 is /EFI/BOOT, and 4 and 5 are the application. */
+/**
+ * Writes a FAT12 file system with one sector per cluster: cluster 2 is /EFI, 3 is /EFI/BOOT, and 4 and 5 are the
+ * application.
+ */
 function writeFat12(volume: Buffer, application: Buffer): void {
-  // A jump; then 512 bytes a sector, one reserved, one table, and 16 root entries.
+  // The boot sector: a jump, then 512 bytes per sector, one sector per cluster, one reserved sector, one FAT and 16 root
+  // entries.
   volume.write('eb3c90', 0, 'hex');
   volume.write('0002 01 0100 01 1000'.replaceAll(' ', ''), 11, 'hex');
   volume.writeUInt16LE(fat.sectors, 19);

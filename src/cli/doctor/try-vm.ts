@@ -18,12 +18,15 @@ import { bad, good, warning, type Finding } from './finding.ts';
 import { buildTestDisk, marks } from './test-guest.ts';
 
 const stepMs = 180_000;
-/** The import, the boot, the move and the deletion. */
+/** The time limit for all four steps: the import, the boot, the move and the deletion. */
 export const vmTrialMs = 4 * stepMs;
 const pollMs = 250;
 const leastRounds = 5;
 
-/** The member of this host if it is one, and a member to move to. Those with the same accelerator are preferred. */
+/**
+ * Returns the member that boots the VM, and a member with the same accelerator to move it to. The first is this host's
+ * member if it has one, and otherwise preferably a member with KVM.
+ */
 export function chooseMembers(members: readonly Member[], ownName?: string): readonly Member[] {
   const able = members
     .filter(({ spec, status }) => status?.virtualMachines && isTrue(status, 'Online') && !spec.evacuated)
@@ -85,7 +88,7 @@ async function boot(trial: Trial, { metadata: { name: member }, status }: Member
     running: false,
     description: 'A test of "muster doctor --vm".',
     resources: { cpus: 1, memory: '256MiB' },
-    // The application is not signed.
+    // The test guest's UEFI application is not signed.
     security: { secureBoot: false },
     migration: { stateful: true },
     placement: { member },

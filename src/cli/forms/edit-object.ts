@@ -73,7 +73,7 @@ function replace<Spec>(
     const latest = await clusterApi.get(resource, parseKey(keyOf(stored)), signal);
     if (latest === undefined || latest.metadata.uid !== uid || latest.metadata.generation !== generation)
       throw new Error(`${resource.kind} ${name} was changed or deleted during the edit; nothing was written`);
-    // A printout of this very object lists all its labels and annotations.
+    // A document with this object's uid lists all its labels and annotations, so it replaces them. Any other adds to them.
     const { labels, annotations, ...rest } = latest.metadata;
     const kept = given.uid === uid ? {} : { ...(labels && { labels }), ...(annotations && { annotations }) };
     const object = { ...latest, metadata: { ...rest, ...kept, ...metadata }, spec };

@@ -1,13 +1,13 @@
 import { readStandardInput } from '../../documents/read-text.ts';
 import { UsageError } from '../usage-error.ts';
 
-/** These hold whole files. Any other value is one line, and loses the newline that `echo` adds. */
+/** Keys whose values are whole files, which are read unchanged. Any other value loses the newline that `echo` adds. */
 const verbatimKeys = /^(cloud-init|raw|user)\./;
 
 /** Returns the arguments of a `set` command, with standard input in place of a value of `-`: `KEY -` or `KEY=-`. */
 export async function readDashValue(words: readonly string[]): Promise<readonly string[]> {
   const [key = '', last] = words.slice(-2);
-  // It is read from standard input in any case.
+  // The trust password is read from standard input even without the dash.
   if (key === 'core.trust_password' && last === '-') return words.slice(0, -1);
   if (last === '-' && !key.includes('=')) return words.with(-1, await readValue(key));
   const [word, second] = words.filter((one) => /^[^=]+=-$/.test(one));

@@ -111,7 +111,10 @@ function looksLikeMap(text: string): boolean {
   );
 }
 
-/** A pipe cannot be peeked at. Its writers have exited and it is empty, so input that fits can be written back in order. */
+/**
+ * Writes consumed input back into the pipe, because a pipe cannot be peeked at. The pipe's writers have exited and it is
+ * empty, so input that fits keeps its order.
+ */
 function putBack(input: Stats, bytes: Buffer): boolean {
   if (!input.isFIFO() || bytes.length > pipeBytes) return false;
   try {

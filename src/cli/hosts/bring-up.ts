@@ -85,7 +85,7 @@ async function look(host: HostRecord, goal: Goal, source: HostSource) {
     if (missing === undefined) return { state, message: '', isReached: true } as const;
     return { state, message: [state.message, missing].filter(Boolean).join('; '), isReached: false } as const;
   } catch (error) {
-    if (error instanceof HostRefused) throw new Error(error.message, { cause: error }); // not the host's fault
+    if (error instanceof HostRefused) throw new Error(error.message, { cause: error }); // a plain error, because the host is not at fault
     return { state: undefined, message: describeError(error), isReached: false } as const;
   }
 }

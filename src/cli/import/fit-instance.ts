@@ -123,8 +123,8 @@ interface Fitting {
 }
 
 /**
- * A NIC from a profile keeps its network if this cluster has it. Otherwise it uses that of the local profiles' NIC of that
- * name.
+ * A NIC from a profile keeps its network if this cluster has it. Otherwise it gets the network of the NIC with the same name
+ * in this cluster's profiles.
  */
 function fitNic(
   name: string,

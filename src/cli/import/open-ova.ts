@@ -22,7 +22,7 @@ export async function openOva(source: Source, name: string): Promise<Backup> {
   return { what: 'an OVA', instance, snapshots: [], left, read };
 }
 
-/** It should be the first file, but not every tar command puts it there. */
+/** Reads the OVF descriptor. It should be the archive's first file, but not every tar command puts it there. */
 async function readDescriptor(source: Source): Promise<string> {
   await using content = await openContent(source);
   for await (const entry of readEntries(content.reader)) {
@@ -87,7 +87,7 @@ async function* gunzip(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   yield* Readable.from(chunks).compose(createGunzip()) as AsyncIterable<Buffer>;
 }
 
-/** A tar name is bytes. */
+/** Decodes the entry's name as UTF-8 before comparing, because tar names are read as raw bytes. */
 function isNamed({ name, type }: Entry, href: string): boolean {
   return type === 'file' && isSameFile(Buffer.from(name, 'latin1').toString(), href);
 }

@@ -12,7 +12,7 @@ export function parsePctConfig(
   text: string,
   name: string,
 ): { instance: LxdInstance; left: readonly string[] } {
-  // The sections describe snapshots, which a dump does not contain.
+  // Drop the `[NAME]` sections: they describe snapshots, which a dump does not contain.
   const [own = ''] = text.split(/^\[/m, 1);
   const lines = own.split('\n').filter((line) => line.trim() !== '');
   const pairs = lines.filter((line) => !line.startsWith('#')).map((line) => splitAt(line, /[:=]/));

@@ -60,7 +60,7 @@ export function validateOffline(objects: readonly KubernetesObject[]): readonly 
   return JSON.parse(execFileSync(program, [...first, 'validate'], options)) as StatusCause[][]; // of the same release
 }
 
-/** The bundle where there is one, and otherwise the source. */
+/** Returns the command that runs musterd: the built program if it exists, and otherwise the source. */
 function musterdCommand(): readonly [string, ...string[]] {
   const root = findReleaseRoot(import.meta.url);
   const installed = path.join(root, 'build', 'bin', 'musterd');

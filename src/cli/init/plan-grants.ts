@@ -15,10 +15,10 @@ import type { KubernetesObject } from '../../api/meta.ts';
  * enough.
  */
 export function planGrants(object: KubernetesObject): readonly HostGrant[] {
-  if (object.kind === networks.kind) return listNetworkGrants(object as Network); // by its kind
+  if (object.kind === networks.kind) return listNetworkGrants(object as Network); // the kind was checked
   if (object.kind !== profiles.kind) return [];
   const { name, namespace = '' } = object.metadata;
-  const asked = expandPresent({ spec: { profiles: [name] } }, () => object as Profile); // by its kind
+  const asked = expandPresent({ spec: { profiles: [name] } }, () => object as Profile); // the kind was checked
   const fields = Map.groupBy(
     listDenied(asked, findHostAccess(undefined, object.metadata)),
     ({ field }) => field,

@@ -55,7 +55,7 @@ export interface PlanOptions {
   readonly validate?: (objects: readonly KubernetesObject[]) => readonly (readonly StatusCause[])[];
   /** Receives each difference from what LXD would do. */
   readonly note?: (text: string) => void;
-  /** Undefined for a member, whose cluster can have more than the preseed names. */
+  /** Undefined if the host is already a member, because its cluster may have objects that the preseed does not name. */
   readonly newHost?: NewHost | undefined;
 }
 

@@ -22,7 +22,7 @@ export function requireResources(translated: readonly Translated[], host: NewHos
   const ofKind = <Spec>(kind: string): readonly Typed<Spec>[] =>
     translated
       .filter(({ object }) => object.kind === kind)
-      .map((one) => ({ one, name: one.object.metadata.name, spec: one.object.spec as Spec })); // by its kind
+      .map((one) => ({ one, name: one.object.metadata.name, spec: one.object.spec as Spec })); // the kind was checked
   const pools = ofKind<StoragePoolSpec>('StoragePool');
   const networks = ofKind<Network['spec']>('Network');
   const poolNames = ['local', ...pools.map(({ name }) => name)];

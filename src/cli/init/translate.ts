@@ -190,7 +190,7 @@ function translateCluster(config: Values, site: Site): readonly Translated[] {
 }
 
 function toNamespace({ object: { spec = {}, ...namespace }, locate }: Translated): readonly Translated[] {
-  const annotations = spec as Record<string, string>; // see projectForm
+  const annotations = spec as Record<string, string>; // projectForm returns a Namespace's annotations as its spec
   if (namespace.metadata.name === defaultNamespace && Object.keys(annotations).length === 0) return [];
   return [{ object: { ...namespace, metadata: { ...namespace.metadata, annotations } }, locate }];
 }
@@ -215,7 +215,7 @@ function extractNetworks(
         describeParentNetwork(nic, fitName('project', project, note), `device ${device}`),
       );
       const name = nameParentNetwork(nic);
-      const before = found.get(name)?.object.spec as Network['spec'] | undefined; // set below
+      const before = found.get(name)?.object.spec as Network['spec'] | undefined; // `found` holds only the Networks built below
       const grants = [...(before?.grants ?? []), ...(spec.grants ?? [])];
       const object = build(networks, name, { ...before, ...spec, ...(grants.length > 0 && { grants }) });
       found.set(name, { object, locate: () => path });

@@ -8,7 +8,7 @@ export function startTar(args: readonly string[]): {
   readonly stdout: Readable;
   /** Rejects if tar fails. Its own message goes to stderr. */
   readonly ended: Promise<void>;
-  /** Kills it. Its result is then ignored. */
+  /** Kills tar, and ignores its exit status. */
   readonly cancel: () => void;
 } {
   const child = spawn('tar', args, { stdio: ['pipe', 'pipe', 'inherit'] });

@@ -16,7 +16,7 @@ export interface OverrideFlags {
   readonly device: readonly string[];
   readonly profile: readonly string[];
   readonly network?: string | undefined;
-  /** The caller applies it. */
+  /** The pool of the root disk, which the caller applies itself. */
   readonly storage?: string | undefined;
 }
 

@@ -17,7 +17,7 @@ export function parseRemotePath(text: string): RemotePath {
     );
   }
   if (instance.endsWith(':')) {
-    // The syntax of scp and kubectl.
+    // The user has written `INSTANCE:PATH`, as for scp and kubectl.
     throw new UsageError(`"${text}" is not a path in an instance; write ${instance.slice(0, -1)}${rest}`);
   }
   return {

@@ -49,8 +49,8 @@ export async function restart(connection: Connection, instance: Instance, flags:
 }
 
 /**
- * The fallback when no Operation can be created. A member finishes a shutdown that it has begun, and then starts the
- * instance.
+ * Restarts an instance when no Operation can be created. A member finishes a shutdown that it has begun, even if a start is
+ * requested meanwhile, and then starts the instance.
  */
 async function stopAndStart(connection: Connection, instance: Instance, flags: StateFlags): Promise<void> {
   if (instance.spec.ephemeral === true)

@@ -18,7 +18,7 @@ export async function changeCluster(
   const isObsolete = change !== undefined && dropsCredentials(stored?.spec?.proxy ?? {}, change);
   const proxy = change && { proxy: { ...change.proxy, ...(isObsolete && { credentialsSecretName: null }) } };
   await clusterApi.mergePatch(clusters, name, { spec: { ...spec, ...proxy } }, {}, signal);
-  // After the patch, so that a rejected one leaves the old credentials alone.
+  // Write the Secret after the patch, so that a rejected patch leaves the old credentials unchanged.
   if (change?.secret !== undefined) await putObject(clusterApi, change.secret, signal);
   if (isObsolete && (await clusterApi.get(secrets, proxySecretPlace, signal)) !== undefined)
     await clusterApi.delete(secrets, proxySecretPlace, {}, signal);

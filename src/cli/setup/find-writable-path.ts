@@ -14,7 +14,7 @@ export function findWritablePath(given: string): string | undefined {
   const entries = lstatSync(target).isDirectory()
     ? readdirSync(target, { recursive: true, encoding: 'utf8' })
     : [];
-  // A link has mode 777, and so counts as writable: the npm package has none.
+  // A symlink has mode 777, and so counts as writable. That is harmless, because the npm package has no symlinks.
   return [target, ...entries.map((entry) => path.join(target, entry))].find((file) => {
     const stats = lstatSync(file);
     return stats.uid !== 0 || isShared(stats);

@@ -53,7 +53,7 @@ export function createMemberListener(clock: Clock, routes: MemberListenerRoutes)
 function readHello(socket: Socket, decide: (protocols: readonly string[], hello: Buffer) => void): void {
   let received = Buffer.alloc(0);
   const read = (): void => {
-    const chunk = socket.read() as Buffer | null; // -- binary mode: chunks are Buffers
+    const chunk = socket.read() as Buffer | null; // binary mode: chunks are Buffers
     if (chunk === null) return;
     received = Buffer.concat([received, chunk]);
     const scan = scanClientHello(received);

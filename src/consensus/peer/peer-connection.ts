@@ -28,7 +28,7 @@ export const defaultPeerTiming: PeerTiming = { pingMs: 1_000, silenceLimitMs: 2_
 // A follower that leaves this much unread is disconnected. It then reconnects and catches up.
 const unreadBytesLimit = 64 * 1024 * 1024;
 const requestsLimit = 4_096;
-// Half of that, so that requests are rejected as overloaded before the connection is closed.
+// Half of `unreadBytesLimit`, so that requests are rejected as overloaded before the connection is closed.
 const unsentBytesLimit = unreadBytesLimit / 2;
 
 export interface PeerConnectionOptions {
@@ -245,9 +245,10 @@ export class PeerConnection {
 }
 
 const ping: Header = { kind: 'ping' };
-// In ping intervals. The two sides' timers drift, but consecutive pings are never this far apart.
+// The silence, in ping intervals, after which a ping is overdue. The two sides' timers drift, but never this far.
 const quietPings = 1.2;
-// Slightly above `quietPings`, so that the first check after a missed ping reports the peer as quiet.
+// The timer of the side that answers pings, in ping intervals. Slightly above `quietPings`, so that the first check after a
+// missed ping reports the peer as quiet.
 const answererPings = 1.3;
 
 function notSent(cause: Error): ConsensusError {

@@ -28,7 +28,7 @@ export interface PeerServerOptions {
   readonly term: () => LeadingTerm | undefined;
   /** Returns the name of the leader that this member knows. */
   readonly leader: () => string | undefined;
-  /** Checks whether this member has become the leader, and resolves with the result known. */
+  /** Polls whether this member has become the leader, and resolves once `term` reflects the result. */
   readonly lookForTerm: () => Promise<void>;
   /** Returns this member's direct connection to the leader, through which it can relay for others. */
   readonly upstream: () => Upstream | undefined;

@@ -89,7 +89,7 @@ async function checkClosedSegments(
     const groups = closedName.exec(name)?.groups;
     if (groups === undefined) continue;
     const [first, last] = [Number(groups['first']), Number(groups['last'])];
-    // Older ones are kept for followers that lag; Raft does not need them to start.
+    // Skip segments that the snapshot covers. Raft keeps them for lagging followers, and does not need them to start.
     if (last <= snapshotIndex) continue;
     if (isFirst ? first > expected : first !== expected) {
       throw new Damage(`${name}: the preceding entries from ${expected} to ${first - 1} are missing`);

@@ -40,7 +40,7 @@ export function readStatistics(source: StatisticsSource): StoreStatistics {
 
 function measureLag({ state: { history }, limits, nowMs }: StatisticsSource): number {
   const oldest = history.at(history.floor + 1);
-  // The last revisions are kept at any age.
+  // The last `minRevisions` revisions are kept at any age, so they do not count as lag.
   if (oldest === undefined || history.length <= limits.minRevisions) return 0;
   return Math.max(0, nowMs - oldest.seenMs - limits.ageMs);
 }

@@ -34,7 +34,8 @@ export interface ReplicatedStoreOptions {
 // The timeout for callers that set no earlier deadline.
 const commitLimitMs = 30_000;
 const barrierLimitMs = 10_000;
-// Fractions of the patience. They are small because kubectl makes five attempts in a row before it reports an error.
+// Fractions of `leaderPatienceMs`: the wait after startup, and the wait once there has been no leader for long. They are
+// small because kubectl makes five attempts in a row before it reports an error.
 const startPart = 2 / 3;
 const hopelessPart = 1 / 30;
 // Bounds memory, because writes that wait for a leader keep their values in it.
@@ -115,7 +116,7 @@ export class ReplicatedStore implements WritableStore {
         if (error.code === 'NotLeader') continue;
         const written = await this.#findOutcome(target, transactionId, startRevision, error, deadline.signal);
         if (written !== undefined) return { kind: 'committed', revision: written };
-        // It is proven that nothing was written, so the same transaction may be tried again.
+        // The lookup proved that nothing was written, so the same transaction may be tried again.
       }
     }
   }

@@ -31,7 +31,7 @@ const stopSignals = ['SIGINT', 'SIGTERM', 'SIGPWR'] as const;
 /** Runs the member until it gets a stop signal. A second signal exits at once. */
 export async function runUntilSignal(flags: RunFlags): Promise<void> {
   const dataDir = describeDataDir(flags.dataDir);
-  // First, because a newer release may have changed the configuration's format.
+  // Check the version before reading the configuration, because a newer release may have changed its format.
   await requireSupportedVersion(dataDir);
   const { name } = await requireConfig(dataDir);
   await using _lock = await lockDataDir(dataDir);

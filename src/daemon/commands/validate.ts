@@ -22,7 +22,7 @@ export async function validateObjects(): Promise<void> {
   const stored = new Map(defaults.map((object) => [identify(object), object]));
   const causes = objects.map((object) => {
     const before = stored.get(identify(object));
-    const merged = applyMergePatch(before, object) as JsonObject; // both are objects
+    const merged = applyMergePatch(before, object) as JsonObject; // merging into an object yields an object
     stored.set(identify(object), merged);
     return validate(merged, before);
   });

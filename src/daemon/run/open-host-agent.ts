@@ -167,7 +167,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       held.deps = deps;
       held.surroundings = openSurroundings(context, deps);
       const host = (held.host = await open().catch((error: unknown) => {
-        gate.open(); // a host that cannot be opened verifies nothing
+        gate.open(); // without the host, no stored status can be checked
         throw error;
       }));
       const either = AbortSignal.any([signal, stopping.signal]);

@@ -24,7 +24,7 @@ import { readLayer, readOnlyFields, refuseVolatileHwaddr, writeInstance } from '
 
 const nothingAround: Surroundings = { profiles: new Map(), images: new Map(), poolsOfVolumes: new Map() };
 
-/** A PUT replies with an operation, and a PATCH when it is done. */
+/** Handles PUT, which replies with an operation, and PATCH, which replies once the change is done. */
 export async function changeInstance(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
   const restore = body.text('restore');
@@ -153,7 +153,7 @@ export async function deleteInstance(call: Call): Promise<Reply> {
   if (isUp(instance)) throw new LxdError(400, 'Instance is running');
   const { name, uid = '' } = instance.metadata;
   await call.clusterApi.delete(instances, instance.metadata, { uid }, call.signal);
-  // The version that was read does not show the deletion yet.
+  // Add a deletion timestamp, because the version that was read before the deletion has none yet.
   const evaluate = (current: Instance) =>
     classifyProgress({ ...current, metadata: { deletionTimestamp: '', ...current.metadata } });
   return call.startOperation({

@@ -17,7 +17,7 @@ import { readSurroundings } from './read-surroundings.ts';
 import { getSnapshot, listSnapshots } from './snapshot-routes.ts';
 import { readLayer, writeInstance } from './write-layer.ts';
 
-/** `empty` has the copy's name and placement. */
+/** Copies an instance. `empty` is the Instance built from the request, whose name and spec override those of the original. */
 export async function copyInstance(call: Call, body: Body, empty: Instance): Promise<Reply> {
   const source = body.object('source');
   const [name = '', snapshotName] = (source.text('source') ?? '').split('/');

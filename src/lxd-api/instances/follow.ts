@@ -17,7 +17,7 @@ export const diskPatienceMs = 3 * 3_600_000;
 const troublePatienceMs = 10_000;
 
 export function resourcesOf(call: Call, name: string): NonNullable<OperationOrder['resources']> {
-  // Without `?project=`, as in LXD 5.0: clients take the name from the end of the path.
+  // The paths omit `?project=`, as in LXD 5.0, because clients take the name from the end of the path.
   return { containers: [pathOf(['containers', name])], instances: [pathOf([call.collection, name])] };
 }
 

@@ -67,7 +67,7 @@ async function createSnapshot(call: Call): Promise<Reply> {
   if (known.some((other) => shortNameOf(other) === snapshot))
     throw new LxdError(409, `Snapshot "${name}/${snapshot}" already exists`);
   const stateful = body.flag('stateful') || undefined;
-  // Otherwise the Snapshot would stay pending, and be taken whenever a VM runs again.
+  // Without this check, a stateful Snapshot would stay pending, and be taken whenever the VM runs again.
   if (stateful && (instance.spec.type !== 'virtual-machine' || instance.status?.state !== 'Running'))
     throw new LxdError(400, 'A stateful snapshot needs a running virtual machine');
   const expiresAt =

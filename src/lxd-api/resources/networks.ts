@@ -122,7 +122,7 @@ async function createNetwork(call: Call): Promise<Reply> {
     throw new LxdError(409, 'The network already exists');
   const type = (given ??
     (await findPending(call, 'Network', name))?.type ??
-    'bridge') as Network['spec']['type']; // the API refuses others
+    'bridge') as Network['spec']['type']; // the API refuses other values
   const blank = build(call, networks, { name }, { spec: { type, description } });
   if (call.target === undefined) {
     const { shared, configs } = await gatherConfigs(call, 'Network', { name, type, config }, ownNetworkKeys);

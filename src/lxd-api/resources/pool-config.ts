@@ -10,7 +10,7 @@ import { LxdError } from '../reply.ts';
 /** LXD's member-specific keys. Only `source` can differ between the members of a StoragePool. */
 export const ownPoolKeys = /^(source|size|zfs\.pool_name|lvm\.(thinpool|vg)_name|lvm\.vg\.force_reuse)$/;
 
-/** For showing only: `poolForm` translates the other way. */
+/** These rules only show a pool as LXD's keys. `poolForm` translates keys to the spec. */
 const rules: ConfigRules = {
   keys: {
     size: text('size'),

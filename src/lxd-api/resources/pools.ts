@@ -115,7 +115,7 @@ async function listPools(call: Call): Promise<Reply> {
 async function createPool(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const name = checkName('storage pool', body.text('name'));
-  const driver = body.text('driver') as StoragePool['spec']['driver'] | undefined; // the API refuses others
+  const driver = body.text('driver') as StoragePool['spec']['driver'] | undefined; // the API refuses other values
   const [description, config] = [body.text('description'), body.values('config') ?? {}];
   body.finish();
   if (driver === undefined) throw new LxdError(400, 'No driver provided');

@@ -75,7 +75,7 @@ const rules: ConfigRules = {
   needless: /^restricted\.devices\.nic=managed$/,
 };
 
-/** One pseudo spec for the three objects, so that the key tables apply. */
+/** Combines the settings of a project's Namespace, ResourceQuota and Restriction in one spec, so that the key tables apply. */
 interface Flat extends Pick<Project, 'hard' | 'restriction'> {
   readonly restricted?: boolean | undefined;
   readonly devices?: Readonly<Record<string, boolean>>;

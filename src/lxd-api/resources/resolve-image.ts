@@ -106,7 +106,7 @@ async function pullCached(
   // Another launch has just created it.
   if (created === undefined) return pullCached(call, given, type, progress);
   return waitForImage(call, created, progress).catch(async (error: unknown) => {
-    // Otherwise a member would keep retrying a misspelt alias.
+    // Delete the Image, or a member would keep retrying a misspelt alias.
     if (!call.signal.aborted) await discard(call, images, created);
     throw error;
   });

@@ -16,7 +16,7 @@ export function build<T extends KubernetesObject>(
   metadata: ObjectMeta,
   rest: Omit<T, keyof KubernetesObject>,
 ): T {
-  return { apiVersion, kind, metadata: { ...(namespaced && { namespace }), ...metadata }, ...rest } as T; // the two halves of a T
+  return { apiVersion, kind, metadata: { ...(namespaced && { namespace }), ...metadata }, ...rest } as T; // `rest` has the other fields of T
 }
 
 export function create<T extends KubernetesObject>(...order: Parameters<typeof build<T>>): Promise<T> {

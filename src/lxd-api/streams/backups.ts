@@ -128,5 +128,5 @@ async function* gunzip(content: Readable): AsyncGenerator<Buffer> {
 }
 
 async function* readStatuses(input: NodeJS.ReadableStream): AsyncGenerator<ImportStatus, undefined> {
-  for await (const line of createInterface({ input })) yield JSON.parse(line) as ImportStatus; // from this member
+  for await (const line of createInterface({ input })) yield JSON.parse(line) as ImportStatus; // written by this member's own API
 }

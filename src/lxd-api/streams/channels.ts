@@ -98,7 +98,7 @@ export class Channels {
     });
   }
 
-  /** Applies the order now, or once the program runs. */
+  /** Applies a control message now, or queues it until the program runs. */
   pass(order: Order | undefined): void {
     if (order === undefined) return;
     if (this.#program !== undefined) order(this.#program);

@@ -28,7 +28,10 @@ export const clusterForm: LxdForm<ClusterSpec> = {
   },
 };
 
-/** Whether this is an unchanged key that LXD prints with the cluster's but that the Cluster lacks. Throws if it has changed. */
+/**
+ * Whether the key is one that LXD prints with the cluster's config, has no field in the Cluster, and is unchanged. Throws if
+ * such a key has changed.
+ */
 function isUnchanged(key: string, value: string, { addresses = [] }: Site): boolean {
   if (key === 'core.trust_password') {
     // LXD prints "true" in place of the password.

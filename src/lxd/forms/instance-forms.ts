@@ -65,7 +65,7 @@ function translateLayer<Spec extends ProfileSpec>(
     site.note(`device ${name} is left out: every VM gets its agent and its cloud-init data without a device`);
     return [];
   });
-  return { ...spec, ...(devices.length > 0 && { devices: Object.fromEntries(devices) }) } as Spec; // `stored` with other devices
+  return { ...spec, ...(devices.length > 0 && { devices: Object.fromEntries(devices) }) } as Spec; // the same spec with its devices replaced
 }
 
 /** Translates a whole device, and reports a network or pool that it newly refers to and that does not exist. */

@@ -7,7 +7,7 @@ import { guardOf, readSpellings, withSpellings } from './spellings.ts';
 
 type Specified = Pick<KubernetesObject, 'metadata'> & { readonly spec?: object | undefined };
 
-/** Keys of the tables that LXD shows as top-level fields, outside `config`. */
+/** Keys in the key tables that LXD shows as top-level fields, outside `config`. */
 const ownFields = ['description', 'ephemeral'];
 
 /** Returns the object's `config` as LXD shows it: each value as it was written, while its field has not changed since. */
@@ -49,7 +49,10 @@ export function writeConfig<T extends Specified>(rules: ConfigRules, object: T, 
   return rememberConfig(rules, { ...object, spec: patchSpec(cleared, patchConfig(rules, settings)) }, config);
 }
 
-/** Makes `showConfig` return exactly `config` for the spec as it is. A field that `config` lacks is hidden, such as a default. */
+/**
+ * Records in an annotation how `config` was written, so that `showConfig` returns exactly that for the current spec. A field
+ * that `config` lacks, such as a default, is hidden.
+ */
 export function rememberConfig<T extends Specified>(rules: ConfigRules, object: T, config: Values): T {
   const plain = formatFields(rules, object.spec);
   const wanted = new Map(Object.entries(config).filter(([key, text]) => text !== '' && !isState(key)));
@@ -58,7 +61,7 @@ export function rememberConfig<T extends Specified>(rules: ConfigRules, object: 
   );
   const spellings = differing.map((key) => {
     const [fields, text] = [readFields(rules, object.spec, key), wanted.get(key) ?? null];
-    // `true` stands for the field's own text, which may be long.
+    // Store `true` instead of a text that equals the field's value, which may be long.
     return [key, [guardOf(fields), text === fields[0] ? true : text]] as const;
   });
   return withSpellings(object, 'config', new Map(spellings));

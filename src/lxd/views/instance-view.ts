@@ -78,7 +78,7 @@ export function showProfile(profile: Profile, around: Pick<Surroundings, 'poolsO
   return { config: showConfig(profileRules, profile), description: profile.spec.description ?? '', devices };
 }
 
-/** What a PUT can change, and so what the ETag covers. It has no `volatile.*` or `image.*` keys. */
+/** Returns the fields that a PUT can change, which the ETag covers. They include no `volatile.*` or `image.*` keys. */
 export function showWritable(instance: Instance, around: Surroundings): WritableInstance {
   const { architecture, description = '', ephemeral = false } = instance.spec;
   return {

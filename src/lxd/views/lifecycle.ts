@@ -34,7 +34,7 @@ export function createLifecycleReader(
 
 /** Infers the earlier state from the status. This avoids listing all instances for every `lxc` command. */
 function guessBefore({ metadata: { generation }, status }: Instance, sinceMs: number): Seen {
-  // Timestamps have whole seconds.
+  // Allow one second of slack, because timestamps are truncated to whole seconds.
   const hasChanged = Date.parse(findCondition(status, 'Running')?.lastTransitionTime ?? '') > sinceMs - 1_000;
   const isObserved = status?.observedGeneration === generation;
   const state = hasChanged && isObserved ? undefined : status?.state;

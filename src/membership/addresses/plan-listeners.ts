@@ -12,7 +12,7 @@ export interface ListenAddress {
 export interface DesiredListeners {
   /** `host:port`; a wildcard stands for every address of the host. */
   readonly addresses: readonly string[];
-  /** This member serves clients there while its host has that address. */
+  /** The cluster's virtual address. This member serves clients on it while its host has that address. */
   readonly virtualAddress: string | undefined;
 }
 

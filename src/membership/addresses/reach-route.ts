@@ -44,7 +44,7 @@ export function createReachRoute(deps: ReachRouteDeps): ExtraRoute {
 
 async function answerReach(deps: ReachRouteDeps, exchange: Exchange): Promise<Answer> {
   const { peers, clusterId, memberName } = deps;
-  const { clusterId: asked, address } = ((await readPosted(exchange)) ?? {}) as Partial<ReachRequest>; // checked here
+  const { clusterId: asked, address } = ((await readPosted(exchange)) ?? {}) as Partial<ReachRequest>; // the fields are checked below
   const peer = peers.findByPublicKey(provenKeyOf(exchange) ?? '');
   if (peer === undefined) throw apiError('Unauthorized', 'a member certificate is required');
   if (typeof address !== 'string') throw apiError('BadRequest', 'clusterId and address are required');

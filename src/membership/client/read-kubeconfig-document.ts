@@ -9,7 +9,7 @@ export function readKubeconfigDocument(file: string): Readonly<Record<string, un
   const [first, ...others] = parseDocuments(readText(file), file);
   if (others.length > 0) throw new Error(`${file} has more than one YAML document`);
   const content = first ?? {};
-  // Skipping it would send the command to the cluster of the next file in KUBECONFIG.
+  // Do not skip an invalid file, or the command would go to the cluster of the next file in KUBECONFIG.
   if (!isJsonObject(content)) throw new Error(`${file} is not a YAML mapping`);
   return content;
 }
@@ -28,7 +28,7 @@ function parseDocuments(text: string, file: string): readonly unknown[] {
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
     const line = error.mark === undefined ? '' : `, line ${error.mark.line + 1}`;
-    // No cause, because its message quotes nearby lines, which may hold a token or a key
+    // The parser's error is not attached as the cause, because it quotes nearby lines, which may hold a token or a key.
     throw new Error(`${file}${line}: ${error.reason}`);
   }
 }

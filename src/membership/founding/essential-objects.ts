@@ -57,7 +57,7 @@ export async function createGivenPool(
   const { apiVersion, kind } = storagePools;
   const driver = poolSpec?.driver ?? 'dir';
   const spec = {
-    // Otherwise the description from the default manifest would call it a directory.
+    // Set a description, because the one in the default manifest would call the pool a directory.
     ...(driver !== 'dir' && { description: `A pool of the driver ${driver}` }),
     ...poolSpec,
     driver,

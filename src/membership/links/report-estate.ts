@@ -31,8 +31,8 @@ export async function reportEstate(api: Reader, link: string, signal: AbortSigna
 
 /** On the failover target: returns the namespaces it has not taken over, and the members it would fence before it does. */
 export async function reportStarts(api: Reader, link: string, signal: AbortSignal): Promise<Estate> {
-  // Read the link first. A fencing that this read misses either comes later and stops whatever is started, or has already
-  // promoted its namespaces.
+  // Read the link before the namespaces. If this read misses a fencing, that fencing either comes later and stops whatever is
+  // started, or has already promoted its namespaces.
   const { status } = (await api.get(clusterLinks, { name: link }, signal)) ?? {};
   if (findCondition(status, failoverCondition)?.reason === fencingReason) return noEstate;
   const { namespaces: left, members: known } = status?.estate ?? noEstate;

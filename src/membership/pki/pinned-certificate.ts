@@ -35,7 +35,7 @@ export function signAnchor(
   return signServerCertificate(authority, request, nowMs);
 }
 
-/** Whether an anchor was signed by this CA, for the hosts of the member's certificate and not before it. */
+/** Whether this CA signed the anchor, and the anchor has the same hosts as the member's certificate and expires no earlier. */
 export function isAnchorCurrent(anchorPem: string, authority: KeyedCertificate, memberPem: string): boolean {
   try {
     const [anchor, member] = [new X509Certificate(anchorPem), new X509Certificate(memberPem)];

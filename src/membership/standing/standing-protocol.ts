@@ -40,6 +40,6 @@ export interface RejoinAnswer {
 
 export function parseStandingRequest(body: unknown): StandingRequest | undefined {
   if (typeof body !== 'object' || body === null) return undefined;
-  const { clusterId, id } = body as Readonly<Record<string, unknown>>; // checked here
+  const { clusterId, id } = body as Readonly<Record<string, unknown>>; // the fields are checked below
   return typeof clusterId === 'string' && typeof id === 'string' ? { clusterId, id } : undefined;
 }

@@ -89,7 +89,7 @@ async function checkPassword(
 }
 
 function parseTrustRequest(body: unknown): TrustRequest {
-  const { name, password } = (body ?? {}) as Readonly<Record<string, unknown>>; // checked here
+  const { name, password } = (body ?? {}) as Readonly<Record<string, unknown>>; // the fields are checked below
   if (typeof name === 'string' && typeof password === 'string') return { name, password };
   throw apiError('BadRequest', 'the body must be {name, password}');
 }

@@ -30,7 +30,7 @@ export function toDuration(nanos: bigint): CelDuration {
   throw new CelEvaluationError('duration overflow');
 }
 
-/** Towards minus infinity, unlike bigint's own division. */
+/** Divides and rounds toward minus infinity, whereas bigint division rounds toward zero. */
 export function floorDivide(value: bigint, divisor: bigint): bigint {
   const quotient = value / divisor;
   return value % divisor < 0n ? quotient - 1n : quotient;

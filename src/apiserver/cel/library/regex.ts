@@ -2,7 +2,7 @@ import { RE2JS } from 're2js';
 import { CelEvaluationError } from '../cel-error.ts';
 import { type Overload, costing } from '../overload.ts';
 
-/** The text is scanned once for every state of the pattern. */
+/** Returns the cost of a match, for which the text is scanned once for every state of the pattern. */
 const matchCost = ([text = 0, pattern = 0]: readonly number[]): number =>
   Math.ceil((text + 1) * 0.1) * Math.max(1, Math.ceil(pattern * 0.25));
 const options = { cost: matchCost };

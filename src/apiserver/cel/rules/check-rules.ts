@@ -20,7 +20,7 @@ import { dynamicShape, shapeOf } from './value-shape.ts';
 const maxRuleCost = 10_000_000;
 const maxSchemaCost = 100_000_000;
 
-/** Returns the errors in the rules of a structural schema. Each marks a rule that could never work. */
+/** Returns the errors in the CEL rules of a structural schema: invalid rules, and estimated costs that exceed the limits. */
 export function checkRules(schema: OpenApiSchema, path: string): StatusCause[] {
   const total: Total = { cost: 0 };
   const causes = [...visit({ schema, path, isRoot: true, count: 1, uncorrelated: undefined }, total)];

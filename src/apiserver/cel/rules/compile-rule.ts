@@ -22,7 +22,7 @@ export interface RuleDefinition {
 }
 
 export function rulesOfSchema(schema: OpenApiSchema): readonly RuleDefinition[] {
-  return (schema['x-kubernetes-validations'] ?? []) as readonly RuleDefinition[]; // -- checked with the definition.
+  return (schema['x-kubernetes-validations'] ?? []) as readonly RuleDefinition[]; // checked when the CRD was written
 }
 
 export interface CompiledRule {

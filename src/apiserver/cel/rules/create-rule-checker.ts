@@ -8,7 +8,10 @@ import { runRules } from './run-rules.ts';
 /** Returns an object's violations of a schema's rules. `found` holds the errors that are already known. */
 export type RuleChecker = (object: unknown, stored: unknown, found: readonly StatusCause[]) => StatusCause[];
 
-/** These errors skip the rules, which rely on the schema's types. A number that is merely out of range does not. */
+/**
+ * Schema errors that keep the CEL rules from running, because rules rely on the schema's types. A number that is merely out
+ * of range is not such an error.
+ */
 const blocking = new Set([
   'FieldValueNotSupported',
   'FieldValueRequired',

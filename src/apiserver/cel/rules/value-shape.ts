@@ -52,11 +52,11 @@ function convertDynamic(value: unknown): CelValue {
   if (typeof value === 'number') return Number.isInteger(value) ? BigInt(value) : value;
   if (Array.isArray(value)) return value.map(convertDynamic);
   if (isJsonObject(value)) return new JsonMap(value, () => dynamicShape);
-  return value as CelValue; // -- JSON has nothing else.
+  return value as CelValue; // every other JSON value is a valid CEL value
 }
 
 function toInteger(value: unknown): CelValue {
-  return typeof value === 'number' ? BigInt(Math.trunc(value)) : (value as bigint | null); // -- checked by the schema.
+  return typeof value === 'number' ? BigInt(Math.trunc(value)) : (value as bigint | null); // checked by the schema
 }
 
 function textShape(schema: OpenApiSchema): ValueShape {

@@ -14,8 +14,8 @@ import {
 import { identifyItems, type ListType, typeOfItem } from './list-items.ts';
 
 /**
- * The paths that an applied object claims: its leaves, the items of its lists, and the keys that it chose. A parent
- * that the schema names is claimed only when it is empty.
+ * Returns the paths that an applied object claims: its leaves, its list items, and the map keys that the schema does not
+ * declare. A parent that the schema declares is claimed only when it is empty.
  */
 export function fieldSetOf(value: unknown, type: FieldType): FieldSet {
   const actual = typeOfValue(type, value);

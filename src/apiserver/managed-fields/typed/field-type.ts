@@ -44,7 +44,7 @@ const leaf: LeafType = { kind: 'leaf', shape: 'any' };
 const deduced: DeducedType = { kind: 'deduced' };
 const deducedMap: MapType = { kind: 'map', schema: {}, rest: deduced };
 
-/** The type of whole objects of a kind: apiVersion, kind and metadata are completed, at the root and in embedded ones. */
+/** Returns the type of a kind's objects, with apiVersion, kind and metadata added at the root and in embedded resources. */
 export const typeOfObject = memoize((schema: OpenApiSchema) => typeOf(withResourceFields(schema)));
 
 export const typeOf = memoize(buildType);
@@ -95,7 +95,7 @@ export function typeOfStoredKey(type: MapType, key: string): FieldType {
   return typeOfKey(type, key) ?? deduced;
 }
 
-/** The type of what a step of a path leads to, and whether the schema names it. */
+/** Returns the type of the child that a path element selects, and whether the schema declares that child. */
 export function stepInto(
   type: FieldType,
   element: PathElement,
@@ -134,7 +134,7 @@ export function entriesOf(value: unknown): [string, unknown][] {
   return isJsonObject(value) ? Object.entries(value) : [];
 }
 
-/** Nothing to walk into: absent, null, `{}` or `[]`. */
+/** Whether the value is absent, null, `{}` or `[]`. */
 export function isBlank(value: unknown): boolean {
   if (isAbsent(value)) return true;
   if (Array.isArray(value)) return value.length === 0;

@@ -19,8 +19,8 @@ interface OrderedItem {
 }
 
 /**
- * Applied items come in the order in which they were applied; items that only the live list has keep their place
- * before the applied ones that follow them there. Two cursors run, one through each list.
+ * Orders the items of a merged list. Applied items keep their applied order. An item that only the live list has stays
+ * before the applied items that follow it in the live list.
  */
 function orderItems(live: readonly ListItem[], applied: readonly ListItem[]): OrderedItem[] {
   const inLive = new Set(live.map(({ element }) => element));

@@ -4,7 +4,7 @@ import { fieldElement, type PathElement } from '../sets/path-element.ts';
 import { type FieldType, type MapType, typeOfStoredKey, typeOfValue } from './field-type.ts';
 import { identifyItems, type ListType, typeOfItem } from './list-items.ts';
 
-/** The value without the members of the set, each with all that is below it. Emptied parents stay. */
+/** Returns the value without the fields in the set and everything below them. Parents that become empty are kept. */
 export function removeFields(value: unknown, set: FieldSet, type: FieldType): unknown {
   if (set.children.size === 0) return value;
   const actual = typeOfValue(type, value);

@@ -60,7 +60,7 @@ export const podKind = builtInKind({
   ),
   view: {
     of: { group: musterGroup, version: 'v1alpha1', plural: 'instances' },
-    show: (stored) => showPod(stored as unknown as Instance), // it was validated
+    show: (stored) => showPod(stored as unknown as Instance), // validated when written
   },
 });
 

@@ -10,11 +10,11 @@ const apiApproved = 'api-approved.kubernetes.io';
 
 /** Checks that a CustomResourceDefinition can be served. It has already been validated against its kind's schema. */
 export function* checkDefinition(object: JsonObject, stored: JsonObject | undefined): Generator<StatusCause> {
-  const spec = object['spec'] as DefinitionSpec; // -- checked by the schema of the kind.
+  const spec = object['spec'] as DefinitionSpec; // checked by the schema of the kind
   yield* checkName(asObject(object['metadata']), spec);
   yield* checkNames(spec);
   yield* checkVersions(spec, stored);
-  if (stored !== undefined) yield* checkFixed(spec, stored['spec'] as DefinitionSpec); // -- as above.
+  if (stored !== undefined) yield* checkFixed(spec, stored['spec'] as DefinitionSpec); // the stored CRD was validated when written
 }
 
 function* checkName(metadata: JsonObject, { group, names }: DefinitionSpec): Generator<StatusCause> {

@@ -67,7 +67,7 @@ function parseCount(text: string | null, name: string): number | undefined {
 }
 
 export interface WatchOptions {
-  /** Deliver changes after this one; undefined or 0 sends the present state first. */
+  /** The watch delivers the changes after this revision. Undefined or 0 sends the current state first. */
   readonly revision: number | undefined;
   readonly sendsInitialEvents: boolean;
   readonly allowsBookmarks: boolean;

@@ -42,8 +42,9 @@ export function parseSelection(query: URLSearchParams, kind: ResourceKind): Sele
 }
 
 /**
- * Texts that the stored JSON of every selected object contains. Each member watches the instances that name it, and would
- * otherwise decode those of all other members too. A built-in kind may be stored in another form.
+ * Returns strings that the stored JSON of every selected object contains, so that other objects need not be decoded. Each
+ * member watches its own instances, and would otherwise decode those of all other members too. Built-in kinds get none,
+ * because they may be stored in another form.
  */
 function listMarks(fields: FieldSelector, { builtIn, schema }: ServedKind): readonly string[] {
   return fields

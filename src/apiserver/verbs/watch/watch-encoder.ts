@@ -33,7 +33,7 @@ const eventHeads: Readonly<Record<ChangeType, Buffer>> = {
 };
 const eventEnd = Buffer.from('}\n');
 
-// Dropped together with the kind, as when its CRD changes.
+// A kind's cached events are dropped together with the kind, as when its CRD changes.
 const recentLines = new WeakMap<ResourceKind, RecentLines>();
 
 interface EncoderOptions {

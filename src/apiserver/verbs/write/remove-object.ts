@@ -21,12 +21,12 @@ interface Removal {
   readonly options: DeleteOptions;
   readonly user: User;
   readonly term?: number | undefined;
-  /** Gets the Warnings about what is erased. Absent for the server's own deletions. */
+  /** Receives the Warnings about the data that the deletion erases. Absent for the server's own deletions. */
   readonly warnings?: Set<string>;
 }
 
 interface Removed {
-  /** The object as it was, or as it stays until its finalizers are done. */
+  /** The object's last version if it is gone, or else the terminating object that waits for its finalizers. */
   readonly object: JsonObject;
   readonly isGone: boolean;
 }

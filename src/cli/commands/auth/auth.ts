@@ -48,7 +48,7 @@ export async function addIdentity(name: string, flags: AddFlags): Promise<void> 
       process.stdout.write(await describeLogin(connection, name, issued.status.certificate, keyPem));
       console.error(`${name} can log in with this kubeconfig until ${issued.status.expirationTimestamp}.`);
     } catch (error) {
-      // A login without a certificate is useless, and would block the next attempt.
+      // Delete the new Identity: without a certificate it is useless, and would block the next attempt.
       if (isNew) await connection.clusterApi.delete(identities, { name }, {}, connection.signal);
       throw error;
     }

@@ -27,7 +27,7 @@ interface UpgradeFlags extends GlobalFlags, WaitFlags {
 
 const lookEveryMs = 1_000;
 const answerMs = 10_000;
-// The only member that the kubeconfig knows may be the one that reboots.
+// How long the cluster may stay unreachable. The only member that the kubeconfig knows may be the one that reboots.
 const patienceMs = 35 * 60_000;
 
 const warnings = new Map([

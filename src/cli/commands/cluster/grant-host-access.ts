@@ -17,7 +17,7 @@ export function grantHostAccess(
   return addHostGrants(connection, [parseGrant(target, words, flags)]);
 }
 
-/** Each word is `FIELD=VALUE`. A list is repeated for each entry, because a path may contain a comma. */
+/** Each word is `FIELD=VALUE`. A list field takes one word per entry, because a path may contain a comma. */
 export function parseGrant(
   target: string,
   words: readonly string[],

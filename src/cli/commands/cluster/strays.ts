@@ -109,7 +109,7 @@ export async function discardStrays(
 ): Promise<void> {
   const found = await readStrays(connection, flags.member);
   const chosen = wanted.map((text) => findStray(found, text));
-  // The request would outlive this command, and erase the volume at the next stop.
+  // Refuse a volume in use: the discard request would outlive this command, and erase the volume when its instance stops.
   const used = chosen.find(({ state }) => state === 'VolumeInUse');
   if (used !== undefined)
     throw new UsageError(

@@ -38,7 +38,7 @@ export async function deleteHosts(given: readonly string[], flags: DeleteFlags):
   const isOutdated = await namesOneOf(kubeconfig, names);
   const own = kubeconfig === undefined ? {} : { kubeconfig };
   if (isOutdated) await refreshKubeconfig(own);
-  // Members go last, because the cluster holds the records of all other hosts.
+  // Delete the hosts that are members last, because the cluster holds the records of all other hosts.
   for (const host of hosts.toSorted(
     (a, b) => Number(joined.includes(a.name)) - Number(joined.includes(b.name)),
   ))

@@ -87,7 +87,8 @@ async function findExisting(
   connection: ClusterConnection,
   remote: RemotePath,
 ): Promise<{ readonly mode: number; readonly uid: number; readonly gid: number } | undefined> {
-  // The push reports these itself. A user who may write files but not read them can still push.
+  // The push itself reports these errors. `Forbidden` is ignored because a user may be allowed to write files but not read
+  // them.
   const ignored = ignoreReasons('NotFound', 'BadRequest', 'Conflict', 'Forbidden');
   const answer = await ask(connection, remote, 'GET', {}).catch(ignored);
   answer?.destroy();

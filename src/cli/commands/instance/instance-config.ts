@@ -46,7 +46,10 @@ async function readSpec(
   return withoutCarriedOut(spec, instance);
 }
 
-/** Omits completed rebuild and restore requests. Users reapply these settings later or to another instance, erasing its disk. */
+/**
+ * Omits completed rebuild and restore requests. If a user applied the printed spec later, or to another instance, those
+ * requests would erase that instance's disk.
+ */
 function withoutCarriedOut(
   { rebuild: _rebuild, restore: _restore, ...spec }: InstanceSpec,
   instance: Instance,

@@ -106,7 +106,8 @@ export async function renameInstance(
   }).catch((error: unknown) => cancelRename(connection, from, created, error));
   if (renamed === undefined) throw new Error(`${name} was deleted while this command waited for it`);
   const left = await waitForInstance(connection, former, { evaluate: classifyProgress, done: 'is deleted' });
-  // With `renamedFrom` it is not healed, and a saved manifest of it would take over the next instance of that name.
+  // Clear `renamedFrom`. An instance with that field is not healed, and its saved manifest would take over the next instance
+  // that has the old name.
   if (left === undefined)
     await clusterApi.mergePatch(instances, { namespace, name }, { spec: { renamedFrom: null } }, {}, signal);
   console.error(`Instance ${from} renamed to ${name}`);

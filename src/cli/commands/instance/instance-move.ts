@@ -112,7 +112,10 @@ function readDesiredTarget({ spec }: Instance): string | undefined {
   return member ?? (clusterGroup && `@${clusterGroup}`);
 }
 
-/** False if its spec or the end of an evacuation would move it elsewhere. Targeting its current member then pins it there. */
+/**
+ * Whether the instance is on the target and would stay there. False if its spec or the end of an evacuation would move it
+ * elsewhere, so that targeting its current member pins it there.
+ */
 function isSettledAt(instance: Instance, target: string): boolean {
   const { move, evacuation } = instance.status ?? {};
   if (!isAtTarget(instance, target) || move !== undefined) return false;

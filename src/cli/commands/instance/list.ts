@@ -24,7 +24,7 @@ export async function listInstances(
   flags: ListFlags,
 ): Promise<void> {
   await printInstances(connection, words, flags);
-  // Only at a terminal, so that scripts get neither the note nor the cost of the second request.
+  // The note about other namespaces is shown only at a terminal, so that scripts get neither it nor a second request.
   if (flags.allNamespaces === true || !process.stdout.isTTY || !process.stderr.isTTY) return;
   const note = await describeOtherNamespaces(connection);
   if (note !== undefined) console.error(note);

@@ -30,7 +30,7 @@ export async function moveToPool(
   if (moved === undefined) throw new Error(`${name} was deleted while this command waited for it`);
   const failure = findFailure(moved);
   if (failure !== undefined) {
-    // Otherwise it would stay stopped while its member retries.
+    // Revert the spec, or the instance would stay stopped while its member retries the move.
     await patch(mergeDiff(changed.spec, instance.spec) ?? {});
     throw new Error(
       `moving ${name} to pool ${pool} failed: ${failure}; its spec was reset to the former pool`,

@@ -75,7 +75,7 @@ async function listPorts(
   });
 }
 
-/** On a per-member bridge only that member knows the attached NICs, so each member is queried. */
+/** Queries every member, because on a per-member bridge each member knows only its own NICs. */
 async function listSeats(connection: ClusterConnection, network: Network): Promise<string[][]> {
   const { clusterApi, signal } = connection;
   const [states, all, shared] = await Promise.all([

@@ -73,7 +73,7 @@ export async function createPool(
   );
   const { source, ...others } = Object.fromEntries(pairs);
   const settings = readPoolSettings(others);
-  const stored: StoragePool['spec'] = { driver: driver as StoragePool['spec']['driver'] }; // the API refuses others
+  const stored: StoragePool['spec'] = { driver: driver as StoragePool['spec']['driver'] }; // the API refuses other values
   const given = await readInput(connection, storagePools, {
     input,
     form: poolForm,

@@ -182,7 +182,9 @@ export async function deleteVolume(
   await clusterApi.delete(storageVolumes, { namespace, name: found.metadata.name }, {}, signal);
 }
 
-/** From the specs, because the condition InUse lags behind an attach or a detach. */
+/**
+ * Lists the instances that use the volume. Reads their specs, because the condition InUse lags behind an attach or a detach.
+ */
 async function listUsers(
   { clusterApi, namespace, signal }: ClusterConnection,
   volume: StorageVolume,

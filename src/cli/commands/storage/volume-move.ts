@@ -9,7 +9,10 @@ import { UsageError } from '../../usage-error.ts';
 import { getVolume, requireMade, requirePlace } from '../../volume-access.ts';
 import { waitUntil } from '../../wait-until-ready.ts';
 
-/** `POOL/VOLUME` twice. Another member alone is a change of `spec.member`; another name or namespace takes a Transfer. */
+/**
+ * `source` and `target` are `POOL/VOLUME`. A move to another member only changes `spec.member`, whereas a new name or
+ * namespace needs a Transfer.
+ */
 export async function moveVolume(
   connection: ClusterConnection,
   source: string,
@@ -65,7 +68,8 @@ async function moveToMember(
       (seen) => findPlaced(seen) !== undefined && isDone(seen),
       () => false,
     );
-  // The volume has followed an instance away from that member, and only a change of the field moves it back.
+  // `spec.member` already names the target, but the volume has followed an instance elsewhere. Clear the field first, because
+  // only a change of it moves the volume back.
   if (volume.spec.member === member) await waitFor(await request(undefined), () => true);
   const isRefused = (seen: StorageVolume): boolean => findPlaced(seen)?.reason === cannotMoveReason;
   const seen = await waitFor(await request(member), (one) => isRefused(one) || one.status?.member === member);

@@ -95,7 +95,7 @@ function readMachine(server: MaasServer, answer: unknown): Machine {
     zone,
     ...rest
   } = isJsonObject(answer) ? answer : {};
-  // It becomes part of a path.
+  // Validate the ID strictly, because it becomes part of a request path.
   if (typeof id !== 'string' || !/^[\w-]{1,64}$/.test(id) || typeof status !== 'string')
     throw new Error(`MAAS at ${server.url} returned a machine without a valid system_id and status_name`);
   return {

@@ -50,7 +50,7 @@ export function buildMachine(
       resources: { cpus, memory },
       devices,
       cloudInit: { userData },
-      // Recreated from its image, the VM would have lost its member's data, and its join token is already used.
+      // Healing would recreate the VM from its image, without its member's data and with a join token that is already used.
       healing: 'never' as const,
       ...(profiles.length > 0 && { profiles: [...profiles] }),
       ...(target !== undefined && { placement: readTarget(target) }),

@@ -2,7 +2,7 @@ import { showText } from '../../../base/tar/entry.ts';
 import type { LeaveOut } from '../tree-writer.ts';
 import { fieldsOf, listOf, parseFields, textOf } from './parse-index.ts';
 
-// The limits that members accept.
+// These limits on templates match those that members enforce.
 export const maxTemplateBytes = 65_536;
 const maxTemplates = 32;
 const templateName = /^\w[\w.+@-]{0,88}$/;

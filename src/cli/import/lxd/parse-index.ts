@@ -95,13 +95,13 @@ function readSnapshots(index: Fields, described: unknown): readonly LxdSnapshot[
 export function readIdRanges(config: Values | null | undefined): readonly IdRange[] {
   const text = config?.['volatile.last_state.idmap'] ?? config?.['volatile.idmap.last'] ?? '';
   const ranges = listOf(text === '' ? [] : JSON.parse(text)).map(fieldsOf);
-  // The kernel's limit.
+  // The kernel allows 340 ranges each for user and group IDs.
   if (ranges.length > 680) throw new Error('its ID map is too long');
   return ranges.map(({ Isuid, Isgid, Hostid, Nsid, Maprange }) => {
     const [hostId, insideId, count] = [Hostid, Nsid, Maprange].map((id) => {
       if (typeof id === 'number' && id >>> 0 === id) return id;
       throw new Error('its ID map has an invalid number');
-    }) as [number, number, number]; // three were given
+    }) as [number, number, number]; // mapped from a list of three
     return { isUser: Isuid === true, isGroup: Isgid === true, hostId, insideId, count };
   });
 }

@@ -118,7 +118,7 @@ function openReceiver({ packageName, open, receive }: Scripts): OpenReceiver {
  * killed.
  */
 async function hold(open: string, name: string) {
-  // Half of the free space, because the received tree is packed beside it.
+  // Use only half of the free space, because the received tree is packed onto the same disk.
   const sizeBytes = Math.floor((await requireSpace()) / 2);
   const script = `
     trap 'rm -f "./$0"' EXIT

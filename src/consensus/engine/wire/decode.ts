@@ -123,5 +123,5 @@ export class MessageReader {
 function roleOf(code: number): RaftRole {
   const found = Object.entries(raftRoles).find(([, number]) => number === code);
   assert(found !== undefined, `unknown Raft role ${code} from dqlite`);
-  return found[0] as RaftRole; // -- the keys of `raftRoles` are the roles
+  return found[0] as RaftRole; // the keys of `raftRoles` are the roles
 }

@@ -30,8 +30,8 @@ export const defaultCompactionLimits: CompactionLimits = {
   // Every member keeps the history in memory: about 8 kB per revision, including the objects that the API decoded.
   maxRevisions: 10_000,
   maxBytes: 32 * 1024 * 1024,
-  // Large enough to delete long runs of rows at once. Until then, dqlite keeps them in memory on every member with a
-  // replica.
+  // Large enough for a sweep to delete long runs of rows at once. Until the sweep, dqlite keeps the superseded rows in memory
+  // on every member with a replica.
   sweepRows: 4_096,
   sweepBytes: 8 * 1024 * 1024,
 };
@@ -151,7 +151,7 @@ export function planFloor(
     const isHeavy = bytes > limits.maxBytes;
     const isTooMuch = revision - floor > limits.maxRevisions || isHeavy;
     const least = isHeavy ? Math.min(heavyRevisions, limits.minRevisions) : limits.minRevisions;
-    // The newest row stays in any case: the next term reads the last revision from it.
+    // Always keep the newest row, because the next term reads the last revision from it.
     if (record.revision > revision - Math.max(1, least) || !(isOld || isTooMuch)) break;
     floor = record.revision;
     bytes -= weigh(record);

@@ -42,11 +42,11 @@ const hurryMs = 5_000;
 const idleLeaderlessPollMs = 250;
 // The node answers from memory, so no answer within a second means that it is gone or stuck.
 const pollLimitMs = 1_000;
-// A leader that no other member could replace keeps its term while the node is merely slow, as on a starved host. It asks more
-// than once, because after a pause of this process the timer fires before the answer is read.
+// A leader that no other member could replace keeps its term while its dqlite node is merely slow, as on a starved host. It
+// polls more than once, because after a pause of this process the timer fires before the answer is read.
 const irreplaceablePoll = { limitMs: 20_000, attempts: 3 };
 const votersForFailover = 3;
-// An outdated count only changes how soon a node that hangs is noticed: Raft refuses the writes of a former leader in any case.
+// An outdated voter count only affects how soon a hung node is noticed. Raft refuses a former leader's writes in any case.
 const recountVotersMs = 10_000;
 const stopLimitMs = 5_000;
 
@@ -264,7 +264,7 @@ export class LeadershipManager {
     return leaderId;
   }
 
-  /** Call after a change of roles: until the next count, this member gives up its term as promptly as any leader. */
+  /** Call after a change of roles. Until the voters are counted again, this member assumes that another could replace it. */
   recountVoters(): void {
     this.#isIrreplaceable = false;
     this.#votersCountedMs = -Infinity;
@@ -278,7 +278,7 @@ export class LeadershipManager {
       isIrreplaceable: () => this.#isIrreplaceable,
       onLost: (cause) => this.#lost(cause),
     });
-    // Closing began while the log was loaded.
+    // Shutdown began while the log was being loaded.
     if (this.#closing.signal.aborted) {
       await term.end(new ConsensusError('Closed', 'this member is shutting down, and stops leading'), {
         release: true,

@@ -30,8 +30,8 @@ export interface LeadingTermOptions {
 }
 
 const connectLimitMs = 2_000;
-// A commit takes a few milliseconds. One that hangs waits for a node that does not lead any more, and
-// the followers look for the next leader only when this term has ended.
+// How long an ending term waits for commits in flight, which normally take a few milliseconds. A commit that hangs is waiting
+// for a node that no longer leads, and the followers look for the next leader only once this term has ended.
 const inFlightGraceMs = 300;
 
 /** Owns everything that exists only while this member leads: the connection, sequencer, feed and compactor. */

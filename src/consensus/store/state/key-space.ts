@@ -2,7 +2,7 @@ import { inOwnMemory } from '../../../base/in-own-memory.ts';
 import { endOfPrefix, SortedKeys } from './sorted-keys.ts';
 import type { Change, RangeResult, StoredEntry, WriteOperation } from '../store.ts';
 
-/** What a key held at the revision that is read: undefined when it did not exist then. */
+/** The value of each changed key at the revision that is being read, or undefined if the key did not exist then. */
 export type Overlay = ReadonlyMap<string, StoredEntry | undefined>;
 
 /** All current entries, readable by prefix in key order, also as they were some revisions ago. */

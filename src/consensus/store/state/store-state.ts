@@ -83,7 +83,7 @@ export class StoreState implements StoreReader {
     const overlay = new Map<string, StoredEntry | undefined>();
     for (const { changes } of this.#history.after(revision)) {
       for (const { key, previous } of changes) {
-        // The first change after the revision has the key's value at that revision.
+        // The first change after the revision holds, as `previous`, the key's value at that revision.
         if (key.startsWith(prefix) && !overlay.has(key)) overlay.set(key, previous);
       }
     }

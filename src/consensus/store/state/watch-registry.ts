@@ -6,7 +6,7 @@ interface Watcher {
   readonly prefix: string;
   readonly deliver: WatchCallback;
   readonly ended: WatchEnd;
-  /** Changes at or below this revision are not for this watcher. */
+  /** The watcher gets only changes above this revision. */
   readonly fromRevision: number;
   isOpen: boolean;
 }

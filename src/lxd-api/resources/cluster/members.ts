@@ -171,7 +171,7 @@ async function changeState(call: Call): Promise<Reply> {
   const isLeaving = action === 'evacuate';
   if (!isLeaving && mode !== undefined && mode !== 'skip') throw new LxdError(400, `Invalid mode "${mode}"`);
   const evacuation: MemberEvacuation = isLeaving
-    ? { mode: mode as MemberEvacuation['mode'], skipReturn: undefined } // the API refuses others
+    ? { mode: mode as MemberEvacuation['mode'], skipReturn: undefined } // the API refuses other values
     : {
         mode: undefined,
         ignoreQuorum: undefined,

@@ -128,7 +128,7 @@ export async function addAlias(call: Call, entry: CatalogEntry, alias: Alias): P
   );
   try {
     const ready = await waitForImage(call, image);
-    // From now on it gets the same updates as the original.
+    // A copy of a remote image takes over the original's source, so that it gets the same updates.
     if (source.remote === undefined) return ready;
     return await changeObject(call, images, ready, (stored) => ({
       ...stored,

@@ -12,9 +12,9 @@ import type { Values } from '../../../lxd/lxd-objects.ts';
 
 const notesAnnotation = 'muster.dev/lxd-image';
 
-/** What LXD stores about an image or an alias, and an Image has no field for. */
+/** The data that LXD stores about an image or an alias, and for which an Image has no field. */
 export interface ImageNotes {
-  /** Replaces the name as the alias. Empty means no alias. */
+  /** The alias to show instead of the Image's name. Empty means no alias. */
   readonly alias?: string | undefined;
   readonly aliasDescription?: string | undefined;
   readonly properties?: Values | undefined;

@@ -28,7 +28,7 @@ export async function createVolume(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const [pool, name] = [call.param('pool'), checkName('volume', body.text('name'))];
   const [config, source] = [body.values('config') ?? {}, body.object('source')];
-  const contentType = body.text('content_type') as StorageVolume['spec']['contentType']; // the API refuses others
+  const contentType = body.text('content_type') as StorageVolume['spec']['contentType']; // the API refuses other values
   const spec = { pool, description: body.text('description'), contentType };
   if ((body.text('type') ?? 'custom') !== 'custom')
     throw new LxdError(400, 'Only volumes of type "custom" can be created');

@@ -164,7 +164,7 @@ async function updateVolume(call: Call, merge: Merge): Promise<Reply> {
   if (restore !== undefined) {
     const users = viewVolume(volume, await listUsers(call, listObjects)).used_by;
     const running = (await listObjects(call, instances)).filter((one) => shouldRun(one));
-    // Otherwise the Operation would wait, and revert the volume when the instance stops.
+    // Without this check, the Operation would wait, and revert the volume whenever the instance stops.
     if (running.some(({ metadata }) => users.includes(pathOf(['instances', metadata.name], call.namespace))))
       throw new LxdError(400, 'Cannot restore custom volume used by running instances');
     const snapshot = (await getSnapshot(call, volume, restore)).metadata.name;
