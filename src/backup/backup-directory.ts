@@ -59,7 +59,8 @@ export class BackupDirectory {
 
   async writeIndex(index: BackupIndex, signal: AbortSignal): Promise<void> {
     const bytes = formatJson(index);
-    // No restore could read such an index, and the backup would replace older ones that are readable.
+    // Rejects an index above the size limit: no restore could read it, and its backup would replace
+    // older ones that are readable.
     if (bytes.length > maxIndexBytes)
       throw new Error(
         `the index of the backup exceeds ${maxIndexBytes / 1024 ** 2} MiB; split the schedule with spec.namespaces`,
@@ -75,7 +76,7 @@ export class BackupDirectory {
       Array.isArray(index['items']) &&
       Array.isArray(index['missing'])
     )
-      return index as unknown as BackupIndex; // these fields imply the others
+      return index as unknown as BackupIndex; // the fields checked above imply the other fields
     throw new Error(`${this.#id}/${this.#nameOf(indexFile)} is damaged`);
   }
 
@@ -99,7 +100,7 @@ export class BackupDirectory {
 
   /** Call it before `remove`, so that an interrupted removal leaves no backup that seems complete. */
   async invalidate(label: BackupLabel, signal: AbortSignal): Promise<void> {
-    // A full disk refuses even this write, and then the removal is needed most.
+    // A failure is ignored: a full disk rejects even this write, and that is when the removal is needed most.
     await this.writeLabel({ ...label, state: 'Unfinished' }, signal).catch(() => undefined);
   }
 

@@ -23,9 +23,9 @@ export interface BackupLabel {
   /** For an Incremental backup: the directory of its repository, and how many bytes it added there. */
   readonly repository?: string | undefined;
   readonly addedBytes?: number | undefined;
-  /** Which fiftieth of the repository's data this backup has verified. */
+  /** The part of the repository's data that this backup has verified. The data is divided into 50 parts. */
   readonly checkedPart?: number | undefined;
-  /** Its schedule selects namespaces or labels, so it does not have every disk. */
+  /** The backup's schedule selects namespaces or labels, so the backup does not contain every disk. */
   readonly isSelective?: true | undefined;
 }
 
@@ -55,7 +55,7 @@ export interface Subject {
 /** A backed-up disk or image. Its file has the format of an Image's content. */
 export interface BackupItem extends Pick<ImageSpec, 'type'>, StoredFile, Subject {
   readonly metadataBytes?: number | undefined;
-  /** The object when its disk was captured. Backups of 0.2 have it only in their store. */
+  /** The object as it was when its disk was captured. Backups of release 0.2 have the object only in their copy of the store. */
   readonly object?: Image | Instance | StorageVolume | undefined;
 }
 
@@ -73,7 +73,7 @@ export function nameSubject({ kind, namespace, name }: Omit<Subject, 'uid'>): st
   return `${words[kind]} ${namespace}/${name}`;
 }
 
-/** Its name in a restic snapshot. */
+/** Returns the file name of a disk or image in a restic snapshot. */
 export function nameResticFile({ kind, namespace, name }: Omit<Subject, 'uid'>): string {
   return `${words[kind]}.${namespace}.${name}${kind === 'Image' ? '' : '.tar'}`;
 }

@@ -24,7 +24,9 @@ export interface BackupStore {
   open(directory: string, file: string, signal: AbortSignal, range?: ByteRange): Promise<Chunks | undefined>;
   /** Removes the directories too, with their last file. */
   remove(directory: string, file: string, signal: AbortSignal): Promise<void>;
-  /** For storage whose `open` may read from a cache: returns the stored file's SHA-256, if it can bypass that. */
+  /**
+   * Returns the stored file's SHA-256 without using a cache, if possible. Only for storage whose `open` may read from a cache.
+   */
   readonly hash?: (directory: string, file: string, signal: AbortSignal) => Promise<string | undefined>;
   /** Absent if the storage does not report its free space. */
   readonly measureFreeBytes?: () => Promise<number>;

@@ -14,7 +14,7 @@ import { saveContent, type SavedContent, type Transfer } from './restic/save-con
 
 /** Writes and verifies the content of one backup, in one of the formats. */
 export interface BackupWriter {
-  /** Whether it may save a disk at the same time as the store or an image. */
+  /** Whether the writer may save a disk at the same time as the store or an image. */
   readonly isConcurrent: boolean;
   saveStore(archive: Buffer, transfer: Transfer): Promise<StoredFile>;
   /** An image has no snapshot. */

@@ -12,8 +12,8 @@ const readBytes = 192 * 1024;
 const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
 
 /**
- * The directory itself is never created: if it is missing, a disk is probably not mounted. A file server's owner controls its
- * content, and root writes here: no link is followed, and no open call can block.
+ * Opens a backup store in a directory. The directory itself is never created: if it is missing, a disk is probably not mounted.
+ * A file server's owner controls the content and root writes here, so no link is followed and no open call can block.
  */
 export function openDirectoryStore(root: string): BackupStore {
   return {
@@ -85,7 +85,7 @@ function pathIn({ fd }: FileHandle, name: string): string {
   return `/proc/self/fd/${fd}/${name}`;
 }
 
-/** For `catch`: makes an error name this path, instead of the descriptor that was used. */
+/** Returns a `catch` handler that makes an error name this path, instead of the file descriptor that was used. */
 function withPath(path: string): (error: unknown) => never {
   return (error) => {
     if (error instanceof Error)

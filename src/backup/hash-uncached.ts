@@ -10,7 +10,7 @@ const idleBuffers: Uint8Array[] = [];
 
 /** Returns the SHA-256 of what the disk or file server has, past the page cache. Undefined if the file system has no direct I/O. */
 export async function hashUncached(path: string, signal: AbortSignal): Promise<string | undefined> {
-  // Direct I/O needs aligned memory, which only WebAssembly guarantees. 16 pages are 1 MiB.
+  // Direct I/O needs aligned memory, which only WebAssembly guarantees. 16 WebAssembly pages are 1 MiB.
   const buffer = idleBuffers.pop() ?? new Uint8Array(new WebAssembly.Memory({ initial: 16 }).buffer);
   const read = async (): Promise<string> => {
     await using file = await open(path, O_RDONLY | O_DIRECT | O_NOFOLLOW | O_NONBLOCK);

@@ -28,7 +28,10 @@ export function planSchedule(stored: BackupSchedule, id: string, nowMs: number):
   return complete(stored, { ...status, request: spec.run, running: begun }, nowMs);
 }
 
-/** A schedule that an earlier release has reconciled stays Full until its spec says otherwise. Below level 4, no format is recorded. */
+/**
+ * Returns a schedule's backup format, or undefined below feature level 4, where no format is recorded. A schedule that an
+ * earlier release has reconciled stays Full until its spec says otherwise.
+ */
 export function chooseFormat(
   { spec, status }: BackupSchedule,
   featureLevel = 4,
@@ -117,7 +120,7 @@ function complete(
     ms === undefined || schedule === '' ? undefined : findDueMs(isDue, ms, 1);
   const format = (ms: number | undefined) => (ms === undefined ? undefined : formatTimestamp(ms));
   status.nextRunAt = suspend ? undefined : format(after(nowMs));
-  // Also set for a suspended schedule, whose backups still age.
+  // The overdue time is set even for a suspended schedule, because its backups still age.
   status.overdueAt = format(
     after(after(Date.parse(status.lastComplete?.verifiedAt ?? metadata.creationTimestamp ?? ''))),
   );

@@ -23,7 +23,7 @@ export interface BackupDeps extends TakingDeps, Omit<PlaceDeps, 'clusterApi'> {
   /** Selects the schedules that run here, by `spec.member`. The leader runs those without one. */
   readonly member: string | undefined;
   readonly clusterId: string;
-  /** For restic's cache. */
+  /** The directory that holds restic's cache. */
   readonly workDirectory: string;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly random: Random;
@@ -63,7 +63,7 @@ async function reconcile(
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { clusterApi, clock } = deps;
-  // Not from the cache: a run must not begin twice.
+  // Reads from the API, because a stale cache could start the same backup twice.
   const stored = await clusterApi.get(resource, { name }, signal);
   if (stored === undefined || stored.spec.member !== deps.member) return undefined;
   const { featureLevel } = (await clusterApi.get(clusters, { name: clusterName }, signal))?.status ?? {};
@@ -105,7 +105,7 @@ async function run(
     clusterId,
     schedule: name,
     state: 'Unfinished' as const,
-    // To the millisecond, because backups are ordered by it.
+    // The start time includes milliseconds, because backups are ordered by it.
     startedAt: new Date(clock.now()).toISOString(),
     isEncrypted: place.key !== undefined,
     isSelective: (spec.namespaces ?? spec.selector) === undefined ? undefined : true,

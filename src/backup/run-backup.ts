@@ -76,7 +76,7 @@ export async function runBackup(deps: TakingDeps, run: Run, signal: AbortSignal)
     return { label: finished, index };
   } finally {
     await settled;
-    // Also after a failure: the data of failed runs may be what fills the destination.
+    // Prunes even after a failure, because the data of failed runs may be what fills the destination.
     if (chosen?.isNew === false && !signal.aborted)
       await tidy(async (work) => report('pruning').then(() => repository?.prune(work)));
   }

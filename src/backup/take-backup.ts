@@ -46,7 +46,8 @@ export async function takeBackup(
 ): Promise<BackupIndex> {
   const { writer, schedule, selection } = order;
   const atStart = listWanted(await listObjects(deps, signal), selection);
-  // Packed between two listings, which therefore cover every disk in the store, and before any of our snapshots exists.
+  // The store is packed between two listings, so that they cover every disk in it, and before any of this
+  // backup's snapshots exists.
   const archive = await whileMoving(
     deps.clock,
     async (_, until) => buffer(await deps.packStore(until)),
@@ -150,7 +151,7 @@ async function capture(
   for (const one of group) {
     const snapshot = taken?.get(one.uid);
     const found = await getSubject(deps.clusterApi, one, signal).catch(() => undefined);
-    // Without it, a restore takes the object from the store.
+    // If the object cannot be read now, a restore takes it from the backup's copy of the store.
     const object =
       found?.metadata.uid === one.uid
         ? { ...found, metadata: { ...found.metadata, managedFields: undefined } }
@@ -158,7 +159,7 @@ async function capture(
     results.set(
       one.uid,
       snapshot instanceof Error ? snapshot : { snapshot, object: object as BackupItem['object'] },
-    ); // by its kind
+    ); // the object has the subject's kind
   }
   return results;
 }

@@ -5,8 +5,9 @@ const collectEveryBytes = 4 * mebibyte;
 let streamedBytes = 0;
 
 /**
- * Call it for each chunk of a large stream. Chunks take little of V8's heap, so V8 does not collect the young generation for
- * them, and marks the whole heap again and again instead: half of musterd's CPU time in a backup. Needs `--expose-gc`.
+ * Triggers garbage collection while a large stream is read; call it for each chunk. Chunks take little of V8's heap, so V8 does
+ * not collect the young generation for them, and repeatedly marks the whole heap instead. That took half of musterd's CPU time
+ * in a backup. Needs `--expose-gc`.
  */
 export function collectChunks({ length }: Uint8Array): void {
   streamedBytes += length;

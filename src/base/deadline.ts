@@ -14,7 +14,7 @@ export class DeadlineError extends Error {
 /** `doing` completes the sentence "gave up after N ms while …". */
 export function createDeadline(clock: Clock, ms: number, doing: string, parent?: AbortSignal): Deadline {
   const controller = new AbortController();
-  // Not AbortSignal.any(), whose bookkeeping for the garbage collector would add a cost to every request.
+  // Avoids AbortSignal.any(), whose bookkeeping for the garbage collector would add a cost to every request.
   const follow = (): void => controller.abort(parent?.reason);
   const cancel = clock.after(ms, () => {
     parent?.removeEventListener('abort', follow);

@@ -1,7 +1,7 @@
 import { constants, open, type FileHandle } from 'node:fs/promises';
 
 const chunkBytes = 1024 ** 2;
-/** O_TMPFILE, for which Node has no name. */
+/** O_TMPFILE, for which Node has no constant. */
 const withoutName = 0o20_000_000 | constants.O_DIRECTORY;
 
 /** The file never has a name, so nothing is left of it however the process ends. */

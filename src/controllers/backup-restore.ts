@@ -77,7 +77,9 @@ export function createBackupRestoreController(
   );
 }
 
-/** Reads from the API instead of the caches: an object from before the offer would pass for one that has its disk. */
+/**
+ * Reads from the API instead of the caches: a cached object from before `status.recovery` was set would seem to have its disk.
+ */
 async function advanceItem(
   { clusterApi, isOnline, nowMs }: RestoreDeps & { readonly clusterApi: ClusterApi },
   ...[restore, index, signal, imposed]: Parameters<RestoreDeps['advanceItem']>

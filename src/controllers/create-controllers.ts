@@ -54,9 +54,9 @@ import { createSpecRequestController } from './spec-requests.ts';
 import { createEphemeralInstancesController } from './ephemeral-instances.ts';
 
 export interface ControllersDeps {
-  /** Its writes must fail once another member leads: see `leaderHeaders`. */
+  /** This client's writes must fail once another member leads: see `leaderHeaders`. */
   readonly clusterApi: ClusterApi;
-  /** Started by the caller. */
+  /** The caller starts the informers. */
   readonly informers: ControllerInformers;
   readonly clusters: Clusters;
   readonly connectAsRequester: OperationTools['connectAsRequester'];

@@ -34,7 +34,7 @@ export function createRoleController(
   async function look(signal: AbortSignal): Promise<WorkResult> {
     const leaving = new Set(database.departures.names);
     const nodes = await nodeList.read(signal);
-    // Only a vote has to be handed over, so a member without one may stop without waiting for other role changes.
+    // Only a voter has to hand over its role, so any other member may stop without waiting for role changes.
     database.departures.release(new Set(namesWithoutVote(nodes).filter((name) => leaving.has(name))));
     const holders = nodes.map((node) =>
       holderOf(node, world, { isPassedOver: isPassedOver(node.name), isLeaving: leaving.has(node.name) }),

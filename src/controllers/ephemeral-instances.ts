@@ -27,7 +27,7 @@ export function createEphemeralInstancesController(
     async handle(key, signal) {
       const stored = instances.get(key);
       if (!isDue(stored)) return undefined;
-      // Conditional on the version, because the instance may no longer be ephemeral.
+      // The deletion is conditional on the resourceVersion, because the instance may no longer be ephemeral.
       const { uid = '', resourceVersion = '' } = stored.metadata;
       try {
         await clusterApi.delete(resource, stored.metadata, { uid, resourceVersion }, signal);

@@ -212,7 +212,10 @@ function isUnsettled({ metadata, spec, status }: Instance): boolean {
   return status?.member === undefined || isDeleting(metadata) || isUnresolved(status);
 }
 
-/** A missing image or profile is the first problem that is found, so no other kind can change the outcome. */
+/**
+ * Whether a change to another object may unblock the instance. A missing image or profile is always the first problem that is
+ * found, so an object of another kind cannot unblock such an instance.
+ */
 function mayGoOn(instance: Instance): boolean {
   const { metadata, status } = instance;
   const reason = findCondition(status, 'Resolved')?.reason;

@@ -65,7 +65,7 @@ async function reconcile(
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { clusterApi, clock, events } = tools;
-  // Not from the cache: a step that is over must not be repeated.
+  // Reads from the API, because a stale cache could repeat a step that has finished.
   const stored = await clusterApi.get(resource, parseKey(key), signal);
   if (stored === undefined) return undefined;
   // A change of the spec, such as a new TTL, has made `Ready` outdated, so the result is reported again.

@@ -25,7 +25,7 @@ export function createRenameController(
   async function advance(former: Instance, heir: Instance | undefined, signal: AbortSignal): Promise<void> {
     const step = planRename(former, heir);
     if (step === undefined) return;
-    // A user has to resolve this and will not read the leader's log, so it is recorded as an Event.
+    // A rejected write is recorded as an Event, because a user has to resolve it and will not read the leader's log.
     const reportRefusal = (error: unknown): never => {
       if (isApiError(error, 'AlreadyExists', 'Forbidden'))
         events.record(former, 'Warning', 'RenameBlocked', error.message);

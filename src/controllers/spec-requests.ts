@@ -31,7 +31,8 @@ export function createSpecRequestController(
       );
       for (const operation of wanted.filter((one) => informers.operations.get(keyOf(one)) === undefined)) {
         await clusterApi.create(operations, operation, signal).catch((error: unknown) => {
-          // Below feature level 4, or beyond a quota, the member still carries the request out. Invalid: it has done so already.
+          // Forbidden: the feature level is below 4 or a quota is exceeded, and the member carries out the request without an
+          // Operation. Invalid: the member has already carried out the request.
           if (!isApiError(error, 'AlreadyExists', 'Forbidden', 'Invalid')) throw error;
         });
       }

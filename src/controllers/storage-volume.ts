@@ -69,7 +69,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
           ({ spec, status }, { key }) =>
             status?.member === undefined || [status.member, spec.member].includes(key),
         ),
-        // A name has become free.
+        // A change to another volume may have freed the name that a waiting volume needs.
         onRelief(storageVolumes, storageVolumes, clock, {
           when: (change) =>
             change.before !== undefined &&

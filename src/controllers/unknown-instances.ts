@@ -32,7 +32,7 @@ export function createUnknownInstancesController(
     async handle(key, signal) {
       const stored = instances.get(key);
       if (stored === undefined || !isDue(stored)) return undefined;
-      const draft = structuredClone(stored) as Draft<Instance>; // one without a status is on no member, and never due
+      const draft = structuredClone(stored) as Draft<Instance>; // a placed instance has a status
       reportUnknown(draft, clock.now());
       await commitDraft(clusterApi, { resource, stored, draft }, signal);
       return undefined;

@@ -14,7 +14,7 @@ type Tools = ControllerTools & { readonly clusterApi: ClusterApi };
 
 const lookEveryMs = 2_000;
 
-/** Takes the members through `spec.upgrade` of the Cluster. */
+/** Upgrades the members as the Cluster's `spec.upgrade` requests. */
 export function createUpgradeController(clusters: Informer<Cluster>, tools: Tools): Controller {
   const { clock, random, logger } = tools;
   const queue = createWorkQueue({

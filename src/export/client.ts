@@ -15,7 +15,7 @@ export interface Client {
   readonly namespace: string;
   /** Aborts when the user gives up. */
   readonly signal: AbortSignal;
-  /** For the work that goes on without the user: cleaning up, and finishing an accepted import. */
+  /** A signal for the work that continues after the user has given up: cleaning up, and finishing an accepted import. */
   readonly lasting: AbortSignal;
 }
 

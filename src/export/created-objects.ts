@@ -14,7 +14,7 @@ export class CreatedObjects {
   readonly #all: (readonly [Resource<KubernetesObject>, KubernetesObject])[] = [];
 
   constructor(client: Client) {
-    // An interrupted create could take effect after the cleanup.
+    // Requests are not cancelled with the user's signal, because an interrupted create could take effect after the cleanup.
     this.#client = { ...client, signal: client.lasting };
   }
 
@@ -57,16 +57,19 @@ export class CreatedObjects {
     const { uid = '' } = metadata;
     const isInstance = resource.kind === instances.kind;
     const unprotected = { metadata: { uid }, spec: { security: { protectedFromDeletion: false } } };
-    // A refusal is ignored, because the instance may not be protected anyway.
+    // A failure to remove the deletion protection is ignored, because the instance may not be protected anyway.
     if (isInstance)
       await clusterApi.mergePatch(resource, metadata, unprotected, {}, signal).catch(() => undefined);
     await outlastElection(() => clusterApi.delete(resource, metadata, { uid }, signal));
-    // The user's next attempt needs the name.
+    // Waits until the instance is gone, because the user's next attempt needs its name.
     if (isInstance)
       await poll(this.#client, deletionMs, async () => !(await this.#findOwn(resource, wanted)));
   }
 
-  /** Each object has a random name, or is filled from an Image that has one. */
+  /**
+   * Finds the object if this import has created it. Each such object has a random name, or is filled from an
+   * Image with a random name.
+   */
   async #findOwn<T extends KubernetesObject>(resource: Resource<T>, wanted: T): Promise<T | undefined> {
     const imageOf = (one: T): unknown =>
       valueAt(one, ['spec', 'image']) ?? valueAt(one, ['spec', 'from', 'name']);

@@ -93,7 +93,7 @@ async function takeTemporary(client: Client, created: CreatedObjects, of: Snapsh
 /** The disk may have more IDs than the spec asks for: the setting was removed, or is in a profile that the importer lacks. */
 function withIdCount(subject: Subject, idCount: number): Subject {
   const { instance } = subject;
-  // A disk reserves whole multiples of 65,536.
+  // A disk reserves user IDs in whole multiples of 65,536.
   if (instance === undefined || (instance.spec.security?.idmapSize ?? 0) > idCount - 65_536) return subject;
   const security = { ...instance.spec.security, idmapSize: idCount };
   return { instance: { ...instance, spec: { ...instance.spec, security } } };

@@ -57,7 +57,10 @@ export async function* exportDisk(
   }
 }
 
-/** Reads all of the content. Returns the spool only if it holds all of it; it never takes more than it leaves free. */
+/**
+ * Reads all of the content, and returns the spool file only if all of it fit. The file never takes more
+ * space than it leaves free.
+ */
 async function spoolWhileItFits(
   content: AsyncIterable<Buffer>,
   file: FileHandle | undefined,

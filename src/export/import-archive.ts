@@ -55,7 +55,7 @@ export async function importArchive(
   } catch (error) {
     client.lasting.throwIfAborted();
     if (!isAtomic) await releaseImages(lasting, accepted, false);
-    // A conflict means that it was deleted.
+    // A conflict means that the imported object was deleted.
     const advice = isApiError(error, 'Conflict')
       ? ''
       : `; the import continues once that is fixed, or delete ${about.name} to cancel it`;
@@ -131,7 +131,7 @@ async function patchImage(
   );
 }
 
-/** Returns the error's message with the outcome. */
+/** Deletes the created objects, and returns the error's message together with the outcome of that cleanup. */
 async function undo(created: CreatedObjects, error: unknown): Promise<string> {
   const left = await created.deleteAll();
   const outcome =

@@ -26,7 +26,7 @@ export interface ImportOrder {
   readonly name?: string | undefined;
   /** The member that gets the instance or volume. */
   readonly target?: string | undefined;
-  /** For a volume. The default is the pool in the file. */
+  /** The pool of an imported volume. The default is the pool in the file. */
   readonly pool?: string | undefined;
   /** The sender has adapted the spec in the index to this cluster, so it is taken as it is. */
   readonly isPrepared?: boolean | undefined;
@@ -39,12 +39,12 @@ export type Subject = Instance | StorageVolume;
 export interface ImportPlan {
   readonly index: ExportIndex;
   readonly resource: Resource<Subject>;
-  /** Does not refer to its Image yet. */
+  /** The instance or volume to create. It does not refer to its Image yet. */
   readonly subject: Subject;
-  /** The member that it must be on, if one is named. */
+  /** The member that the instance or volume must be on, if one is named. */
   readonly member: string | undefined;
   readonly snapshots: readonly ExportedSnapshot[];
-  /** What differs from the file, for the user. */
+  /** Messages for the user about what differs from the file. */
   readonly notes: readonly string[];
 }
 

@@ -22,7 +22,7 @@ import { stageDisk } from './stage-disk.ts';
 
 export interface Upload {
   readonly content: AsyncIterable<Buffer>;
-  /** The member that stores the disks that precede the index, unless the order has a target. */
+  /** The member that stores the disks that precede the index in the archive, unless the import names a target member. */
   readonly member?: string;
   /** The content is an ISO image of this size, not an export. */
   readonly isoBytes?: number | undefined;

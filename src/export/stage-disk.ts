@@ -19,7 +19,7 @@ export interface StagedDisk extends Pick<Image['spec'], 'digest' | 'type'> {
   readonly member: string | undefined;
   /** 0 for a VM disk image, which has no metadata. */
   readonly metadataBytes: number;
-  /** Absent if another Image on that member has the digest. */
+  /** Absent if another Image on that member already has the content with this digest. */
   readonly content?: AsyncIterable<Buffer>;
 }
 
@@ -40,7 +40,7 @@ export async function stageDisk(
     await waitForImporter(client, image);
     await uploadDisk(client, image, metadataBytes, content);
   }
-  // `Stalled` is no reason to give up: until the upload, the member reported the file as missing.
+  // `Stalled` is ignored here, because the member reported the file as missing until the upload.
   return waitFor(client, images, image, ({ status }) => isTrue(status, 'Ready'));
 }
 

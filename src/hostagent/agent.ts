@@ -52,7 +52,8 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   });
   signal.addEventListener('abort', () => unsubscribe?.(), { once: true });
   logger.info({ member: memberName }, 'the host agent started');
-  // Only the instance loop waits for this. Other work, such as renewing run leases, must start at once.
+  // Only the instance loop waits until stale statuses are corrected. Other work, such as renewing run
+  // leases, must start at once.
   const verified = correctStaleReports(
     { ...deps, driver: host.instances },
     informers.instances.list(),

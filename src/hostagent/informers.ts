@@ -111,7 +111,7 @@ export function followRelations(informers: AgentInformers, { clock, memberName }
       relatedKeys(members, ({ before, after }) =>
         hasOtherDiscards(before, after) ? (after?.status?.strays ?? []).map(formatKey) : [],
       ),
-      // The member is no longer considered unreachable, so its status reports count again.
+      // Requeues all instances when the member is no longer considered unreachable, because its status reports count again.
       relatedKeys(members, ({ before, after }) =>
         isUnheard(before) && !isUnheard(after) ? instances.list().map(keyOf) : [],
       ),

@@ -52,7 +52,9 @@ export interface JobsOptions {
 
 interface Job {
   readonly doing: string;
-  /** Keyed by the waiter's `doing`, so that a caller that asks repeatedly is woken only once. */
+  /**
+   * The callbacks of waiting callers, keyed by their job description, so that a caller that asks repeatedly is woken only once.
+   */
   readonly wakers: Map<string, () => void>;
   readonly controller: AbortController;
   progress: string;

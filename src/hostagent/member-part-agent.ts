@@ -44,7 +44,7 @@ export interface PartKind<T extends Parted<Part>, Part extends MemberPart, Rec e
   readonly isUsedHere: (stored: T) => boolean;
   /** Returns a shorter resync interval for objects that need one. */
   readonly resyncMsOf?: (stored: T) => number | undefined;
-  /** Whether anything uses it, including instances that the API does not know. */
+  /** Whether anything uses the local pool or network, including instances that the API does not know. */
   readonly isCarrying?: (record: Rec, signal: AbortSignal) => Promise<boolean>;
   /** Removes everything except the record, which is removed afterwards. */
   readonly tearDown: (name: string, record: Rec, signal: AbortSignal) => Promise<void>;
@@ -124,7 +124,8 @@ class MemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec exten
   async #remove(stored: T, record: Rec | undefined, signal: AbortSignal): Promise<WorkResult | undefined> {
     try {
       if (record !== undefined) {
-        // Running instances may still use it although their profile names another: that takes effect at their next start.
+        // Running instances may still use the pool or network although their profile names another, because that change takes
+        // effect at their next start.
         if ((await this.#kind.isCarrying?.(record, signal)) === true) throw carrying();
         await this.#tearDown(stored.metadata.name, record, signal);
       }

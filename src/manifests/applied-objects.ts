@@ -4,18 +4,21 @@ import { keyOf, type Resource } from '../api/resource.ts';
 import type { ClusterReader } from '../runtime/cluster-api.ts';
 import { formatKind } from './kinds.ts';
 
-/** What a directory has applied, by `formatRef`. An object is applied again only if its manifest or the live object changed. */
+/**
+ * The objects that a directory has applied, keyed by `formatRef`. An object is applied again only if its manifest
+ * or the live object changed.
+ */
 export type AppliedObjects = Map<string, AppliedObject>;
 
 export interface AppliedObject {
   readonly resource: Resource<KubernetesObject>;
   readonly file: string;
   readonly object: KubernetesObject;
-  /** Of the live object after the apply. Undefined for a seed that a user has deleted. */
+  /** The live object's resourceVersion after the apply. Undefined for an initial (`seed`) object that a user has deleted. */
   readonly resourceVersion: string | undefined;
 }
 
-/** Below this, single reads cost less than a list that may hold thousands of other objects. */
+/** Below this number of objects, single reads cost less than a list that may hold thousands of other objects. */
 const fewestToList = 20;
 
 export function isApplied(
@@ -36,7 +39,7 @@ export async function forgetChanged(
     ([, { resource, object }]) => `${formatKind(resource)} ${object.metadata.namespace}`,
   );
   for (const group of groups.values()) {
-    // If they cannot be read, such as after their kind was deleted, the apply reports why.
+    // If the objects cannot be read, such as after their kind was deleted, the apply reports why.
     const versions = await readVersions(
       clusterApi,
       group.map(([, one]) => one),

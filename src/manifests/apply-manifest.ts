@@ -8,7 +8,7 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { isSameRequest } from '../runtime/commit.ts';
 
 export const manifestFieldManager = 'muster-manifests';
-/** The digest of the seed's text that was last applied. */
+/** The annotation with the digest of the manifest that was last applied to an initial (`seed`) object. */
 const seedAnnotation = 'muster.dev/manifest-sha256';
 
 /** Which side wins when a user has changed a field that the file also sets. */
@@ -22,7 +22,7 @@ export interface ApplyTarget {
   readonly resource: Resource<KubernetesObject>;
   /** The object from the file, with its namespace filled in. */
   readonly object: KubernetesObject;
-  /** `<source>/<file>`, written on the object. */
+  /** `<source>/<file>`, which is written into an annotation of the object. */
   readonly origin: string;
   readonly policy: ManifestPolicy;
   /** Whether the inventory shows that this directory created the object. */
@@ -31,7 +31,7 @@ export interface ApplyTarget {
 
 export interface ApplyResult {
   readonly outcome: 'changed' | 'created' | 'deleted-by-user' | 'unchanged';
-  /** Of the live object afterwards, if there is one. */
+  /** The live object's resourceVersion after the apply, if the object exists. */
   readonly resourceVersion: string | undefined;
 }
 

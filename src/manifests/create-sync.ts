@@ -22,7 +22,7 @@ export function createSync(
   let settled:
     { readonly files: DirectoryFiles; readonly revision: number; readonly result: SyncResult } | undefined;
   return async ({ isRecheck }, signal) => {
-    // Read first, so that any write from here on, including this pass's own, causes a comparison next time.
+    // The revision is read before the files, so that any later write, including this pass's own, causes a comparison next time.
     const revision = deps.revision();
     const files = await read({ trustsTimestamps: !isRecheck });
     // Skip if nothing changed: comparing every object once a minute would be much of an idle member's work.

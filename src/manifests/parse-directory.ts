@@ -10,9 +10,9 @@ export type ParseCache = WeakMap<ManifestText, Parsed>;
 
 interface Parsed {
   readonly result: ParsedFile;
-  /** Identifies the definitions that it was read with. */
+  /** Identifies the CRDs that the file was parsed with. */
   readonly schemas: string;
-  /** What it took from the expansion budget. */
+  /** How many characters the file took from the expansion budget. */
   readonly chars: number;
 }
 

@@ -19,16 +19,19 @@ export interface ManifestText extends DecodedText {
 /** A file whose scalars have no types yet: a commit can define the kinds of its own objects. */
 export interface ManifestNodes {
   readonly file: string;
-  /** One for each object. Each has `apiVersion`, `kind` and `metadata.name`. */
+  /** One node for each object. Each has `apiVersion`, `kind` and `metadata.name`. */
   readonly nodes: readonly MappingNode[];
   readonly warnings: readonly Remark[];
 }
 
 export interface ManifestObject {
   readonly object: KubernetesObject;
-  /** Its first line, counted from 1. */
+  /** The object's first line, counted from 1. */
   readonly line: number;
-  /** The API refuses most of them, and these entries give the better location. The others are warnings. */
+  /**
+   * The API rejects most unknown keys, and these entries locate them better than its error does. The other
+   * unknown keys cause warnings.
+   */
   readonly unknownKeys: readonly UnknownKey[];
 }
 
@@ -52,7 +55,8 @@ export function parseManifest(manifest: ManifestText, budget: ExpansionBudget): 
   const warnings = damage === undefined ? [] : [damage];
   try {
     const documents = parseDocuments(text, file, budget);
-    // Earlier releases applied such files, and that was correct where only a comment is affected.
+    // Invalid encoding fails the file only outside comments. Earlier releases applied such files, which was correct if
+    // only a comment is affected.
     if (damage !== undefined && (text === '' || documents.some(hasDamagedText))) return damage;
     return { file, nodes: documents.flatMap((node) => listObjects(node, new Map(), warnings)), warnings };
   } catch (error) {

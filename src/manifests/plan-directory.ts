@@ -10,9 +10,9 @@ export interface DesiredObject extends ManifestObject {
 }
 
 export interface DirectoryPlan {
-  /** In apply order. */
+  /** The objects to apply, in order. */
   readonly apply: readonly DesiredObject[];
-  /** In deletion order. */
+  /** The objects to delete, in order. */
   readonly prune: readonly ObjectRef[];
   readonly problems: readonly Remark[];
   readonly warnings: readonly Remark[];

@@ -59,7 +59,7 @@ async function pruneOne(
   // A kind that is gone has taken its objects with it.
   if (resource === undefined) return undefined;
   const live = await clusterApi.get(resource, ref, signal);
-  // Another source, or a user, has taken it over.
+  // The object is not pruned if another source or a user has taken it over.
   if (live === undefined || sourceOf(live) !== source) return undefined;
   if (isSpared?.(live) === true) return 'remaining';
   const { uid } = live.metadata;

@@ -17,7 +17,7 @@ export interface ManifestsDeps {
   readonly events: EventRecorder;
   /** Returns the store's revision. */
   readonly revision: () => number;
-  /** Called after every pass. A failure is retried like that of the pass. */
+  /** Called after every pass. If it fails, the pass is retried as after any other failure. */
   readonly publish?: (findings: Findings, signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;
   readonly random: Random;

@@ -65,7 +65,7 @@ export function createCrdSync({ clusterApi, logger, featureLevel }: SyncCrdsDeps
       if (metadata.resourceVersion === before) return;
       logger.info({ definition: name }, before === undefined ? 'defined a kind' : 'changed a kind');
     };
-    // Together, so that they share commits.
+    // The definitions are applied concurrently, so that their writes share store commits.
     await Promise.all(definitions.map(sync));
   };
 }

@@ -22,7 +22,7 @@ import { pruneObjects } from './prune-objects.ts';
 import type { DirectoryFiles } from './read-directory.ts';
 
 export interface ManifestSource {
-  /** Unique in the cluster, and the same after a restart: part of the inventory's name. */
+  /** Part of the inventory's name. The ID is unique in the cluster, and the same after a restart. */
   readonly id: string;
   readonly directory: string;
   readonly policy: ManifestPolicy;
@@ -58,8 +58,9 @@ export async function syncDirectory(
     kinds.complete(object),
   );
   for (const ref of plan.prune) applied.delete(formatRef(ref));
-  // The inventory is written before the first object, so that all created objects are known after a crash. A seed is listed
-  // only once it is created: one that is listed and missing counts as deleted by a user, and is never created again.
+  // The inventory is written before the first object, so that all created objects are known after a crash. An initial
+  // (`seed`) object is listed only once it is created: if it is listed and missing, it counts as deleted by a user,
+  // and is never created again.
   const isSeed = source.policy === 'seed';
   const covering = isSeed
     ? stored

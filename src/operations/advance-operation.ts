@@ -14,7 +14,7 @@ import { nameSnapshotFor } from './plan-snapshot.ts';
 import { fail, type Facts, type Step, type Target, type Write } from './step.ts';
 
 export interface OperationClients {
-  /** Reads, hands requests to members, and cleans up. */
+  /** The controller's own client, which reads, hands requests to members, and cleans up. */
   readonly own: ClusterReader & ClusterWriter;
   /** Makes all other writes, so that RBAC, restrictions and quotas apply as they do to the requester. */
   readonly requester: ClusterWriter;
@@ -24,7 +24,7 @@ const resources = { ...snapshotSources, Image: images, Snapshot: snapshots } as 
   Record<string, Resource<KubernetesObject>>
 >;
 const longestMessage = 2_000;
-/** After this many, a conflict is left to the caller's backoff. */
+/** After this many writes in one call, a conflict is left to the caller's backoff. */
 const maxWrites = 20;
 
 /**
@@ -43,7 +43,8 @@ export async function advanceOperation(
   for (let writes = 1; ; writes += 1) {
     const step = planOperation(await readFacts(clients.own, operation, nowMs, signal));
     if (step === undefined || !('object' in step)) return report(operation, step, nowMs);
-    // A result is recognized by an annotation, which the requester could put on any object.
+    // The operation's result is deleted as the requester, because it is recognized by an annotation that the
+    // requester could put on any object.
     const deletesResult = step.kind === 'delete' && step.object.kind !== snapshots.kind;
     const isOwn = step.kind === 'handOver' || (isCleanup && !deletesResult);
     try {
@@ -86,7 +87,7 @@ async function readFacts(
   const isThere =
     found?.metadata.uid === status?.targetUID && found?.metadata.deletionTimestamp === undefined;
   const request = found?.status?.operation;
-  // The CLI runs an operation itself if it may not read Operations, and such a one has no resourceVersion.
+  // The CLI runs an operation itself if it may not read Operations. Such an operation has no resourceVersion.
   const isOther =
     request !== undefined && request.uid !== metadata.uid && metadata.resourceVersion !== undefined;
   const isOrphaned = isOther && (await get(operations, request.name))?.metadata.uid !== request.uid;
@@ -161,7 +162,7 @@ function reportEnd(
   const isSuccess = phase === 'Succeeded';
   reportCondition(metadata, status, readyCondition, { ...text, status: isSuccess ? 'True' : 'False' }, nowMs);
   status.conditions = status.conditions?.filter(({ type }) => type === readyCondition);
-  // The failure is final, so clients such as Flux need not wait out the usual patience.
+  // A failure is final, so `Stalled` is set at once, and clients such as Flux need not wait for it.
   for (const type of isSuccess ? ['Complete'] : ['Failed', 'Stalled'])
     reportCondition(metadata, status, type, { ...text, status: 'True' }, nowMs);
   return { ...status, phase, progress: undefined };

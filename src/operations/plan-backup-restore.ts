@@ -28,7 +28,10 @@ export function nameRestoreFor({ metadata }: Operation): string {
   return `operation-${metadata.uid ?? ''}`;
 }
 
-/** RestoreBackup: creates a BackupRestore that writes as the requester, and follows it. Undefined: nothing is left to do. */
+/**
+ * Plans the action RestoreBackup, which creates a BackupRestore that writes as the requester, and waits for it. Returns
+ * undefined if nothing is left to do.
+ */
 export function planBackupRestore(facts: RestoreFacts): Step | undefined {
   const { operation, point, restore, nowMs } = facts;
   const { metadata, spec, status = {} } = operation;
@@ -59,7 +62,7 @@ function planCreation(operation: Operation, point: RestorePoint | undefined): St
       overwrite: spec.overwrite,
       keepVolumes: spec.keepVolumes,
       ttlSecondsAfterFinished: keptSeconds,
-      // Without a user, it would write as its creator, the controller.
+      // Without a user, the BackupRestore would write with the permissions of its creator, the controller.
       user: status?.requester ?? { name: 'system:anonymous', groups: [] },
     },
   };

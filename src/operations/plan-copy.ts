@@ -14,12 +14,12 @@ import { mergeDiff } from '../runtime/commit.ts';
 import { nameSnapshotFor, planSnapshotWait } from './plan-snapshot.ts';
 import { fail, follow, hasDisk, isInstance, succeed, type Facts, type Step, type Target } from './step.ts';
 
-/** On the object that an Operation has created: the uid of that Operation. */
+/** An annotation on the object that an Operation has created, with the UID of that Operation. */
 const createdByAnnotation = 'muster.dev/created-by-operation';
 /** Longer than any operation. The snapshot is normally deleted when the operation ends. */
 const snapshotLifeMs = 8 * 86_400_000;
 
-/** Copy and Publish: takes a snapshot, and creates the result from it. */
+/** Plans the actions Copy and Publish, which take a snapshot and create the result from it. */
 export function planCopy(facts: Facts): Step {
   const {
     operation: { spec, status },
@@ -32,7 +32,7 @@ export function planCopy(facts: Facts): Step {
   return planSnapshotWait(facts) ?? writeResult(facts);
 }
 
-/** Follows the result once it exists. From then on the original may be deleted. */
+/** Tracks the created copy or Image once it exists. From then on, the original may be deleted. */
 export function followCreated(facts: Facts<Target | undefined>): Step | undefined {
   const {
     operation: { metadata, status },
@@ -46,7 +46,7 @@ export function followCreated(facts: Facts<Target | undefined>): Step | undefine
 
 function takeSnapshot(facts: Facts): Step {
   const { operation, target, result, nowMs } = facts;
-  // The snapshot would capture some later moment.
+  // Fails if there is no disk yet, because the snapshot would capture some later moment.
   if (isInstance(target) ? !hasDisk(target) : target.status?.member === undefined)
     return fail('NoDisk', 'it has no disk yet');
   const metadata = { name: nameSnapshotFor(operation) ?? '', namespace: target.metadata.namespace ?? '' };
@@ -95,7 +95,7 @@ function buildResult({ operation, target }: Facts): KubernetesObject & { readonl
       kind: images.kind,
       metadata,
       spec: { source: { snapshot }, type: (target as Instance).spec.type },
-    }; // admission allows no volume
+    }; // admission does not allow publishing a volume
   const spec = asObject(applyMergePatch(buildCopySpec(target), to?.patch ?? {}));
   return { apiVersion, kind, metadata, spec: { ...spec, from: { kind: 'Snapshot', name: snapshot } } };
 }

@@ -16,7 +16,7 @@ import {
   type Target,
 } from './step.ts';
 
-/** Restore and Rebuild. */
+/** Plans the actions Restore and Rebuild. */
 export function planErase(facts: Facts): Step {
   const {
     operation: { spec, status },
@@ -47,7 +47,7 @@ function beginRebuild(facts: Facts): Step {
   if (image === undefined)
     return fail('NoImage', 'it was created without an image; set spec.image of the Operation');
   if (hasDisk(target)) return handOver(facts, { action: 'Rebuild', diskID: spec.diskID, image, formerImage });
-  // There is nothing to erase: its first disk is created from that image.
+  // The instance has no disk to erase. Its first disk will be created from the requested image.
   return image === formerImage
     ? { kind: 'applied' }
     : { kind: 'patch', object: target, patch: { spec: { image } } };
@@ -66,7 +66,10 @@ function followMember(target: Target, { image, phase }: InstanceStatusOperation)
   return waitForMember(target, progress);
 }
 
-/** The member acts on the field itself, as it must below feature level 4. The request stays until the user removes it. */
+/**
+ * Tracks an Operation for `spec.restore` or `spec.rebuild`. The member acts on the spec field itself, as it must below feature
+ * level 4. The field stays until the user removes it.
+ */
 function followSpecRequest({ operation: { spec }, target }: Facts): Step {
   const { rebuild, restore } = findDueRequests(target);
   const { rebuilt, restored }: NonNullable<DiskOwner['status']> = target.status ?? {};

@@ -26,7 +26,7 @@ export function planRestart(facts: Facts<Instance>): Step {
     return fail('Unresolved', `it was not restarted, because it might not start again: ${problem}`);
   // A live move also ends the run, without a reboot.
   if (target.status?.move !== undefined) return { kind: 'wait', message: 'waiting for its move to end' };
-  // With either setting, the instance would not boot again.
+  // Clears `frozen` and `statefulStop` first, because with either setting the instance would not boot again.
   if (target.spec.frozen === true || target.spec.statefulStop === true)
     return { kind: 'patch', object: target, patch: { spec: { frozen: null, statefulStop: null } } };
   return handOver(facts, { action: 'Restart', run, force });

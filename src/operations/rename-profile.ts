@@ -63,7 +63,7 @@ async function refuseFixedName({ clusterApi, namespace, signal }: Connection, na
     throw new UsageError('profile "default" cannot be renamed: instances that list no profile use it');
   const { items } = await clusterApi.list(instanceSets, { namespace }, signal);
   const set = items.find(({ spec }) => {
-    const template = spec.template.spec as InstanceSpec; // admission has checked it as one
+    const template = spec.template.spec as InstanceSpec; // admission has validated the template as an instance spec
     return instanceProfiles(template).includes(name);
   });
   if (set !== undefined)

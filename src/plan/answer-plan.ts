@@ -81,14 +81,14 @@ async function tryChange(
 /** kubectl sends no patch that changes nothing, so it needs no permission for one. */
 function isIdle({ body }: ApiRequest, live: KubernetesObject | undefined): boolean {
   if (live === undefined) return false;
-  const patched = applyMergePatch({ ...live }, body) as KubernetesObject; // a patch of an object
+  const patched = applyMergePatch({ ...live }, body) as KubernetesObject; // patching an object yields an object
   return (
     patched.metadata.resourceVersion === live.metadata.resourceVersion &&
     isDeepStrictEqual(readRequested(live), readRequested(patched))
   );
 }
 
-/** Without the annotations in which kubectl and Git record what they applied, and from which file. */
+/** Returns the object without the annotations in which kubectl and Git record what they applied, and from which file. */
 function readRequested(object: KubernetesObject): object {
   const {
     [lastAppliedAnnotation]: _last,

@@ -52,7 +52,7 @@ function asClientSide(
   const metadata = { ...object.metadata, annotations: { ...annotations, [lastAppliedAnnotation]: record } };
   if (live === undefined) return { action: 'Create', resource, object: { ...object, metadata } };
   const last = asObject(parseJson(live.metadata.annotations?.[lastAppliedAnnotation] ?? ''));
-  const patch = withRemovals({ ...object, metadata }, last) as unknown as KubernetesObject; // the same, with nulls
+  const patch = withRemovals({ ...object, metadata }, last) as unknown as KubernetesObject; // the object, with nulls added
   return { action: 'Patch', resource, object: patch };
 }
 

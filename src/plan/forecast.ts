@@ -22,7 +22,7 @@ interface ForecastDeps {
   readonly signal: AbortSignal;
 }
 
-/** Notes every effect of the scenario's writes. Each stage sees what the earlier ones have written. */
+/** Records every effect of the scenario's writes. Each stage sees what the earlier ones have written. */
 export async function forecastAll(
   scenario: Scenario,
   { send, registry, clock, signal }: ForecastDeps,
@@ -48,8 +48,8 @@ export async function forecastAll(
 }
 
 /**
- * Notes only restarts and erasures. This runs for single writes, so it skips placement, and reads other instances only
- * where the write can restart them.
+ * Records only restarts and erasures. This runs for single writes, so it skips placement, and reads other instances only where
+ * the write can restart them.
  */
 export async function forecastDisruptions(
   scenario: Scenario,

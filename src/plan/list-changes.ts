@@ -27,7 +27,7 @@ export interface ListedChange extends PlanChange, Partial<Pick<ManifestObject, '
 }
 
 export interface ChangeList {
-  /** In the order in which they would be sent. */
+  /** The changes, in the order in which they would be sent. */
   readonly changes: readonly ListedChange[];
   readonly kinds: Kinds;
   readonly serverSide: PlanSpec['serverSide'];
@@ -99,7 +99,10 @@ async function listAsRepository(
   };
 }
 
-/** Looks in the namespaces of the files and at cluster scope, at each kind that the caller may list. An owned object goes only with its owner. */
+/**
+ * Lists the objects to prune, in the files' namespaces and at cluster scope, for each kind that the caller may list. An owned
+ * object is deleted only with its owner.
+ */
 function listBySelector(
   text: string,
   changes: readonly ListedChange[],

@@ -55,10 +55,10 @@ class Layer implements StoreReader {
 
 /** Keeps writes in memory. It is given only the read interface of the real store, so a plan cannot change that. */
 export class OverlayStore extends Layer implements Store {
-  /** The store without these writes, also where the real one has changed the same keys since. */
+  /** The store without the plan's writes, even where the real store has changed the same keys since. */
   readonly before: Layer;
   readonly leadership: LeadershipView;
-  // Far above real revisions, so that a precondition never confuses the two.
+  // Simulated revisions start far above real ones, so that a precondition never confuses the two.
   #lastRevision = 2 ** 52;
 
   constructor(base: Store) {

@@ -19,7 +19,7 @@ export interface Transition<T extends KubernetesObject = KubernetesObject> {
 
 export interface Affected extends PlannedObject {
   readonly effects: Effect[];
-  /** The request names it, so the caller sees it without the permission to read it. */
+  /** The request names the object, so the caller sees its effects even without the permission to read it. */
   readonly isRequested?: boolean;
 }
 
@@ -28,7 +28,7 @@ export class Scenario {
   readonly store: OverlayStore;
   readonly before: StoreView;
   readonly #affected = new Map<string, Affected>();
-  /** Each stage lists the transitions again. */
+  /** Decoded objects are cached, because each stage of the forecast lists the transitions again. */
   readonly #decode = memoize(({ value }: StoredEntry) => decodeStoredJson(value));
 
   constructor(store: OverlayStore) {
@@ -41,7 +41,7 @@ export class Scenario {
     return viewStore(this.store);
   }
 
-  /** Without a kind: those of all kinds. */
+  /** Lists the written objects of a kind, or of all kinds if none is given. */
   listTransitions<T extends KubernetesObject>(resource?: Resource<T>): readonly Transition<T>[] {
     const prefix = resource === undefined ? '/registry/' : prefixOf(resource);
     const read = (entry: StoredEntry | undefined): T | undefined => {

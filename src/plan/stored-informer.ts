@@ -18,7 +18,7 @@ export class StoredInformer<T extends KubernetesObject> implements Informer<T> {
   }
 
   start(): void {
-    // It reads on demand.
+    // There is nothing to start, because this informer reads on demand.
   }
 
   get(key: string): T | undefined {

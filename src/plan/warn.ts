@@ -14,7 +14,7 @@ import { OverlayStore } from './overlay-store.ts';
 import { Scenario, type Affected } from './scenario.ts';
 import { isVisible } from './summarize.ts';
 
-/** The most severe first, because a client shows only a limited number. */
+/** The types are ordered by severity, because a client shows only a limited number of warnings. */
 const warnedTypes: readonly EffectType[] = ['Erase', 'Restart', 'Stop'];
 const maxWarnings = 10;
 
@@ -58,7 +58,10 @@ function mayDisrupt({ stored, object }: PendingWrite): boolean {
   return !isDeepStrictEqual(readRequest(stored), readRequest(object));
 }
 
-/** Such an instance has no disk and does not run. Owners are excepted, because they can delete or replace it. */
+/**
+ * Whether the object is an unplaced instance, which has no disk and does not run. An instance with owners does not count,
+ * because they can delete or replace it.
+ */
 function isUnplaced(object: JsonObject): boolean {
   return (
     object['kind'] === instances.kind &&

@@ -42,7 +42,7 @@ export function createdOnMembers(
   };
 }
 
-// One slow or stuck member must not hold up instances for longer.
+// The longest that placement waits for a new pool or network, so that one slow or stuck member does not hold up instances.
 const creationMs = 10_000;
 
 /** Whether a new pool or network exists on some online members while others are still creating it. */

@@ -14,7 +14,7 @@ export type Outcome =
       readonly message: string;
       readonly recheckMs: number;
     }
-  /** Only a change to something we watch can help. No timer. */
+  /** Only a change to a watched object can help, so no timer is set. */
   | {
       readonly kind: 'blocked';
       readonly reason: string;

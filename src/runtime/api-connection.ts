@@ -34,7 +34,7 @@ export interface ApiEndpoint {
   readonly certPem?: string;
   readonly keyPem?: string;
   readonly token?: string;
-  /** Its credentials replace the three above. */
+  /** If set, the source's credentials replace `certPem`, `keyPem` and `token`. */
   readonly credentialSource?: CredentialSource;
   /** The name that the server's certificate must have, if it is not the host of `server`. */
   readonly serverName?: string;
@@ -46,7 +46,7 @@ export interface ApiEndpoint {
 
 export interface HttpRequest {
   readonly method: string;
-  /** With its query. */
+  /** The path, including the query. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string;
@@ -61,7 +61,7 @@ export interface ApiConnection extends Disposable {
   authenticate(signal: AbortSignal): Promise<void>;
   /** Starts a request whose body the caller writes, and which may be upgraded. The caller handles its errors. A new connection buffers `bufferBytes`. */
   begin(httpRequest: Omit<HttpRequest, 'body'>, signal: AbortSignal, bufferBytes?: number): ClientRequest;
-  /** Resolves when the response starts. An abort rejects it, or ends the response body. */
+  /** Resolves when the response starts. An abort rejects the promise, or ends the response body. */
   send(httpRequest: HttpRequest, signal: AbortSignal): Promise<IncomingMessage>;
   close(): void;
 }
@@ -124,7 +124,7 @@ export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): A
       asked.on('error', () => undefined).end(body);
       try {
         // The signal is needed here too: a request that waits for a free connection reports its abort only when it gets one.
-        const [response] = (await once(asked, 'response', { signal })) as [IncomingMessage]; // the event's argument
+        const [response] = (await once(asked, 'response', { signal })) as [IncomingMessage]; // the argument of the 'response' event
         // A reader gets the error from its read, and a caller that has stopped reading does not need it.
         response.on('error', () => undefined);
         return response;

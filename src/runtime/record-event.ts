@@ -16,7 +16,7 @@ export type EventType = 'Normal' | 'Warning';
 export interface EventRecorder {
   /** Returns immediately. An Event that cannot be written is dropped. */
   record(about: KubernetesObject, type: EventType, reason: string, message: string): void;
-  /** Writes what is recorded until the signal aborts. */
+  /** Writes the recorded Events until the signal aborts. */
   run(signal: AbortSignal): Promise<void>;
 }
 

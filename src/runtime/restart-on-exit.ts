@@ -8,7 +8,7 @@ const backoff = { initialMs: 500, maxMs: 30_000 };
 // A failure after a run of this length resets the backoff.
 const healthyMs = 60_000;
 
-/** Runs a part of the member until the signal aborts, and starts it again whenever it ends or fails. */
+/** Runs a component of musterd until the signal aborts, and starts it again whenever it ends or fails. */
 export async function restartOnExit(
   part: string,
   run: (signal: AbortSignal) => Promise<void>,
@@ -18,7 +18,7 @@ export async function restartOnExit(
   for (let failures = 1; !isAborted(signal); failures += 1) {
     const startedMs = clock.monotonicMs();
     try {
-      // A part that hangs must not keep the member from handing over its leadership.
+      // A component that hangs must not keep the member from handing over its leadership.
       await stopInTime(run(signal), { part, clock, logger }, signal);
     } catch (error) {
       if (isAborted(signal)) return;

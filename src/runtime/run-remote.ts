@@ -46,7 +46,7 @@ export async function runRemote(
   const ended = follow(socket, streams, doing);
   ended.catch(() => undefined); // callers need not await the end
   await new Promise<void>((resolve, reject) => {
-    // Not ws's handshakeTimeout, which on a reused connection fires after the few seconds for which that may be idle.
+    // Avoids ws's handshakeTimeout, which on a reused connection fires after that connection's idle timeout of a few seconds.
     const cancel = systemClock.after(handshakeMs, () => {
       reject(unreachable(doing, new Error(`no answer within ${handshakeMs / 1_000} s`)));
       socket.terminate();

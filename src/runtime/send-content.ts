@@ -7,7 +7,7 @@ import { refusalFrom, unreachable } from './to-api-error.ts';
 
 export interface ContentExchange {
   readonly method: 'DELETE' | 'GET' | 'PUT';
-  /** With its query. */
+  /** The path, including the query. */
   readonly path: string;
   readonly body?: Readable;
 }

@@ -39,7 +39,7 @@ export async function addTrustedClient(
   const spec = { ...credential, groups: isRestricted ? [] : [mastersGroup] };
   const create = (userName: string): Promise<Identity> =>
     clusterApi.create(identities, { apiVersion, kind, metadata: { name: userName, labels }, spec }, signal);
-  // LXD's names are free text, and need not be unique.
+  // The name is sanitized, because LXD's client names are free text. They need not be unique either.
   const wanted = `lxd-${name
     .toLowerCase()
     .replace(/[^a-z0-9]+/g, '-')

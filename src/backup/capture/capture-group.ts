@@ -29,11 +29,11 @@ const maxSnapshots = 256;
 // The pause between polls is a tenth of the time waited so far, within these bounds.
 const shortestPauseMs = 10;
 const longestPauseMs = 300;
-// For a member to begin, as after a move.
+// How long a member may take to begin a snapshot, for example after a move.
 const patienceMs = 60_000;
 // A pool that has no snapshots of its own copies the disk.
 const longestTakingMs = 6 * 3_600_000;
-// In case the member that writes the backup dies.
+// The snapshots expire after this time, in case the member that writes the backup dies before it deletes them.
 const snapshotLifeMs = 48 * 3_600_000;
 const replaced = 'it was replaced by another object with the same name';
 

@@ -43,14 +43,16 @@ export async function deleteDrillNamespaces(
   const { items } = await clusterApi.list(namespaces, { labelSelector: `${drillLabel}=${schedule}` }, signal);
   const own = items.map(({ metadata }) => metadata).filter(({ name }) => isDrillNamespace(name));
   for (const { name } of own.filter(({ deletionTimestamp }) => deletionTimestamp === undefined)) {
-    // The restore first, because it is found through its namespace.
+    // Deletes the BackupRestore before the namespace, because the restore is found through its namespace.
     await clusterApi.delete(backupRestores, { name }, {}, signal);
     await clusterApi.delete(namespaces, { name }, {}, signal);
   }
   return own.map(({ name }) => name);
 }
 
-/** Waits until they are gone, so that a drill never needs capacity for more than one instance. */
+/**
+ * Deletes the drill namespaces and waits until they are gone, so that a drill never needs capacity for more than one instance.
+ */
 export async function removeDrillNamespaces(
   deps: NamespaceDeps,
   schedule: string,

@@ -83,7 +83,7 @@ export function chooseSample(
 ): { readonly sample: readonly Candidate[]; readonly cursor: string | undefined } {
   const { cursor = '', lastRun } = status?.drill ?? {};
   const sorted = candidates.toSorted((a, b) => compareText(formatKey(a), formatKey(b)));
-  // Otherwise the success of other instances would clear the alert.
+  // Instances that failed are tested again. Otherwise the success of other instances would clear the alert.
   const failed = new Set(lastRun?.instances?.filter(({ passed }) => !passed).map(formatKey));
   const retested = sorted.filter((one) => failed.has(formatKey(one))).slice(0, maxRetested);
   const isLater = (one: Candidate): boolean => compareText(formatKey(one), cursor) > 0;
@@ -117,7 +117,7 @@ function summarize(
 function findNextRun({ metadata, spec }: BackupSchedule, nowMs: number): string | undefined {
   const { schedule = '' } = spec.drill ?? {};
   if (schedule === '' || spec.suspend === true) return undefined;
-  // With the seed of the backups, "@daily" would start both in the same minute.
+  // Drills have their own seed. With the seed of the backups, "@daily" would start a drill and a backup in the same minute.
   const dueMs = findDueMs(parseSchedule(schedule, `${metadata.uid ?? ''} drill`), nowMs, 1);
   return dueMs === undefined ? undefined : formatTimestamp(dueMs);
 }

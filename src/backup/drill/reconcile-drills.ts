@@ -61,7 +61,7 @@ async function reconcile(
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { clusterApi, clock } = deps;
-  // Not from the cache: a drill must not begin twice.
+  // Reads from the API, because a stale cache could start the same drill twice.
   const stored = await clusterApi.get(resource, { name }, signal);
   if (stored === undefined || (stored.spec.drill ?? stored.status?.drill) === undefined) return undefined;
   if (stored.spec.member !== deps.member)

@@ -5,12 +5,12 @@ import type { Disk } from './open-disk.ts';
 import { findBelow, readSubtree } from './read-subtree.ts';
 import { readTime, writeFile } from './write-file.ts';
 
-/** Reports an entry that is not extracted. `isLoss` is false for what has no content. */
+/** Reports an entry that is not extracted. `isLoss` is false if the entry has no content. */
 export type Skip = (name: string, reason: string, isLoss: boolean) => void;
 
 /** PATH_MAX, without the NUL. */
 const longestPath = 4_095;
-/** Of the names that wait for the second read. */
+/** The memory limit for the names of hard links whose target is outside the extracted tree. They wait for a second read. */
 const maxHeldBytes = 256 * 1024 ** 2;
 
 /**
@@ -32,7 +32,10 @@ export async function extractTree(disk: Disk, name: string, root: string, skip: 
 }
 
 class Tree {
-  /** Hard links by their target, whose content is outside the tree and was passed before the link was known. */
+  /**
+   * Hard links that need a second read, by their target. The target is outside the tree, and was skipped
+   * before the link was seen.
+   */
   readonly awaited = new Map<string, string[]>();
   readonly #root: Buffer;
   readonly #skip: Skip;
@@ -59,7 +62,7 @@ class Tree {
       await this.leave(depth);
     }
     if (type === 'directory') {
-      // Its owner must be able to fill it, and to remove it.
+      // The directory's owner gets full access, to be able to fill the directory and to remove it.
       await mkdir(this.#locate(name), (mode & 0o777) | 0o700);
       this.#open.push({ name, mtime });
     } else if (type === 'link') await this.#addLink(entry);

@@ -30,7 +30,10 @@ export function groupItems({
   return groups;
 }
 
-/** Returns a point for each namespace that is still the one in the backup, or that the schedule allows to inherit it. */
+/**
+ * Returns a RestorePoint for each namespace that has not been recreated since the backup, or that the schedule
+ * allows to inherit the backup.
+ */
 export function buildPoints(
   schedule: BackupSchedule,
   { id, startedAt }: Pick<BackupLabel, 'id' | 'startedAt'>,

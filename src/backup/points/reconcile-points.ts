@@ -31,7 +31,7 @@ interface Published {
 }
 
 const deadlineMs = 30 * 60_000;
-/** For backups that were added or removed by hand. */
+/** How often a destination is listed again, to find backups that were added or removed by hand. */
 const recheckMs = 60 * 60_000;
 const retryMs = 5 * 60_000;
 const upgradeMs = 30_000;
@@ -91,7 +91,7 @@ async function reconcile(
   ]);
   signal.throwIfAborted();
   if (failure === undefined) return { recheckMs };
-  // Before its first run, a destination need not exist.
+  // No Event is recorded before the schedule's first run, because the destination need not exist yet.
   if (schedule.status?.lastRun !== undefined)
     events.record(
       schedule,

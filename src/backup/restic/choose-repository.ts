@@ -6,9 +6,9 @@ import { isRepositoryName, Repository, type RepositoryPlace, type Work } from '.
 
 export interface ChosenRepository {
   readonly name: string;
-  /** It has yet to be created. */
+  /** The repository has yet to be created. */
   readonly isNew: boolean;
-  /** Why the former one cannot be used. */
+  /** Why the previous repository cannot be used. */
   readonly damage: string | undefined;
   readonly checkedPart?: number;
 }

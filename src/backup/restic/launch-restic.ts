@@ -22,7 +22,7 @@ export interface Launch {
 }
 
 const jailProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-vm');
-// Just above the users of git's jails. It is fixed, because the cache outlives the process.
+// The user ID of restic's jail, just above those of git's jails. The ID is fixed, because the cache outlives the process.
 const jailUser = 2_100_000_000;
 const jailPort = 8_000;
 
@@ -64,11 +64,11 @@ async function launchJailed(
   await writeFile(passwordFile, password, { mode: 0o600 });
   // A socket's path is limited to about 100 bytes.
   const door = `/proc/self/fd/${stack.use(await open(etc)).fd}/door-${jailPort}`;
-  // Closing removes the socket by its path, which needs the descriptor.
+  // The server is closed before the directory descriptor, because it removes its socket by a path that uses the descriptor.
   stack.defer(() => void server.close());
   await once(server.on('request', serve).listen(door), 'listening');
   for (const path of [etc, disk, passwordFile, door]) await chown(path, jailUser, jailUser);
-  // restic has read it by then. It must not remain if this process is killed.
+  // restic has read the password file by the time it connects. The file is removed then, in case this process is killed later.
   server.once('connection', () => void rm(passwordFile, { force: true }).catch(() => undefined));
   const words = [
     // The database and the instances get the CPU first, and the OOM killer picks restic first.

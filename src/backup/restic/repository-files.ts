@@ -14,7 +14,10 @@ export interface RepositoryFile {
   readonly name: string;
 }
 
-/** Has an empty file for each lock that Muster has created, which distinguishes them from the locks of a user's restic. */
+/**
+ * A directory with an empty file for each lock that Muster has created, to distinguish those locks from the
+ * locks of a user's restic.
+ */
 const ownLocks = 'muster-locks';
 const hashPattern = /^[\da-f]{64}$/;
 

@@ -25,7 +25,7 @@ const namePattern = /^[a-z][a-z\d-]*\.restic$/;
 const forgetAtOnce = 5_000;
 const maxReads = 3;
 
-/** The name in a damaged label may not be one. */
+/** Whether this is a valid repository name. A damaged backup label may contain an invalid one. */
 export function isRepositoryName(name: string | undefined): name is string {
   return namePattern.test(name ?? '');
 }

@@ -19,7 +19,7 @@ const maxLockBytes = 64 * 1024;
 export class RestSession {
   /** The locks that the process holds. */
   readonly locks = new Set<string>();
-  /** The ID of the snapshot that it has written. */
+  /** The ID of the snapshot that the restic process has written. */
   snapshot: string | undefined;
   addedBytes = 0;
   readonly #listedLocks = new Map<string, readonly Uint8Array[]>();
@@ -38,7 +38,7 @@ export class RestSession {
     const { method, url = '' } = request;
     if (method === 'POST' && url === '/?create=true') return void response.end();
     const [, config, directory, hash] = pathPattern.exec(url) ?? [];
-    const type = (config ?? directory) as FileType | undefined; // by the pattern
+    const type = (config ?? directory) as FileType | undefined; // the path pattern allows only these types
     if (type === undefined) throw new Error('restic sent a request that Muster does not know');
     const name = config ?? hash;
     if (name === undefined) {
@@ -96,7 +96,7 @@ export class RestSession {
     const isRemoval = request.method === 'DELETE';
     if (!this.#allows(file, isRemoval))
       throw new Error(`restic may not change ${this.#files.describe(file)}`);
-    // After a takeover, a renewed lock must not revive the process either.
+    // Lock renewals are checked too, so that a process whose lock a later backup has removed cannot continue with a new one.
     if (this.locks.size > 0 && !(isRemoval && type === 'locks')) await this.#requireLock(signal);
     if (isRemoval) {
       if (type === 'locks') this.locks.delete(name);

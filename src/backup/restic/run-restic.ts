@@ -48,7 +48,7 @@ export async function* runRestic(
     parent.removeEventListener('abort', kill);
     fail(new Error('restic has ended'));
     await ended;
-    // What remains is removed when the next backup starts.
+    // Locks that cannot be removed in time are removed when the next backup starts.
     const deadline = AbortSignal.timeout(unlockMs);
     for (const name of session.locks)
       await orAborted(files.remove({ type: 'locks', name }, deadline), deadline).catch(() => undefined);

@@ -39,7 +39,7 @@ export function findRootPool(spec: InstanceSpec, getProfile: GetProfile): string
   return [...devices.values()].find(({ disk }) => disk?.path === '/')?.disk?.pool;
 }
 
-/** For a copy beside its original: drops everything that only one of the two can have. */
+/** Adapts the spec of a copy that will exist beside its original, by dropping everything that only one of the two can have. */
 export function withoutClaims({ dnsAliases, ...spec }: InstanceSpec, getProfile: GetProfile): Adapted {
   const notes = dnsAliases === undefined ? [] : ['its DNS aliases stay with the original'];
   const adapted = changeDevices(spec, getProfile, (device, name) => {
@@ -68,8 +68,8 @@ function isExclusive({ type, proxy, disk }: InstanceDevice, spec: InstanceSpec):
 }
 
 /**
- * For an instance that takes its original's place. A default MAC address derives from the UID, which changes; the guest's
- * network configuration and its DHCP lease depend on the former one.
+ * Pins the original's MAC addresses in an instance that replaces it. A default MAC address derives from the UID, which changes,
+ * and the guest's network configuration and DHCP lease depend on the former address.
  */
 export function withFormerHwaddrs(spec: InstanceSpec, getProfile: GetProfile, uid: string): InstanceSpec {
   return changeDevices(spec, getProfile, (device, name) =>

@@ -22,7 +22,8 @@ const maxNotes = 100;
 /** Dry-runs the disks' objects as the requester, so that the API checks permissions, quotas and restrictions. */
 export async function tryPlan(job: Job, plan: RestorePlan): Promise<void> {
   const { clusterApi, signal } = job.user;
-  // The API would reject the disks, because they depend on objects that the restore has yet to create.
+  // The dry run is skipped if the disks depend on objects that the restore has yet to create, because
+  // the API would reject them.
   if (plan.first.length > 0) return;
   for (const { object, existing } of [...plan.volumes, ...plan.instances])
     if (existing === undefined)
@@ -91,11 +92,11 @@ async function release(job: Job, { metadata, spec }: Instance, original: Instanc
   const owner = job.restore.spec.isolated === true ? undefined : findOwningSet(original);
   const set = owner && (await read(job.own, instanceSets, owner.name));
   if (set === undefined || findOwningSet(current) !== undefined || !hasReplica(set, metadata.name)) return;
-  // With the set's current template hash, because the set would otherwise replace the restored disk at once.
+  // The replica gets the set's current template hash, because the set would otherwise replace the restored disk at once.
   await patch(job.user, instances, current, { metadata: buildReplica(set, metadata.name).metadata });
 }
 
-/** Whether the name is within the set's size. A set deletes its instances beyond that. */
+/** Whether the name belongs to one of the set's `spec.replicas` replicas. A set deletes its instances beyond that number. */
 function hasReplica(set: InstanceSet, name: string): boolean {
   return Array.from({ length: set.spec.replicas }, (_, ordinal) => nameReplica(set, ordinal)).includes(name);
 }

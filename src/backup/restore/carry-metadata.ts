@@ -3,7 +3,10 @@ import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { managedByLabel, managedByMuster, spellingsAnnotation } from '../../api/names.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 
-/** Of Muster's own keys, these describe the object. The others tie it to a manager that would prune it, or to a past request. */
+/**
+ * The Muster labels and annotations that a restored object keeps, because they describe the object. Muster's other keys tie it
+ * to a manager that would prune it, or to a past request.
+ */
 const keptKeys = new Set([
   cloudInitIdAnnotation,
   exportedAnnotation,

@@ -12,7 +12,7 @@ import { createMarked, patch, remove, reread, waitUntil, type Job } from './rest
 import type { PlannedDisk } from './restore-plan.ts';
 import { stageItem, type Source } from './supply-content.ts';
 
-/** Enough for the members to create a network that was just restored. */
+/** The timeout for placing a restored instance. It allows the members to create a network that was just restored. */
 const placementMs = 2 * 60_000;
 
 export async function createVolume(
@@ -36,7 +36,10 @@ export async function createVolume(
   await remove(job.own, images, image);
 }
 
-/** The controller would wait for the volume's first user. If it has one already, it places the volume there. */
+/**
+ * Requests a member for the volume, because the controller would otherwise wait for the volume's first user. If the volume
+ * already has a user, the controller places it on that user's member.
+ */
 async function requestMember(
   { own }: Job,
   volume: StorageVolume,
@@ -69,7 +72,7 @@ export async function createInstance(
   const { object, item } = planned;
   const { user, own } = job;
   if (item === undefined) throw new Error(`the backup lacks the disk of ${object.metadata.name}`);
-  // A profile that does not exist keeps it from being placed, and from getting an empty disk, until its status is written.
+  // The instance refers to a nonexistent profile until its status is written, so that it is not placed and gets no empty disk.
   const profiles = [...instanceProfiles(object.spec), `restore-${job.restore.metadata.uid ?? ''}`];
   const instance = await createMarked(job, instances, {
     ...object,
@@ -82,7 +85,7 @@ export async function createInstance(
   const hasDisk = ({ status }: Instance): boolean => status?.recovery === undefined;
   const isAsking = ({ status }: Instance): boolean =>
     findCondition(status, 'Prepared')?.reason === awaitsBackupReason;
-  // A member that has the content already begins at once.
+  // A member that already has the content begins to create the disk at once, without asking for the backup.
   const isUnderway = (seen: Instance): boolean => hasDisk(seen) || seen.status?.state === 'Preparing';
   const placed = await waitUntil(
     own,
@@ -100,7 +103,8 @@ export async function createInstance(
 }
 
 async function describeDisk({ own }: Job, { object: { spec }, original, pool }: PlannedDisk<Instance>) {
-  // With an older digest, an instance that follows its Image would be rebuilt at once.
+  // An instance with `rebuildOnImageUpdate` gets its Image's current digest, because an older digest would
+  // trigger a rebuild at once.
   const followed = spec.rebuildOnImageUpdate === true ? await read(own, images, spec.image ?? '') : undefined;
   const { driver = 'dir' } = (await own.clusterApi.get(storagePools, { name: pool }, own.signal))?.spec ?? {};
   return {

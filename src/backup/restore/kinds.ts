@@ -13,7 +13,10 @@ export const kindsBeforeDisks: Kinds = [
 
 export const kindsWithContent: Kinds = [ours.images, ours.storageVolumes, ours.instances];
 
-/** Created last, because a set would create empty replicas, and a limit may be newer than the instances that exceed it. */
+/**
+ * The kinds that are created after the disks: an InstanceSet would otherwise create empty replicas, and a limit may be newer
+ * than the instances that exceed it.
+ */
 export const kindsAfterDisks: Kinds = [
   ...[ours.instanceSets, ours.disruptionBudgets, ours.networkForwards],
   ...[ours.restrictions, limitRanges, resourceQuotas],

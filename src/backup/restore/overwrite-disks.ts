@@ -21,7 +21,7 @@ import { createMarked, patch, remove, reread, waitUntil, type Job } from './rest
 import type { PlannedDisk } from './restore-plan.ts';
 import { stageItem, type Source } from './supply-content.ts';
 
-/** On the Snapshot of an overwritten instance: its former spec, as JSON. */
+/** An annotation on the Snapshot of an overwritten instance, with the instance's former spec as JSON. */
 const formerSpecAnnotation = 'muster.dev/former-spec';
 const shutdownMs = 15 * 60_000;
 
@@ -97,7 +97,8 @@ export async function revertDisk(job: Job, { kind, name, former }: Entry): Promi
   if (former === undefined || subject === undefined) return;
   const snapshot = await read(own, snapshots, former.snapshot);
   if (snapshot?.metadata.annotations?.[restoredByAnnotation] === undefined) return;
-  // Nothing but the stop precedes the snapshot, and it is deleted only after the revert.
+  // There is nothing to revert: only the stop happens before the snapshot is taken, and the snapshot is
+  // deleted only after a revert.
   if (snapshot.status?.takenAt === undefined || snapshot.metadata.deletionTimestamp !== undefined) return;
   const settled = await waitUntil(
     own,
@@ -106,7 +107,8 @@ export async function revertDisk(job: Job, { kind, name, former }: Entry): Promi
     ({ status }) => status?.operation?.diskID === undefined,
   );
   if (readDiskID(settled) !== former.diskID) {
-    // A pool with a fault reports it as not ready. It is then the only copy of the former disk, so the undo must fail.
+    // A pool with a fault reports the snapshot as not ready. The undo must fail then, because the snapshot is the
+    // only copy of the former disk.
     await waitUntil(own, snapshots, snapshot, ({ status }) => isTrue(status, 'Ready'));
     await restoreSnapshot(job, own, settled, former.snapshot);
   }

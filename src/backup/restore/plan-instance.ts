@@ -94,7 +94,10 @@ function place({ request: { to }, members }: Facts, spec: InstanceSpec): Adapted
   };
 }
 
-/** An overwritten instance keeps what cannot change, or would move it or put its disk at risk. */
+/**
+ * Returns the spec of an overwritten instance. It keeps the existing fields that are immutable, or whose change would move the
+ * instance or put its disk at risk.
+ */
 function keepFixed(spec: InstanceSpec, existing: Instance, getProfile: GetProfile): Adapted {
   const fail = (cause: string): never => {
     throw new Error(

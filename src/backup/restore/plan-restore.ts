@@ -51,7 +51,7 @@ export function planRestore(facts: Facts): RestorePlan {
   checkDisks(facts, [...volumes.planned, ...planned]);
   const withImages = planImages(facts, planned);
   const isWhole = of.kind === 'Namespace' && request.isolated !== true;
-  // The original's forwards may still have their addresses.
+  // Forwards are not restored into another namespace, because the original forwards may still hold their listen addresses.
   const last = (isWhole ? selectMissing(facts, kindsAfterDisks) : []).filter(
     ({ kind }) => kind !== networkForwards.kind || facts.namespace === of.namespace,
   );
@@ -124,7 +124,7 @@ function selectInstances(facts: Facts): {
 
 function selectDependencies(facts: Facts, originals: readonly Instance[]): readonly KubernetesObject[] {
   const { request, contents } = facts;
-  // For one instance, the contents have only those that it refers to.
+  // When a single instance is restored, `contents` has only the objects that the instance refers to.
   if (request.isolated === true) return selectMissing(facts, [namespaces, configMaps, secrets]);
   if (request.of.kind !== 'Namespace') return [];
   const used = new Set(
@@ -175,7 +175,9 @@ function checkDisks(facts: Facts, disks: readonly PlannedDisk[]): void {
   }
 }
 
-/** An instance needs its Image even with a disk. If no Image is available, the disk itself serves as one. */
+/**
+ * Plans the Images, which an instance needs even if it has a disk. If no Image is available, the instance's disk serves as one.
+ */
 function planImages(
   facts: Facts,
   planned: readonly PlannedDisk<Instance>[],

@@ -120,7 +120,7 @@ export class VolumePlanner {
     const { to, isolated = false } = facts.request;
     const pool = to?.pool ?? original.spec.pool;
     const member = item && (wanted ?? this.#chooseMember(original, pool));
-    // Where a tenant may not name a member, the restore passes it in the status.
+    // If a Restriction forbids naming a member in the spec, the restore passes the member in the status instead.
     const mayTarget =
       to?.member !== undefined || (this.#findRestriction() ?? { targets: true }).targets === true;
     const spec = {

@@ -96,7 +96,7 @@ function parseStore(archive: Buffer, namespace: string): readonly KubernetesObje
       const { key, value } = JSON.parse(line) as { key: string; value: string }; // its digest was verified
       const { apiVersion, kind } = wanted.find(({ prefix }) => key.startsWith(prefix)) ?? {};
       if (apiVersion === undefined || kind === undefined) return [];
-      const object = JSON.parse(Buffer.from(value, 'base64').toString()) as KubernetesObject; // likewise
+      const object = JSON.parse(Buffer.from(value, 'base64').toString()) as KubernetesObject; // its digest was verified too
       return kind === namespaces.kind && object.metadata.name !== namespace
         ? []
         : [{ ...object, apiVersion, kind }];

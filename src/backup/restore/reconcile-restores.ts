@@ -133,7 +133,7 @@ async function attempt(
       },
     };
   };
-  /** Returns false if it is too late. */
+  /** Undoes the restore. Returns false if it is too late for that. */
   const undo = async (message: string): Promise<boolean> => {
     const { status } = await writeStatus(
       deps,
@@ -171,7 +171,7 @@ async function attempt(
     outcome = { phase: 'Failed', reason: 'UndoFailed', message };
   }
   await writeStatus(deps, restore, { phase: outcome.phase }, outcome, lasting);
-  // Its owner reference deletes it later if this fails.
+  // If this deletion fails, the Secret is garbage-collected later through its owner reference.
   await deps.clusterApi.delete(secrets, nameContentsSecret(restore), {}, until);
 }
 
@@ -202,7 +202,7 @@ async function watch(
       if (!isSameAttempt(claimed, seen)) lost.abort(new Error('another member has taken over the restore'));
       else if (seen.metadata.deletionTimestamp !== undefined) deleted.abort(new Error(cancelled.message));
     } catch {
-      // The next read follows; the attempt's own requests fail if the API stays away.
+      // A failed read is repeated by the next poll. If the API stays unreachable, the restore's own requests fail.
     }
   }
 }

@@ -107,7 +107,7 @@ export function waitUntil<T extends Reported>(
     if (isDone(seen)) return true;
     const { reason = '', message = '' } = findCondition(seen.status, readyCondition) ?? {};
     const nowMs = systemClock.monotonicMs();
-    // Added up, because a member that retries reports its failure only between the attempts.
+    // The time spent failing is accumulated, because a member that retries reports its failure only between the attempts.
     if (troubleReasons.includes(reason) || isTrue(seen.status, 'Stalled')) troubledMs += nowMs - lastMs;
     lastMs = nowMs;
     if (troubledMs < troubleMs && nowMs - startMs < limitMs) return false;

@@ -43,7 +43,7 @@ export interface PlannedDisk<T extends Instance | StorageVolume = Instance | Sto
 export interface PlannedImage {
   readonly object: Image;
   readonly item: Item;
-  /** Merged into its spec once it has its content. */
+  /** Merged into the Image's spec once the Image has its content. */
   readonly specAfterwards: object;
 }
 

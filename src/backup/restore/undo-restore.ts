@@ -46,12 +46,12 @@ export async function undoRestore(job: Job, entries: readonly BackupRestoreStatu
   }
 }
 
-/** A user may have begun to work in a namespace that the restore created. */
+/** Whether the namespace has no instances or volumes. A user may have begun to work in a namespace that the restore created. */
 async function isUnused(job: Job): Promise<boolean> {
   return [...(await listPresent(job, instances)), ...(await listPresent(job, storageVolumes))].length === 0;
 }
 
-/** Waits until they are gone, because the next attempt needs their names. */
+/** Deletes the objects that the restore created and waits until they are gone, because the next attempt needs their names. */
 async function deleteMarked(job: Job, resource: Resource<KubernetesObject>): Promise<void> {
   const listMarked = async () => (await listPresent(job, resource)).filter((one) => isCreatedBy(job, one));
   const marked = await listMarked();

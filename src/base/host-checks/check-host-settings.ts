@@ -14,7 +14,7 @@ interface CheckedModule {
   readonly name: string;
   /** A path that exists once the module is loaded or built in, where there is a reliable one. */
   readonly evidence?: string;
-  /** The feature that needs it; absent if every host does. */
+  /** The feature that needs the kernel module. Absent if every host needs the module. */
   readonly onlyFor?: string;
 }
 

@@ -1,4 +1,4 @@
-/** Each is also the type of a condition in which a member reports the check of its own host. */
+/** The names of the host checks. Each is also the type of the condition in which a member reports that check for its host. */
 export const hostCheckTypes = [
   'SysctlsSufficient',
   'KernelModulesAvailable',

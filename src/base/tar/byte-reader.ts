@@ -17,7 +17,7 @@ export function cutOff(): Error {
 export function createByteReader(chunks: AsyncIterator<Buffer>): ByteReader {
   let held: Buffer = Buffer.alloc(0);
   const peek = async (count: number): Promise<Buffer> => {
-    // Joined once: a long header may arrive in many chunks.
+    // The chunks are joined only once, because a long header may arrive in many chunks.
     const parts = held.length === 0 ? [] : [held];
     for (let heldBytes = held.length; heldBytes < count;) {
       const next = await chunks.next();

@@ -15,7 +15,7 @@ export function tarPadding(sizeBytes: number): Buffer {
 }
 
 export interface HeaderFields {
-  /** Cut to 100 bytes, as is `target`. */
+  /** The name and `target` are truncated to 100 bytes. */
   readonly name: string;
   readonly sizeBytes: number;
   /** The format's letter; the default is a regular file. */
@@ -40,7 +40,8 @@ export function formatTarHeader(
   writeOctal(gid, 116, 7);
   if (sizeBytes < 8 ** 11) writeOctal(sizeBytes, 124, 11);
   else {
-    // GNU's base 256, not a pax record: GNU tar 1.34 would take that for the length of a sparse file with its holes.
+    // A large size is written in GNU's base 256. GNU tar 1.34 would mistake a pax size record for the length of a
+    // sparse file with its holes.
     header.writeUInt8(0x80, 124);
     header.writeBigUInt64BE(BigInt(sizeBytes), 128);
   }

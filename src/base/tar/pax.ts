@@ -35,7 +35,7 @@ export async function readExtensions(reader: ByteReader, maxBytes: number) {
   }
 }
 
-/** Each is "LENGTH KEY=VALUE\n", where the length counts all of it. */
+/** Parses pax records. Each is "LENGTH KEY=VALUE\n", where LENGTH counts the whole record. */
 export function parseRecords(text: string): readonly PaxRecord[] {
   const records: PaxRecord[] = [];
   for (let at = 0; at < text.length;) {

@@ -51,9 +51,9 @@ interface Case {
 /** Grants and revokes run leases, and reassigns instances whose leases have expired. One per term; passes must not overlap. */
 export class Healer {
   readonly #deps: HealerDeps;
-  /** By member: when this leader first saw each revocation. A new leader knows none, and waits again. */
+  /** When this leader first saw each lease revocation, by member. A new leader knows none, and waits the full time again. */
   readonly #seenMs = new Map<string, ReadonlyMap<string, number>>();
-  /** By member in the state `Fencing`: since when another member has been waiting for it. */
+  /** For each member in the state `Fencing`, the time since which another member has been waiting for it. */
   readonly #fencingSinceMs = new Map<string, number>();
 
   constructor(deps: HealerDeps) {

@@ -34,7 +34,7 @@ export interface Pace {
   readonly generation: string;
   notBeforeMs: number;
   failures: number;
-  /** The last Event of a request that failed. Its retry has no newer ones, and so keeps its ID. */
+  /** The version of the last Event in a failed request. The retry includes no newer Events, so that it keeps the same ID. */
   upTo: number | undefined;
   /** A result that is not in the status yet. The write is retried, not the request. */
   unreported?: Result | undefined;

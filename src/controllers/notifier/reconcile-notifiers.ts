@@ -10,7 +10,7 @@ import { isOtherSpec } from '../../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
 import { deliver, type DeliveryDeps, type Pace } from './deliver.ts';
 
-/** Sends the Events of all Notifiers until the signal aborts. For the member that leads. */
+/** Sends the Events of all Notifiers until the signal aborts. Runs on the leader. */
 export async function reconcileNotifiers(
   deps: DeliveryDeps & { readonly logger: Logger },
   signal: AbortSignal,
@@ -41,7 +41,7 @@ export async function reconcileNotifiers(
   }
 
   async function handle(name: string, until: AbortSignal): Promise<WorkResult | undefined> {
-    // Not from the cache, which may not have the last position yet.
+    // Reads from the API, because the cache may not show yet which Events were sent last.
     const stored = await clusterApi.get(notifiers, { name }, until);
     if (stored === undefined) {
       paces.delete(name);

@@ -7,7 +7,7 @@ import type { OvnTerm } from './ovn-term.ts';
 import type { OvsdbConnection } from './ovsdb-connection.ts';
 
 const pollMs = 50;
-// Other changes to the networks wait meanwhile.
+// The number of polls is limited, because other changes to the networks are blocked while the chassis are polled.
 const pollsMax = 20;
 
 /** The forwards on OVN networks with a removal that some member has not acknowledged. */

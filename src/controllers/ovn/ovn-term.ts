@@ -17,6 +17,6 @@ export interface OvnTerm extends ControllerTools {
   hasRows: boolean;
   /** The chassis for which the southbound database was last swept. */
   sweptFor?: string;
-  /** The value of `nb_cfg` that follows the rows of these revisions of forwards. */
+  /** The value of `nb_cfg` that was set after the rows of these forward revisions were written. */
   barrier?: { readonly revisions: string; readonly nbCfg: number };
 }

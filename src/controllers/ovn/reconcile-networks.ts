@@ -32,7 +32,7 @@ import { acknowledgeForwards, listUnacknowledged, raiseBarrier } from './acknowl
 const connectMs = 3_000;
 const writeMs = 30_000;
 const retryMs = 1_000;
-/** The longest that an external change to our rows lasts. */
+/** The resync interval, which limits how long an external change to Muster's rows lasts. */
 const resyncMs = 30_000;
 /** An outage shorter than this, such as an election among OVN's servers, is not reported. */
 const graceMs = resyncMs + 15_000;

@@ -23,7 +23,10 @@ import {
 import { carryAlong, requireSameStandby } from './prepare.ts';
 import { fitAddresses } from './within-cluster.ts';
 
-/** All disks have arrived. Each copy is restored from its fetched snapshot, which its member does atomically and on its own. */
+/**
+ * Runs when all disks have arrived, and restores each copy from its fetched snapshot. The copy's member does that
+ * atomically and on its own.
+ */
 export const apply: Phase = async (passage) => {
   const { spec, status, target } = passage;
   await requireSameStandby(passage);
@@ -80,8 +83,8 @@ async function describeCopy(passage: Passage, pair: Pair, original: Disk, existi
       ...existing,
       metadata,
       spec: { ...carryVolume(original as StorageVolume, { existing }), ...desired },
-    }; // both are of the same kind
-  const carried = carryInstance(original as Instance, { existing }, await target.readProfiles()); // both are of the same kind
+    }; // the original and its copy are of the same kind
+  const carried = carryInstance(original as Instance, { existing }, await target.readProfiles()); // same kind as its copy
   const isTwin = spec.mode !== 'Move' && spec.mode !== 'Replicate';
   return {
     ...existing,

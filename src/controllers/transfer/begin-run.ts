@@ -16,7 +16,7 @@ import type { TransferTools } from './transfer.ts';
 
 type Unit = Pick<TransferSpec, 'of' | 'withoutVolumes'>;
 
-// Limited because the list may come from another cluster.
+// The number of Transfers is limited, because the list of objects may come from another cluster.
 const maxTransfers = 2_000;
 
 /**

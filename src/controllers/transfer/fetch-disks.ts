@@ -32,7 +32,8 @@ import { requireNotStalled } from './within-cluster.ts';
 const keptMs = 14 * 24 * 3_600_000;
 
 export function namePassSnapshot({ run, status, stored }: Passage, of: SnapshotOf): string {
-  // The final name is unguessable: a user who may take snapshots could otherwise make a move arrive with an earlier disk.
+  // The final snapshot's name is unguessable. A user who may take snapshots could otherwise create it first, and make a move
+  // deliver an outdated disk.
   const own = status.final === true ? `${digestOf(stored.metadata.uid, run)}-final` : run;
   return nameOwnSnapshot(of, `transfer-${own}`);
 }
@@ -157,7 +158,7 @@ async function fetchOne(
   const { description, expiresAt } = original.spec;
   const found =
     ours.get(name) ??
-    // A snapshot of another disk may have the name.
+    // Looks the name up before creating the snapshot, because a snapshot of another disk may have that name.
     (await target.get(snapshots, name)) ??
     (await target.create(snapshots, {
       metadata: { name, ...carryMarks(original.metadata) },

@@ -61,7 +61,7 @@ export const handOver: Phase = async (passage) => {
   const copies = await releaseAll(passage, target, 'copy');
   const wait = pairs.flatMap((pair, index) => {
     const copy = copies[index];
-    // Another object with that name, such as one that a manifest has recreated, does not have the original's data.
+    // Another object with the copy's name, such as one that a manifest has recreated, does not have the original's data.
     if (copy === undefined || !hasArrived(passage, pair, copy))
       return [
         { waitsFor: `${pair.copy.name}, which is gone or has another disk ${target.where}`, isTrouble: true },
@@ -159,7 +159,8 @@ async function deleteSnapshots({ run }: Passage, side: Side): Promise<void> {
 }
 
 function isLeftAlone(name: string, disk: Disk | undefined): boolean {
-  // A disk that waits to be restored from the snapshot would never start again. The snapshot expires by itself.
+  // The snapshot is kept while a disk waits to be restored from it, or the instance would never start
+  // again. It expires by itself.
   const isAwaited = disk?.spec.restore?.snapshot === name && disk.status?.restored?.snapshot !== name;
   // The member removes the snapshot with the disk, and would abort a deletion that is in progress.
   const goesAnyway = disk?.metadata.deletionTimestamp !== undefined;

@@ -34,7 +34,7 @@ export const moveLive: Phase = async (passage) => {
   return { waitsFor: `the running VM ${target.where}: ${got?.message ?? got?.state ?? 'beginning'}` };
 };
 
-/** Tells the copy to receive the VM, and afterwards tells the original to end. */
+/** Sets `spec.live` on the copy so that it receives the VM, and afterwards on the original so that it is terminated. */
 async function proceed(
   passage: Passage,
   { original, copy }: Machines,

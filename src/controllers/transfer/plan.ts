@@ -24,7 +24,8 @@ export const plan: Phase = async (passage) => {
   const busy = status.sourceSince === undefined ? undefined : await findBusy(passage, origin);
   if (busy !== undefined) return { waitsFor: `instance ${busy.metadata.name} to stop ${source.where}` };
   const originals = await readOriginals(passage, origin);
-  // A mere replica has only replicated data, which may be older than what it would overwrite.
+  // Nothing is copied from a replica that has not run since it was replicated, because its data may be older than the
+  // data that it would overwrite.
   if (originals.some(({ found }) => isMereReplica(found, status.sourceSince))) return 'Tidying';
   status.disks = originals.map(({ kind, name, found }) => ({ kind, name, uid: found.metadata.uid ?? '' }));
   for (const [index, { copy }] of listPairs(passage).entries()) {

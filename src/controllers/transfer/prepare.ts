@@ -141,7 +141,7 @@ async function prepareExisting(
   }
   await (isInstance(copy)
     ? sizeInstance(passage, original as Instance, copy)
-    : sizeVolume(passage, original as StorageVolume, copy)); // same kind
+    : sizeVolume(passage, original as StorageVolume, copy)); // the original and its copy are of the same kind
   return undefined;
 }
 

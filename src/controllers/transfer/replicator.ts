@@ -74,7 +74,7 @@ async function reconcile(
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { clusterApi, clock, informers } = tools;
-  // Not from the cache: a run must not begin twice.
+  // Reads from the API, because a stale cache could start the same run twice.
   const stored = await clusterApi.get(resource, parseKey(key), signal);
   if (stored === undefined || isDeleting(stored.metadata)) {
     tools.times.delete(key);

@@ -45,7 +45,7 @@ const phases: Readonly<Partial<Record<PhaseName, Phase>>> = {
 };
 
 const troubleRecheckMs = 5_000;
-// A cluster that is gone for good must not keep a namespace from being deleted.
+// How long a deleted Transfer waits for its cleanup. A cluster that is gone for good must not block a namespace's deletion.
 const farewellMs = 120_000;
 const longestMessage = 1_000;
 
@@ -77,7 +77,7 @@ async function reconcile(
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { clusterApi, clock } = tools;
-  // Not from the cache: a phase that is over must not be done again.
+  // Reads from the API, because a stale cache could repeat a phase that has finished.
   const stored = await clusterApi.get(resource, parseKey(key), signal);
   if (stored === undefined) return undefined;
   const draft = structuredClone(stored);

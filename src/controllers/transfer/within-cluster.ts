@@ -10,7 +10,7 @@ export function fitAddresses<T extends Pick<InstanceSpec, 'devices'>>({ spec }: 
   return spec.targetNamespace === undefined ? carried : withoutAddresses(carried, () => true);
 }
 
-/** The transfer itself creates these, so the copy may lack them for a moment. */
+/** The transfer itself creates the profiles and volumes, so the copy may report them as missing for a moment. */
 const transientReasons: readonly string[] = ['ProfileNotFound', 'StorageVolumeNotFound'];
 
 /** Fails the transfer if the target namespace lacks a network, an ACL or a grant that the copy needs. */

@@ -26,7 +26,7 @@ export interface Bookkeeping {
   readonly ledger: Ledger;
   readonly assumed: AssumedPlacements;
   readonly listUnplaced: () => readonly Instance[];
-  /** The unplaced instances for which no member was found, without those that lack something else. */
+  /** Returns the unplaced instances for which no member was found, but not those that are blocked by something else. */
   readonly listWaiting: () => readonly Instance[];
   readonly close: () => void;
 }
@@ -88,7 +88,8 @@ export function createBookkeeping(
     assumed: {
       assume(key, member) {
         const instance = instances.get(key);
-        // The cache already shows the result, so no further change would end the assumption.
+        // If the cache already shows the placement, it is not recorded as assumed, because no later
+        // change would clear that record.
         if (instance === undefined || instance.status?.member === member) return;
         assumed.set(key, member);
         book(key);
@@ -106,7 +107,7 @@ export function createBookkeeping(
   };
 }
 
-/** An instance that has not been through placement yet is already queued for it, and does not count. */
+/** Whether placement has been tried and has failed. An instance that has not been tried yet is already queued for placement. */
 export function waitsForCapacity(instance: Instance | undefined): boolean {
   return (findCondition(instance?.status, 'Placed')?.status ?? 'True') !== 'True';
 }

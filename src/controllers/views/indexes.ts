@@ -27,7 +27,7 @@ export function createIndexes({
     fenceDevicesByMember: createObjectIndex(fenceDevices, ({ spec }) => spec.member),
     portsByInstance: createObjectIndex(networkPorts, (port) => keyBeside(port, port.spec.instance)),
     snapshotsByStandby: createObjectIndex(snapshots, keyOfStandby),
-    /** An instance and a volume of one name share their key. */
+    /** An instance and a volume with the same name have the same key in this index. */
     snapshotsBySource: createObjectIndex(snapshots, (snapshot) => keyBeside(snapshot, snapshot.spec.of.name)),
   };
 }

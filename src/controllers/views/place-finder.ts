@@ -49,7 +49,7 @@ export function createPlaceFinder(sources: Sources, compile: CompileExpression):
     const expanded = references.expand(instance);
     const cluster = clusters.get(clusterName);
     const settings = cluster?.spec?.placement ?? {};
-    // Nothing can be fetched from a member that has failed.
+    // Healing brings no volumes along unless they have standby copies, because nothing can be fetched from a failed member.
     const carried =
       desired.reason === 'new' || (desired.reason === 'healing' && desired.hasCopies !== true)
         ? []
@@ -113,7 +113,10 @@ function findNeed(
   };
 }
 
-/** Returns where a volume ties the instance. One not yet created goes to its first user's member, which may only be assumed. */
+/**
+ * Returns the member to which a volume ties the instance. A volume that is not created yet goes to the member of its first
+ * user, whose placement may not be in the cache yet.
+ */
 function locateVolume(
   instance: Instance,
   name: string,

@@ -21,7 +21,7 @@ interface BgpSpeakerDeps {
   readonly clock: Clock;
   /** Owned by the user that bgpd runs as. */
   readonly directory: string;
-  /** Lies outside `directory`. */
+  /** This file lies outside `directory`. */
   readonly recordPath: string;
 }
 
@@ -129,7 +129,7 @@ async function configure(
 
 function parseTold(text: string): Told | undefined {
   // If the record is corrupt, the configuration of a running bgpd is unknown, so bgpd is restarted.
-  return parseJson(text) as Told | undefined; // written above
+  return parseJson(text) as Told | undefined; // this module wrote the file
 }
 
 function parseEstablished(text: string): ReadonlySet<string> {

@@ -44,7 +44,8 @@ export function createCephAgent(deps: CephAgentDeps): Reconcile {
   async function keep(pass: Pass, signal: AbortSignal): Promise<void> {
     const { cluster, report } = pass;
     const own = cephDisks.list().filter(({ spec }) => spec.member === memberName);
-    // This comes first, so that a disk that was never prepared can be deleted even if a later step fails.
+    // Deleted disks without an OSD are released first, so that a disk that was never prepared can be deleted
+    // even if a later step fails.
     const held = await ceph.listOsds();
     const released = own.filter(
       (disk) => disk.metadata.deletionTimestamp !== undefined && !held.includes(uidOf(disk)),

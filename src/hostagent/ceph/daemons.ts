@@ -22,7 +22,7 @@ export interface Daemon {
 }
 
 export interface Upkeep {
-  /** The daemon is outdated if this, or its program, has changed since it started. */
+  /** The daemon is outdated if this revision or its program has changed since it started. */
   readonly revision: string;
   readonly mayRestart: (name: string) => Promise<boolean>;
 }

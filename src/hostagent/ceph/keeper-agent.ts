@@ -83,7 +83,7 @@ async function look(
   }
   const report = { by, ...summarize(state), ...readLayout(cluster) };
   try {
-    // This comes first, so that a pool that is created below gets the reported layout.
+    // The layout is reconciled first, so that a pool that is created below gets the reported layout.
     Object.assign(report, await reconcileLayout(deps, cluster, state, signal));
     await carryOut(deps, planUpkeep(cluster, deps.cephDisks.list(), state), signal);
     await purgeEmptied(deps, state, signal);

@@ -45,7 +45,10 @@ export function resolveDisk(
   return { type: 'disk', spec };
 }
 
-/** Empty for the defaults: a tmpfs that an earlier release mounted must not look changed, or it would be emptied. */
+/**
+ * Returns an empty object for the default owner and mode. A tmpfs that an earlier release mounted would otherwise
+ * look changed, and be emptied.
+ */
 function readTmpfsAccess({ mode, uid, gid }: InstanceDeviceDisk): Pick<TmpfsSpec, 'access'> {
   if ((mode ?? uid ?? gid) === undefined) return {};
   return { access: { mode: mode ?? '755', uid: uid ?? 0, gid: gid ?? 0 } };

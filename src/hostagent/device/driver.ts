@@ -44,7 +44,7 @@ export interface NicSpec {
   readonly queueLength?: number;
   /** An alternative name of the host-side interface. */
   readonly altName?: string;
-  /** The network sets these. They are listed so that a change reattaches the NIC, which reports conflicts. */
+  /** The network sets these routes. They are listed here so that a change reattaches the NIC, which reports any conflict. */
   readonly routes?: readonly string[];
   /** The VM has lost the network, but has not released the NIC yet. */
   readonly isCutOff?: true;
@@ -124,7 +124,7 @@ export interface NodeSpec {
 export interface ProxySpec {
   readonly type: 'proxy';
   readonly id: string;
-  /** The side on which it listens. It connects on the other. */
+  /** The side on which the proxy listens. It connects on the other side. */
   readonly side: 'host' | 'instance';
   readonly listen: string;
   readonly connect: string;
@@ -134,7 +134,7 @@ export interface ProxySpec {
   readonly mode?: string;
   /** nftables rules that apply while the proxy listens. */
   readonly natRules?: string;
-  /** The ID of the NIC whose address those rules target. Stored on hosts under this name. */
+  /** The ID of the NIC whose address the NAT rules target. Hosts store the field under this name. */
   readonly natCard?: string;
 }
 
@@ -184,7 +184,7 @@ export interface ResolvedNic extends Nic {
   readonly spec: NicSpec;
 }
 
-/** A NIC as its network sees it. */
+/** A NIC's network, and the NIC's DHCP, DNS and filtering settings on it. */
 export interface Nic {
   readonly network: Network;
   readonly host: NetworkHost;
@@ -209,7 +209,7 @@ export interface DirectoryAttachment extends Pick<
   'followsMounts' | 'isOptional' | 'isRecursive'
 > {
   readonly kind: 'directory';
-  /** The `server` of the `DirectorySpec`, with the device's ID. */
+  /** The FUSE server from the `DirectorySpec`, with the device's ID. */
   readonly server?: { readonly id: string; readonly words: readonly string[] };
   /** No symbolic link is followed between this and `source`. */
   readonly base: string;

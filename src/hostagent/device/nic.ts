@@ -23,7 +23,8 @@ export function resolveNic(
   port: NetworkPort | undefined,
   memberName: string,
 ): DeviceTrouble | ResolvedNic {
-  // A NIC on a parent interface is rejected only when it is attached, so that one in a running instance is unplugged first.
+  // A NIC on a parent interface is validated later, when it is attached. If such a NIC becomes invalid while its instance
+  // runs, it is therefore unplugged first, and only then rejected.
   const trouble = isParentType(network.spec.type)
     ? undefined
     : (findUnserved(nic, network) ?? findDenied(instance, nic, network));

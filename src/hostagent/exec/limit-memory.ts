@@ -1,6 +1,6 @@
 import type { Command } from './command.ts';
 
-// Images are compressed with dictionaries of up to 64 MiB, and rarely 256 MiB.
+// The memory limit allows for images that are compressed with dictionaries of up to 64 MiB, and rarely 256 MiB.
 const maxBytes = 512 * 1024 * 1024;
 // Newer versions of xz decompress on all cores, with separate memory for each thread.
 const singleThread = 'XZ_DEFAULTS=--threads=1';

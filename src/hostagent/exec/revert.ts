@@ -1,4 +1,4 @@
-/** Undo functions of a step that needs several commands. Run them in reverse on failure. */
+/** Collects the undo functions of a step that needs several commands. They run in reverse order after a failure. */
 export interface Revert {
   add(undo: () => Promise<void>): void;
 }

@@ -35,7 +35,7 @@ export interface SessionCommand {
   readonly container?: ContainerUser;
   /** Runs a file operation instead of a program: see `native/muster-session/files.h`. The exit code is an errno. */
   readonly isFiles?: true;
-  /** With `isFiles`: works below this directory, as root of this ID map. */
+  /** With `isFiles`, the file operation runs below this directory, as root of this ID map. */
   readonly rootfs?: { readonly directory: string; readonly ids: IdMap };
   /** Connects to this TCP port on the container's loopback, instead of running a program. */
   readonly port?: number;

@@ -59,7 +59,7 @@ function refOf({ branch, tag }: GitRequest['spec']): string {
 }
 
 async function findNewest(jail: GitJail, url: string, ref: string): Promise<string> {
-  // The first name is the commit that an annotated tag points to.
+  // The name with "^{}" resolves to the commit that an annotated tag points to, so it takes precedence.
   const names = [`${ref}^{}`, ref];
   const only = ref === 'HEAD' ? [] : [ref.startsWith('refs/tags/') ? '--tags' : '--heads'];
   const words = ['git', 'ls-remote', ...only, '--', url, ...names];

@@ -125,7 +125,7 @@ function explain({ code, message, failed }: HostError, hidden: readonly string[]
   if (failed?.exitCode === undefined && message.includes('bytes of output'))
     return `it exceeds ${limits.outputMiB} MiB`;
   const said = hidden.reduce((text, secret) => text.replaceAll(secret, '***'), failed?.stderrTail ?? message);
-  // git prints only this when the kernel kills the process that writes the pack, at the file size limit.
+  // These are git's only messages when the kernel kills the process that writes the pack for exceeding the file size limit.
   if (
     /index-pack died of signal 25|invalid index-pack output/.test(said) &&
     !said.includes('error: object')

@@ -52,7 +52,8 @@ export function createImageAgent(agentDeps: ImageAgentDeps): Reconcile {
     const { digest } = stored.status ?? {};
     const local = digest === undefined ? undefined : await store.find(digest);
     const plan = planImage(stored, memberName, local !== undefined, mayTearDown(stored));
-    // Under `keep`, a job that has just imported the image ends by itself, and a client may be waiting for its result.
+    // The job is not cancelled if the plan is `keep`: it has just imported the image and ends by itself, and a client may
+    // be waiting for its result.
     if (plan !== 'import' && plan !== 'keep') await jobs.cancel(key);
     switch (plan) {
       case 'nothing':

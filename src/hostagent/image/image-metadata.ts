@@ -12,7 +12,7 @@ export interface ImageMetadata {
   /** RFC 3339. Absent if the image has no date. */
   readonly createdAt?: string;
   readonly properties: Readonly<Record<string, string>>;
-  /** Absent when it has none. */
+  /** Absent if the image has no templates. */
   readonly templates?: readonly ImageTemplate[];
 }
 

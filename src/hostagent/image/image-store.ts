@@ -129,7 +129,7 @@ export function createImageStore(deps: ImageStoreDeps): ImageStore {
       if (known !== undefined) return known;
       const receiving = (async () =>
         (await find(digest)) ?? (await receive(deps, source, digest, find, signal)))();
-      // Registered before any await, so that the next caller sees it.
+      // The download is registered before any await, so that the next caller sees it.
       underway.set(digest, receiving);
       return receiving.finally(() => underway.delete(digest));
     },

@@ -69,7 +69,7 @@ interface Failure {
   readonly retryAtMs: number;
 }
 
-// The user may be about to copy the file there.
+// A missing file is checked again soon, because the user may be about to copy it there.
 const missingFileRecheckMs = 5_000;
 // An import that finishes within this time reports no progress.
 const firstLookMs = 1_000;
@@ -77,7 +77,7 @@ const progressEveryMs = 10_000;
 export const longestImportMs = 3 * 3_600_000;
 const firstRetryMs = 10_000;
 const lastRetryMs = 15 * 60_000;
-// Registries count a request for a manifest as a pull.
+// A permanent failure is rarely retried, because registries count each request for a manifest as a pull.
 const permanentRecheckMs = 3_600_000;
 const lastFileRetryMs = 60_000;
 

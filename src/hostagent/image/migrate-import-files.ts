@@ -8,7 +8,7 @@ import { listDirectory } from '../exec/list-directory.ts';
 import { isSharedList, recordSharedFiles } from './shared-import-files.ts';
 
 const namespace = 'default';
-/** The temporary name for a file called "default", whose name the directory needs. */
+/** The temporary name for a file called "default", which has to make way for the directory with that name. */
 const displacedName = '.default.migrating';
 
 /**
@@ -23,7 +23,8 @@ export async function migrateImportFiles(directory: string, logger: Logger): Pro
     const entry = await findEntry(join(directory, name));
     if (entry?.isFile() === true && !isSharedList(name)) files.set(name, entry);
   }
-  // Every release that separates namespaces creates import/default. Without it, all namespaces could import the files.
+  // Every release that separates namespaces creates import/default. If it is missing, all namespaces could import these files
+  // so far, so they stay shared.
   if (files.size > 0 && (await findEntry(target)) === undefined)
     await recordSharedFiles(directory, files).catch((error: unknown) => {
       logger.warn({ cause: describeError(error) }, 'cannot share the files to import with other namespaces');

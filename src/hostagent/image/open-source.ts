@@ -82,7 +82,8 @@ async function findInRemote(
   report('reading the index');
   const isUpdate = digest === undefined && current !== undefined;
   const images = await list(isUpdate);
-  // A fingerprint never gets a newer version, even when the remote has dropped it or another image shares the prefix.
+  // An Image that names a fingerprint is never updated, even if the remote has dropped that version or
+  // another image shares the prefix.
   if (isUpdate && current.startsWith(readFingerprint(images, alias) ?? '-'))
     return {
       description: name,

@@ -28,7 +28,7 @@ export async function reportFailure(
   );
 }
 
-/** Writes this member's entry, and also the image's details if the status has no digest yet. */
+/** Writes this member's entry in the Image's status, and also the image's details if the status has no digest yet. */
 export async function report(
   deps: AgentTools,
   stored: Image,

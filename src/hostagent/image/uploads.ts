@@ -30,7 +30,7 @@ export function createUploads(clock: Clock): Uploads {
       offers.set(key, offered);
       for (const report of listeners) report(key);
       const cancel = clock.after(patienceMs, () => {
-        // This upload has been taken, so any current offer belongs to another client.
+        // The importer has taken this upload, so any upload that is now pending for the key belongs to another client.
         if (offers.get(key) !== offered) return;
         offers.delete(key);
         settle(new HostError('Busy', `importing ${key}: this member is not expecting an upload`));

@@ -49,7 +49,10 @@ interface LifecycleDeps {
   readonly readHostBoot: () => Promise<string>;
 }
 
-/** Each step adds what it learns to the pass. An error skips the remaining steps, and is reported in the status. */
+/**
+ * Each step records what it learns in the `Pass` of this reconcile. An error skips the remaining steps, and
+ * is reported in the status.
+ */
 const steps: readonly ((deps: ConvergeDeps, pass: Pass, signal: AbortSignal) => Promise<void> | void)[] = [
   observeInstance,
   updateLifecycle,
@@ -221,7 +224,10 @@ function updateBootOrder({ bootOrder, informers }: ConvergeDeps, pass: Pass): vo
   else if (!keepsBootPlace(pass)) bootOrder.note(uidOf(pass.stored), false);
 }
 
-/** An instance that will start soon keeps its place in the boot order: after a boot, pools and networks take a moment. */
+/**
+ * Whether the instance will start soon, and so keeps its place in the boot order. After a host boot, pools
+ * and networks take a moment.
+ */
 function keepsBootPlace({ observed, plan, resolution }: Pass): boolean {
   if (observed?.state === 'Running') return false;
   return plan.wait !== undefined || (resolution.kind === 'blocked' && resolution.reason.endsWith('NotReady'));

@@ -97,8 +97,8 @@ export interface MachineMemory {
   /** Whether this process has started a `send`, and the VM is neither thawed nor overdue. */
   isLeaving(name: string): boolean;
   /**
-   * Kills the VM if the `send` of this `run` completed, and the VM has not run since and is not overdue. Returns
-   * whether the VM was ended in this way.
+   * Kills the VM if its `send` for this Transfer run has completed, the VM has not run since, and its pause has not exceeded
+   * the limit. Returns whether the VM was killed in this way.
    */
   endSent(name: string, run: string, signal: AbortSignal): Promise<boolean>;
   /** Replaces a defined VM's disk and memory with what the source sends. The VM is then frozen, with its NICs disconnected. */
@@ -112,12 +112,12 @@ export interface LiveTarget {
   readonly limits: LiveLimits;
   /** The target opens the same root disk, so it is not sent. */
   readonly isDiskShared?: boolean;
-  /** The Transfer's run, for a move to another cluster. */
+  /** The ID of the Transfer's run, if the VM moves to another cluster. */
   readonly run?: string;
 }
 
 export interface LiveSource {
-  /** Opens the `send` of another host. */
+  /** Opens the stream that the source host's `send` produces. */
   readonly open: (answers: Readable, signal: AbortSignal) => AsyncIterable<Buffer>;
   readonly report: ReportProgress;
   /** The root volume is only joined: see `StorageDriver.join`. */
@@ -153,7 +153,7 @@ export type FileWork =
       readonly action: 'mkdir' | 'put' | 'update';
       readonly path: string;
       readonly owner: FileOwner;
-      /** The IDs of `owner` that must be set. A failure to set any other is ignored. */
+      /** Which IDs of `owner` must be set. A failure to set any other ID is ignored. */
       readonly required?: readonly ('group' | 'user')[];
       readonly makesParents: boolean;
     }
@@ -177,9 +177,9 @@ export type InstanceStep =
       readonly action: 'start';
       readonly name: string;
       readonly attachments: Attachments;
-      /** For a container: replaces its `cloudInit`. Empty if its disk has a complete seed. */
+      /** Replaces the `cloudInit` of a container's definition. Empty if the container's disk has a complete seed. */
       readonly cloudSeed?: CloudSeed;
-      /** For a container: see `InstanceObservation.exitCode`. */
+      /** Records a container's exit code: see `InstanceObservation.exitCode`. */
       readonly recordsExit?: true;
     }
   /** Applies the stored limits to the running instance. */
@@ -369,7 +369,7 @@ export interface InstanceObservation {
   /** Set by `requestStop`, cleared by `start`. */
   readonly stopRequestedAtMs?: number;
   readonly isFrozen: boolean;
-  /** The process exists, but can be neither thawed nor shut down. */
+  /** The instance has crashed: its process exists, but can be neither thawed nor shut down. */
   readonly hasCrashed?: true;
 }
 

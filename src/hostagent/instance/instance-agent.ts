@@ -44,9 +44,9 @@ type Step = (
 /** Ends the reconcile until an object changes. */
 const wait: WorkResult = {};
 
-/** For an instance that is placed on this member. Most reconciles do nothing before the last step. */
+/** The steps for an instance that is placed on this member. Most reconciles do nothing before the last step. */
 const placedSteps: readonly Step[] = [
-  // Without a claim on its run lease, not even a VM that has moved live is thawed.
+  // Nothing runs until this member has claimed the instance's run lease. Not even a live-migrated VM is thawed.
   (_deps, stored) => (isUnclaimed(stored) ? wait : undefined),
   takeUpDisk,
   finishJoin,
@@ -93,7 +93,7 @@ export function createInstanceAgent(deps: InstanceAgentDeps): Reconcile {
   };
 }
 
-/** For an instance that is deleted, or has moved away. */
+/** Discards the probe and drain state of an instance that was deleted or has moved away. */
 function forgetProbesAndDrain({ drains, liveness }: InstanceAgentDeps, key: string): void {
   const { namespace = defaultNamespace, name } = parseKey(key);
   for (const tracker of [drains, liveness]) tracker.forget(instanceHostName(namespace, name));

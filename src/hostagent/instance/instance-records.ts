@@ -35,14 +35,14 @@ export interface DiskRecord {
   readonly restored?: InstanceRestore | undefined;
   /** Like `restored`, for `spec.rebuild`. */
   readonly rebuilt?: string | undefined;
-  /** Set from its creation until `assignCloudInitId` has run. A renamed disk counts as a copy. */
+  /** The disk's source, set from the disk's creation until `assignCloudInitId` has run. A renamed disk counts as a copy. */
   readonly newFrom?: 'copy' | 'image' | undefined;
   readonly joined?: JoinedDisks | undefined;
 }
 
 /** The disks of a VM that arrived by a live move, while the source may still have the shared ones open. */
 export interface JoinedDisks {
-  /** The `status.move.attempt`. The memory of any other attempt does not fit the disks. */
+  /** The move's `status.move.attempt`. A VM's memory from any other attempt does not match the disks. */
   readonly attempt: string;
   readonly atMs: number;
   readonly rootfs: string;

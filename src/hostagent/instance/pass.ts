@@ -14,9 +14,9 @@ export interface Pass {
   resolution: Resolution;
   observed: InstanceObservation | undefined;
   plan: InstancePlan;
-  /** See `findHold`. */
+  /** Why the instance is kept stopped for another cluster: see `findHold`. */
   readonly hold?: string | undefined;
-  /** Overrides these fields of the status, and is written with the next report. */
+  /** Overrides the lifecycle fields of the status, and is written with the next status report. */
   lifecycle?: Lifecycle;
   /** Absent if the instance has no inputs, and runs with none. */
   inputs?: ResolvedInputs;
@@ -25,7 +25,7 @@ export interface Pass {
   livenessRecheckMs?: number;
   disk?: DiskRecord;
   rootfs?: string;
-  /** The progress of its disk's creation. */
+  /** The progress of creating the instance's disk. */
   progress?: string;
   isDiskJustBegun?: boolean;
   /** Set if this pass has found that the new disk needs no cloud-init instance ID. */

@@ -63,7 +63,7 @@ export function planWithRestarts(
       (isUp || resolution.kind === 'resolved'),
     isFrozen: wantsFrozen(stored.spec),
     stopGraceMs: isStopForced(stored) || restart?.force === true ? 0 : stopGraceOf(resolution),
-    // A start after a final exit was requested, so it does not back off.
+    // After an exit that the restart policy does not restart, a start happens only on request, so it has no backoff.
     startNotBeforeMs: lifecycle?.exit
       ? 0
       : (noteExit({ clock, restarts }, stored, observed)?.notBeforeMs ?? 0),
@@ -71,7 +71,9 @@ export function planWithRestarts(
   return planInstance(desired, observed, clock.now());
 }
 
-/** Returns the Operation that asks to restart the observed run. The next run has another name, so it applies only once. */
+/**
+ * Returns the Operation that asks to restart the observed run. It names the run by PID and start time, so it applies only once.
+ */
 export function findRestart(
   { status }: Instance,
   observed: InstanceObservation | undefined,

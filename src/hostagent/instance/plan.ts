@@ -8,7 +8,7 @@ export interface DesiredInstance {
   readonly isRunning: boolean;
   /** Applies only to a running instance. */
   readonly isFrozen: boolean;
-  /** How long it may take to shut down before it is killed. */
+  /** How long the instance may take to shut down before it is killed. */
   readonly stopGraceMs: number;
   /** The earliest time of the next start; see `restart-policy.ts`. */
   readonly startNotBeforeMs: number;
@@ -111,7 +111,7 @@ export function planEnd(
   return observed?.state === 'Running' ? planStop(observed, stopGraceMs, nowMs) : { steps: [] };
 }
 
-/** Like `planEnd`, for an instance that may start here again: its exit is not mistaken for a crash. */
+/** Like `planEnd`, for an instance that may start here again. It requests a stop, so that the exit is not mistaken for a crash. */
 export function planInterruption(
   observed: InstanceObservation | undefined,
   stopGraceMs: number,

@@ -53,7 +53,7 @@ export async function removeDeleted(
     await reportFailure(deps, stored, describeError(error), signal);
     throw error;
   }
-  // The move's source still has a copy, and ends the move once it sees the deletion.
+  // The finalizer stays during a move: the source still has a copy, and ends the move once it sees the deletion.
   if (isHandedOver(stored.status?.move)) return undefined;
   const draft = structuredClone(stored);
   draft.metadata.finalizers = finalizers.filter((finalizer) => finalizer !== instanceFinalizer);

@@ -22,7 +22,9 @@ export function buildLeaseCheck(file: string): string {
 fi`;
 }
 
-/** The same check for a VM that is paused in this cgroup. From then on, the guard finds the VM in time. */
+/**
+ * Throws if the run lease has expired for a VM that is paused in this cgroup. After this check, the guard finds the VM in time.
+ */
 export async function refuseEndedLease(cgroup: string): Promise<void> {
   const ends = await readText(join(root, cgroup));
   if (ends !== '' && Number(ends) <= uptime())

@@ -77,7 +77,9 @@ function isGranted(instance: Instance): boolean {
   return lease !== undefined && lease.revocation === undefined;
 }
 
-/** Writes `heldBy`, and returns true if it did. No earlier write from this member can take effect after that. */
+/**
+ * Writes the lease's `heldBy`, and returns true if it did. No earlier write from this member can take effect after this write.
+ */
 async function describeHeld(
   deps: RunLeasesDeps,
   stored: Instance,

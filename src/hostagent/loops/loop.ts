@@ -7,7 +7,7 @@ import type { HostAgentDeps } from '../host-agent-deps.ts';
 export type LoopDeps = HostAgentDeps & {
   readonly arrivals: Arrivals;
   readonly inputSources: InputSources;
-  /** The copy jobs of standby copies. They are separate, so that no move waits behind them. */
+  /** The jobs that fetch standby copies. They have their own queue, so that no move waits behind them. */
   readonly fetches: Arrivals;
 };
 

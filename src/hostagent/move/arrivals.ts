@@ -4,7 +4,7 @@ import { isHostError } from '../exec/host-error.ts';
 import { createJobs, createTurns, type Jobs, type ReportProgress, type Work } from '../jobs.ts';
 
 export interface CopyPass {
-  /** A different ID means different work. */
+  /** Identifies the pass. A pass with another ID is different work. */
   readonly id: string;
   /** The instance is stopped during this pass. */
   readonly isLast: boolean;

@@ -97,7 +97,7 @@ function describePass(
       (isShared ? makeWay : copy)(deps, { stored, hostName, from, isLast }, report, signal),
     wake: () => deps.wake(hostName),
     async end() {
-      // After the handover, the source deletes everything at once.
+      // The transfer is not ended after a handover, because the source then deletes all of its data at once.
       if (isShared || deps.informers.instances.get(keyOf(stored)) !== undefined) return;
       using remote = deps.openRemoteSource(from, resource, stored);
       await endTransfer(remote.source, tagReceiver(deps.memberName));
@@ -167,7 +167,8 @@ async function copy(
   requirePlanned(stored, pool, isShared);
   using remote = deps.openRemoteSource(from, resource, stored);
   const { source } = remote;
-  // This comes first: the leftovers of an earlier move are discarded only after the source has shown that it has the disk.
+  // Reads the source's offer first, so that the leftovers of an earlier move are discarded only once the source has
+  // shown that it has the disk.
   const offer = await readOffer(source, signal);
   if (!isBegunIn(pool, await records.get(volume))) await ensureSpace(deps, arriving, signal);
   await remember(deps, arriving, { pool, isMade: false });

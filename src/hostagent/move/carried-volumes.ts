@@ -9,7 +9,7 @@ import { worldOf, type WorldDeps } from '../instance/spec/world-of.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
 
-/** On the source, with the instance stopped: whether nothing is changing its volumes, or can start to. */
+/** Whether nothing is changing the stopped instance's volumes, or can start to. Runs on the source of a move. */
 export async function areVolumesStill(
   { disks, driver, informers }: Uses<'disks' | 'driver'> & Watches<'volumes'>,
   stored: Instance,
@@ -25,7 +25,10 @@ export async function areVolumesStill(
   return true;
 }
 
-/** On the source of a live move: whether a job on one of its shared volumes, such as a snapshot, could still resume the VM. */
+/**
+ * Whether a job on one of the VM's shared volumes, such as a snapshot, could still resume the VM. Runs on
+ * the source of a live move.
+ */
 export function isSharedVolumeBusy(
   { disks, informers }: Uses<'disks'> & Watches<'volumes'>,
   stored: Instance,
@@ -36,7 +39,7 @@ export function isSharedVolumeBusy(
   });
 }
 
-/** On the target: whether to wait quietly for volumes, which are handed over shortly after their instance. */
+/** Whether the target of a move should wait quietly for the volumes, which are handed over shortly after their instance. */
 export function awaitsVolumes(deps: WorldDeps, stored: Instance): boolean {
   const move = stored.status?.move;
   const isOnItsWay = (name: string): boolean => {

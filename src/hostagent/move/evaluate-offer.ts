@@ -12,7 +12,7 @@ export interface Offer {
 }
 
 export interface OfferVerdict {
-  /** `stop` stops it like any held instance. */
+  /** `stop` stops the VM like any other instance that is on hold. */
   readonly action: 'goOn' | 'offer' | 'stop' | 'wait';
   /** A failure to report once. */
   readonly failure?: string;

@@ -41,7 +41,7 @@ export async function finishJoin(
   const hostName = hostNameOf(stored);
   const volume = volumeName(hostName, uidOf(stored));
   const record = await deps.records.get(volume);
-  // The guest is still paused, and resuming it comes first.
+  // The disks are not taken over while the guest is still paused, because resuming the guest comes first.
   if (typeof record !== 'object' || (record.move !== undefined && isHandedOver(stored.status?.move))) return;
   const mayBreak = async (): Promise<boolean> =>
     isReleaseOverdue(disk.joined.atMs, deps.clock.now()) && isStillOwn(deps, stored, signal);

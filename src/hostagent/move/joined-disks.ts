@@ -10,7 +10,10 @@ const releaseMs = 30_000;
 
 export const awaitingRelease = 'waiting until the source of its live move has released its disks';
 
-/** Whether the VM that is paused here is the one that was handed over. Any other would corrupt the disks if it ran. */
+/**
+ * Whether the VM that is paused here is the one that was handed over. A VM from another attempt would
+ * corrupt the disks if it ran.
+ */
 export function isJoinedArrival({ disk, move, object }: InstanceRecord, { status }: Instance): boolean {
   return (
     move === 'arriving' &&
@@ -21,7 +24,10 @@ export function isJoinedArrival({ disk, move, object }: InstanceRecord, { status
   );
 }
 
-/** After the handover the source never writes again, so fencing it loses nothing. It only leaves a stale mount there. */
+/**
+ * Whether the source has taken too long to release the disks, and may be fenced. The source never writes after the handover, so
+ * fencing loses no data, and only leaves a stale mount on the source.
+ */
 export function isReleaseOverdue(sinceMs: number, nowMs: number): boolean {
   return Math.abs(nowMs - sinceMs) > releaseMs;
 }

@@ -22,7 +22,7 @@ export async function leave(
   const { name, namespace = 'default', deletionTimestamp } = stored.metadata;
   if (deletionTimestamp === undefined)
     return joinsDisks(stored) ? releaseDisks(deps, stored, signal) : undefined;
-  // This records that the copy may be removed, however long the removal takes.
+  // This call records that the source's copy may be removed, however long the removal takes.
   const result = await lookAfterUnknown(deps, { namespace, name }, signal);
   if (isHandedOver(stored.status?.move))
     await commitStatus(deps, instances, stored, { move: undefined }, signal);

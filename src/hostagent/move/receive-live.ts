@@ -38,7 +38,7 @@ export async function receiveLive(
   const { driver } = deps;
   if (driver.memory === undefined)
     throw new HostError('NotSupported', 'it does not support virtual machines');
-  // The heir is checked now, because the VM will run here without a start.
+  // Checks now that no failover target has taken over, because the VM will run here without the checks of a start.
   const home = await askNamespace(deps.clusterApi, arriving.stored.metadata.namespace ?? '', signal);
   const obstacle = await deps.findHeirObstacle(home);
   if (obstacle !== undefined) throw new HostError('Unavailable', obstacle);
@@ -62,7 +62,7 @@ export async function requireInputs(deps: ReceiveLiveDeps, stored: Instance): Pr
     worldOf(deps, stored.metadata).getProfile,
   );
   if (problem === undefined) return values;
-  // Only a source that has not been read yet is worth a retry.
+  // Only a Secret or ConfigMap that this member has not read yet is worth a retry.
   throw new HostError(problem.reason.endsWith('NotReady') ? 'Unavailable' : 'NotSupported', problem.message);
 }
 

@@ -83,7 +83,7 @@ async function advance(deps: HandoverDeps, held: Held, signal: AbortSignal): Pro
   return { changes: await release(deps, held, move, signal) };
 }
 
-/** In a live move, the VM keeps running until it pauses by itself at the end. It is held still, so it is not thawed here. */
+/** In a live move, the VM keeps running until the migration pauses it at the end. A paused VM is not thawed here. */
 async function letRun(deps: HandoverDeps, held: Held, move: Move, signal: AbortSignal): Promise<Progress> {
   // The store accepts either this failure or the handover, never both.
   if (held.stored.status?.state === 'Running' && deps.driver.memory?.isOverdue(held.hostName) === true)

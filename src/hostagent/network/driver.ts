@@ -87,7 +87,7 @@ export interface TunnelSpec {
 
 export interface RenderedText {
   readonly text: string;
-  /** Compared with the host's state instead of the text. */
+  /** The host's state is compared with this digest, not with the text. */
   readonly digest: string;
 }
 
@@ -145,14 +145,15 @@ export interface NetworkHost {
   readonly egressRate?: number;
   /** The priority of its packets in the host's queues. */
   readonly priority?: number;
-  /** Subnets that are routed to it, and that it may send from. */
+  /** Subnets that are routed to the NIC, and that the NIC may send from. */
   readonly routes?: readonly string[];
-  /** Whether it may use other addresses and act as a gateway. */
+  /** Whether the NIC may use other addresses and act as a gateway. */
   readonly isUnfiltered: boolean;
-  /** Its namespace may no longer use the network, so all its traffic is dropped. */
+  /** The NIC's namespace may no longer use the network, so all its traffic is dropped. */
   readonly isBarred?: true;
   /**
-   * Its instance was refused an address, and does not hold this MAC address. It keeps it only until the holder arrives here.
+   * The NIC's instance was refused an address, and does not hold this MAC address. The NIC keeps the MAC address only until its
+   * holder arrives on this member.
    */
   readonly isRefused?: true;
   readonly owner?: NicOwner;
@@ -190,7 +191,7 @@ export type NetworkStep =
   | { readonly action: 'removePiece'; readonly id: string }
   /** Fails with `InUse` if another NIC has a requested address or route. */
   | { readonly action: 'putHost'; readonly host: NetworkHost; readonly network: NetworkSpec }
-  /** Ensures that those of these interfaces that exist can send only from their own addresses. */
+  /** Loads the anti-spoofing rules of the listed interfaces that exist, so that they can send only from their own addresses. */
   | { readonly action: 'guardPorts'; readonly ids: readonly string[] }
   /** Does nothing while the NIC's interface still exists. */
   | { readonly action: 'removeHost'; readonly id: string }

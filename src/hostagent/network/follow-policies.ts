@@ -100,7 +100,10 @@ class Bridges {
       .map(keyOf);
   }
 
-  /** The targets of forwards are guarded on every member. */
+  /**
+   * Returns the NICs that this member has rules for. Those include remote NICs if the network has forwards, because every
+   * member filters the traffic to a forward's targets.
+   */
   #listNics(network: Network): readonly NicOwner[] | undefined {
     const { name } = network.metadata;
     const local = this.#listLocal(name);

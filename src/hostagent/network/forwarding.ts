@@ -17,8 +17,8 @@ export async function enableForwarding(
 }
 
 /**
- * Otherwise an instance on any bridge could give the host an IPv6 route, and an IPv6 gateway would accept its
- * own advertisements.
+ * Makes the host ignore router advertisements on the interface. Otherwise an instance on any bridge could give the host an IPv6
+ * route, and an IPv6 gateway would accept its own advertisements.
  */
 export async function ignoreAdvertisements(
   commands: CommandRunner,

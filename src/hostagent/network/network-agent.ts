@@ -124,7 +124,7 @@ async function createNetwork(
   if (takenInterfaces.length > externalInterfaces.length) {
     await records.put(name, { ...known, externalInterfaces });
   }
-  // The network was created before its subnet turned out to belong to another. It has now released that subnet.
+  // The network was created before its subnet turned out to belong to another network, and has now released that subnet.
   if (!isAllocated(stored)) return { name: memberName, state: 'Pending', message: subnetWait };
   // With an empty cache, all NICs would appear to be gone, and would lose their routes.
   if (spansMembers(stored)) await orAborted(portsSynced, signal);

@@ -11,7 +11,7 @@ export interface LocalNic extends PolicyNic {
 
 /** The policies that one member enforces for one network. */
 export interface NetworkPolicies {
-  /** For local NICs, and for the targets of forwards on any member. */
+  /** The ACLs of local NICs, and of the targets of forwards on any member. */
   readonly acls: CompiledPolicy;
   readonly forwards: readonly CompiledForward[];
   /** NICs whose ports belong to other members, even if they still have an address here after a move. */

@@ -18,8 +18,8 @@ export interface PortGuard {
    */
   enforce(ids: readonly string[], signal: AbortSignal, bridge?: string): Promise<void>;
   /**
-   * Returns false and does nothing while the interface is on that network, because it would be unfiltered. Keeps rules
-   * that the NIC's next network has written.
+   * Removes a NIC's rules, but keeps rules that the NIC's next network has written. Returns false and does nothing while the
+   * interface is still on this network, because it would be left unfiltered.
    */
   remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<boolean>;
   /** Throws `NotSupported` if the kernel cannot attach rules to one interface. */

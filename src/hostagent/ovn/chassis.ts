@@ -66,7 +66,7 @@ export async function reconcileChassis(
       [...(isForeign ? [] : own), ['set', 'Open_vSwitch', '.', ...formatMarks(wanted)]],
       signal,
     );
-    // Otherwise ovn-controller would mistake recreated databases for stale copies of the old ones.
+    // Resets the host's ovn-controller, which would otherwise mistake recreated databases for stale copies of the old ones.
     if (hostsPid !== undefined && !isForeign && marks.get(ownMark) !== revision) {
       const args = [
         '--timeout=10',
@@ -109,7 +109,10 @@ export async function removeChassis(tools: OvnTools, vswitch: Switch, signal: Ab
   await vswitch.change([mappings, ...(marks.has(ownMark) ? own : [])], signal);
 }
 
-/** For a switch that the host runs, which owns the bridge. Its controller removes no tunnels once it has no database. */
+/**
+ * Returns the commands that remove OVN's ports from a switch that the host runs. The host owns that bridge, and its
+ * ovn-controller removes no tunnels once it has no database.
+ */
 async function listPortRemovals(vswitch: Switch, signal: AbortSignal): Promise<readonly string[][]> {
   const made = (await vswitch.list('Port', signal)).filter(
     ({ marks }) => marks.has('ovn-chassis-id') || marks.has('ovn-localnet-port'),

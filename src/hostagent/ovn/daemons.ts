@@ -19,7 +19,7 @@ export interface Daemon {
   readonly name: string;
   readonly program: string;
   readonly args: readonly string[];
-  /** The daemon is restarted when this, its arguments or its program change. */
+  /** The daemon is restarted when this revision, its arguments or its program change. */
   readonly revision?: string;
   /** The switch's run directory, if it is not OVN's. */
   readonly switchDirectory?: string;

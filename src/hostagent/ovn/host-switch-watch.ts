@@ -26,19 +26,22 @@ export class HostSwitchWatch {
     this.#missingSinceMs = undefined;
   }
 
-  /** Call while the host's ovs-vswitchd is not running. True for at most two minutes in a row. */
+  /**
+   * Whether the host's ovs-vswitchd is probably restarting. Call this while it is not running. True for at
+   * most two minutes in a row.
+   */
   async isExpectedBack(): Promise<boolean> {
     const nowMs = this.#clock.monotonicMs();
     this.#missingSinceMs ??= nowMs;
     return nowMs - this.#missingSinceMs < restartMs && (this.#hasBeenSeen || (await this.#hasJustEnded()));
   }
 
-  /** For a musterd that has itself just started, as when one upgrade restarts both. */
+  /** Detects a recent exit of ovs-vswitchd when musterd has itself just started, as when one upgrade restarts both. */
   async #hasJustEnded(): Promise<boolean> {
     const pid = Number(await readText(join(this.#runDirectory, 'ovs-vswitchd.pid')));
     // A crash leaves the pid file. A process that is alive belongs to another network namespace.
     if (pid > 0) return !(await isThere(`/proc/${pid}`));
-    // An orderly stop removes it, which changes the directory.
+    // An orderly stop removes the pid file, which updates the directory's modification time.
     const changedMs = (await stat(this.#runDirectory).catch(() => undefined))?.mtimeMs ?? -Infinity;
     return this.#clock.now() - changedMs < restartMs;
   }

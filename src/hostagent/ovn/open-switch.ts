@@ -8,7 +8,7 @@ import { findDaemon, ensureDaemon, type OvnTools } from './daemons.ts';
 export interface Switch {
   /** The directory of its sockets. */
   readonly runDirectory: string;
-  /** The host runs it, not Muster. */
+  /** The host runs the switch, not Muster. */
   readonly isHosts: boolean;
   readonly datapathType: 'netdev' | 'system';
   /** The PID of ovs-vswitchd, which loses some state when it restarts. */

@@ -148,7 +148,7 @@ export class OvnHost {
     const { commands, directory } = tools;
     this.state = { kind: 'waiting', message: 'waiting for OVN to start' };
     if (!(await isThere(directory))) return;
-    // The switch's interfaces outlive its daemons, so it must run to remove them.
+    // The switch's interfaces outlive its daemons, so the switch is started temporarily to remove them.
     if ((await findProgram('ovs-vswitchd')) !== undefined) {
       const vswitch = await this.openSwitch(signal, { isTemporary: true });
       await removeChassis(tools, vswitch, signal);

@@ -23,7 +23,7 @@ export interface UplinkDeps {
 
 export interface UplinkReport {
   readonly working: readonly string[];
-  /** For ovn-bridge-mappings. */
+  /** The entries of ovn-bridge-mappings. */
   readonly mappings: readonly string[];
   readonly problems: readonly string[];
 }

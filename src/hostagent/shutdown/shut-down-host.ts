@@ -65,7 +65,10 @@ async function attempt(logger: Logger, action: string, step: () => Promise<boole
   }
 }
 
-/** For a host on which only release 0.2 has run. Its records hold each instance's own `spec.boot`, but no profiles. */
+/**
+ * Derives the stop order on a host on which only release 0.2 has run. Its records hold each instance's own
+ * `spec.boot`, but no profiles.
+ */
 async function deriveStopOrders(records: InstanceRecords): Promise<StopOrders> {
   const instances: Instance[] = [];
   for (const hostName of await records.listHostNames()) {

@@ -108,7 +108,7 @@ async function keep(
   }
   if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };
   if (stored.status?.takenAt !== undefined || stored.spec.renamedFrom !== undefined) {
-    // It is not taken again: a new one would silently hold the disk's current content.
+    // A lost snapshot is not taken again, because the new snapshot would silently hold the disk's current content.
     const message = `it was taken, but is missing from pool ${pool}; it is lost unless its disk comes back`;
     await report(deps, stored, { status: 'False', reason: 'Gone', message, isStalled: true }, signal);
     return { recheckMs: resyncMs };
@@ -143,7 +143,10 @@ async function keep(
   return { recheckMs: progressRecheckMs };
 }
 
-/** While this is true, the pool is not listed, which is expensive with some drivers and would delay the job. */
+/**
+ * While the snapshot is being taken, the pool is not listed, because listing is expensive with some
+ * drivers and would delay the job.
+ */
 function isBeingTaken({ disks }: SnapshotAgentDeps, stored: Snapshot, { volume }: SnapshotRef): boolean {
   return (
     stored.status?.takenAt === undefined &&

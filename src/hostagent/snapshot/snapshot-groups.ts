@@ -117,7 +117,7 @@ export class SnapshotGroups {
         this.#attempts.set(uidOf(part.stored), message);
     };
     const wake = (): void => {
-      // Also for a job that was cancelled before it began.
+      // Fails the snapshots that are still open. This also covers a job that was cancelled before it began.
       for (const part of open) fail(part, 'its group was cancelled');
       for (const { stored } of parts) deps.wake(keyOf(stored));
     };

@@ -83,7 +83,7 @@ async function takeAtRest(
     const { of } = part.stored.spec;
     const source = (of.kind === 'Instance' ? placed : volumes).get(keyBeside(part.stored, of.name));
     const users = of.kind === 'Instance' ? [part.disk] : await listVolumeUsers(instances, part.disk, signal);
-    // An instance whose "before" command has failed has not prepared its volumes either.
+    // If an instance's "before" command has failed, its volumes are not prepared either, so their snapshots fail too.
     const [failure] = users.flatMap((user) => failures.get(user) ?? []);
     if (failure === undefined)
       copies.push({ part, closure, source, users, stillMs: findStillLimitMs(source) });

@@ -41,7 +41,8 @@ export async function fetchCopy(
   for (const copied of listCopiedDisks(stored, round)) {
     const disk = describeDisk(stored, copied);
     const own = await deps.instanceRecords.get(disk.volume);
-    // Refused, because a healing would have to overwrite that disk.
+    // The copy is refused if this member already has a disk of the instance, because a healing would
+    // have to overwrite that disk.
     if (own === 'unreadable' || (own !== undefined && own.move !== 'arriving'))
       throw new HostError(
         'Unavailable',
@@ -80,8 +81,8 @@ async function requireSnapshot(
 ): Promise<Snapshot> {
   const name = nameStandbySnapshot(disk, round);
   const snapshot = await clusterApi.get(snapshots, { ...stored.metadata, name }, signal);
-  // Any user in the namespace can take the snapshot's name first. A volume that became a root disk would have no
-  // IDs of its own.
+  // Checks the snapshot's source, because any user in the namespace can take the snapshot's name first. A volume that became a
+  // root disk in this way would have no ID range of its own.
   if (snapshot !== undefined && (snapshot.spec.of.kind !== disk.kind || snapshot.spec.of.name !== disk.name))
     throw new HostError(
       'Unavailable',

@@ -5,7 +5,7 @@ import type { StandbyDisk } from './name-slot.ts';
 
 /** Written before any data of the disk. */
 export interface StandbyRecord extends CopiedDisk, StandbyDisk {
-  /** The `at` of the last complete copy. It may have been reported, so it is not fetched again. */
+  /** The timestamp (`at`) of the last complete copy. That copy may have been reported already, so it is not fetched again. */
   readonly doneAt?: string;
 }
 

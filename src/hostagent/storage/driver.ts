@@ -83,8 +83,8 @@ type SettingKey = 'btrfs' | 'ceph' | 'cephfs' | 'lvm' | 'nfs' | 'takeOver' | 'vo
 
 export type StorageStep =
   /**
-   * Only at an empty location, and only once: a pool that disappears is reported as missing, not recreated.
-   * `sizeBytes` is the size of a loop file that is created for it.
+   * Creates the pool, only at an empty location and only once: a pool that disappears is reported as missing, not recreated.
+   * `sizeBytes` is the size of a loop file that is created for the pool.
    */
   | { readonly action: 'createPool'; readonly sizeBytes?: number }
   /** Mounts the backing storage of an existing pool, if it is present. Any member may have created a shared pool. */
@@ -93,7 +93,7 @@ export type StorageStep =
   | { readonly action: 'closePool' }
   /** Also deletes a partly created pool. Fails with `InUse` unless the pool is empty. */
   | { readonly action: 'deletePool' }
-  /** Atomic. */
+  /** Creates the volume atomically. */
   | { readonly action: 'createVolume'; readonly volume: VolumeSpec }
   /**
    * Makes the volume's files available at `rootfs`. Fails with `InUse` while another member has it, unless
@@ -121,7 +121,7 @@ export type StorageStep =
   /** Captures the volume's current content, even while an instance writes to it. */
   | ({
       readonly action: 'createSnapshot';
-      /** The snapshot holds this content instead, as if it had been taken elsewhere. */
+      /** The snapshot gets this content instead of the volume's, as if it had been taken elsewhere. */
       readonly from?: Extract<VolumeOrigin, { kind: 'image' }> | ForeignOrigin | undefined;
     } & SnapshotRef)
   | ({ readonly action: 'deleteSnapshot' } & SnapshotRef)
@@ -135,21 +135,21 @@ export type StorageStep =
 export interface SnapshotRef {
   /** The name of the volume. */
   readonly volume: string;
-  /** Lower-case letters, digits, dots, dashes and underscores. */
+  /** The snapshot's name, which has lower-case letters, digits, dots, dashes and underscores. */
   readonly snapshot: string;
 }
 
 export interface VolumeSpec {
-  /** Derived from its instance's name: see `instanceHostName`. */
+  /** The volume's name, which derives from its instance's name: see `instanceHostName`. */
   readonly name: string;
   readonly from: VolumeOrigin;
-  /** For several containers or a privileged one: files are stored with their IDs inside the container. */
+  /** The volume is for several containers or a privileged one, so its files are stored with their IDs inside the container. */
   readonly isShared?: true;
-  /** How many IDs its container needs, if more than 65,536. A copy never gets fewer than its original has. */
+  /** How many user IDs the volume's container needs, if more than 65,536. A copy never gets fewer than its original has. */
   readonly idCount?: number | undefined;
   /** The initial size, for drivers that need one. Only `limitVolume` sets a limit. */
   readonly sizeBytes?: number | undefined;
-  /** For a VM or block volume. A pool of block devices then creates a raw disk; a clone keeps the layout of its origin. */
+  /** Set for a VM or block volume. A pool of block devices then creates a raw disk; a clone keeps the layout of its origin. */
   readonly disk?: DiskSpace | undefined;
 }
 
@@ -171,11 +171,11 @@ export interface VolumeImage {
   readonly isData?: boolean;
   /** The archive is from a backup: its host name is kept, and it is used only once. */
   readonly isOfOneHost?: boolean;
-  /** Unpacks `/etc/hostname` too. Unlike `isOfOneHost`, a tenant may ask for it. */
+  /** Unpacks `/etc/hostname` too. Unlike `isOfOneHost`, this option is available to tenants. */
   readonly keepsHostname?: boolean;
-  /** Its owner may run privileged containers, so the host's root may unpack special files into a shared volume. */
+  /** The archive's owner may run privileged containers, so the host's root may unpack special files into a shared volume. */
   readonly isTrusted?: boolean;
-  /** The limit of its unpacked size. */
+  /** The limit of the archive's unpacked size. */
   readonly maxBytes?: number;
 }
 

@@ -4,7 +4,7 @@ import type { RecordStore } from '../record-store.ts';
 
 export interface IdRecord {
   readonly base: number;
-  /** Absent for the usual 65,536. */
+  /** The number of IDs. Absent for the usual 65,536. */
   readonly count?: number;
 }
 

@@ -21,7 +21,7 @@ import { evaluateDuty, waitsForGuests } from './shared/pool-duty.ts';
 /** This host's record of a pool. Its source does not change with the object. */
 export interface PoolRecord extends Omit<PoolRef, 'name'> {
   readonly driver: StorageDriver['name'];
-  /** Set until the pool is created. Without it, an absent pool is reported as missing and never recreated. */
+  /** Set until the pool is created. Once it is cleared, an absent pool is reported as missing and never recreated. */
   readonly isBeingMade?: true;
   /** The last `spec.size` that was applied. */
   readonly sizeBytes?: number | undefined;
@@ -47,7 +47,10 @@ export interface PoolAgentDeps extends AgentTools, HealthDeps {
   readonly isImageKnown: (digest: string) => boolean;
 }
 
-/** Creates this member's part of each pool. A pool with volumes refuses to be deleted, so no other check is needed. */
+/**
+ * Creates this member's part of each pool. Deletion needs no check for users, because a driver refuses to
+ * delete a pool with volumes.
+ */
 export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
   return createMemberPartAgent(deps, {
     resource,

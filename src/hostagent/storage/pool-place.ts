@@ -9,7 +9,7 @@ export interface PoolTools {
   readonly files: PoolFiles;
 }
 
-// Holds the pool's UID while the pool is being created or removed, so that either can be resumed.
+// This file holds the pool's UID while the pool is being created or removed, so that either can be resumed.
 const claimFile = `${markFile}.new`;
 // A freshly formatted disk has this directory.
 const fileSystemsOwn = 'lost+found';

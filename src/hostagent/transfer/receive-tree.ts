@@ -24,14 +24,14 @@ const placeScript = `
 ${dropIndexScript} && sync -f -- "$1" && mv -T -- "$1" "$2" && exec sync -- "$2/.."
 `;
 
-/** One tree of a reception: a snapshot, or the volume itself. */
+/** One directory tree to receive: a snapshot, or the volume itself. */
 interface Part extends Reception {
   readonly pool: PoolRef;
   readonly own: IdMap;
-  /** The pool's entries before this part. */
+  /** The pool's entries before this tree is received. */
   readonly entries: readonly string[];
   readonly snapshot: string | undefined;
-  /** Its name in the pool. */
+  /** The tree's name in the pool. */
   readonly entry: string;
 }
 
@@ -93,7 +93,7 @@ async function tryStream(
 ): Promise<boolean> {
   const needsArchive = async (): Promise<boolean> =>
     (await readSurvey(part.source, part.snapshot, signal))?.needsArchive === true;
-  // A survey visits every file, so other trees get one only after a failure.
+  // Asking the sender what a tree needs makes it visit every file, so for unshared trees that happens only after a failure.
   if (part.offer.isShared && (await needsArchive())) return false;
   try {
     await fillByStream(deps, streams, part, draft, signal);

@@ -22,7 +22,7 @@ export type OpenRemoteSource = (
   object: KubernetesObject,
 ) => RemoteSource;
 
-/** The same for a linked cluster, through any of its members that responds. */
+/** Opens a disk in a linked cluster, through any of its members that responds. */
 export type OpenLinkedSource = (
   link: string,
   resource: Resource<KubernetesObject>,
@@ -43,7 +43,7 @@ export const refusedOutcome = 'refused:';
 /** A transfer has no overall time limit, but fails after this long without data in either direction. */
 export const transferSilenceMs = 150_000;
 const maxRefusalBytes = 65_536;
-// Below the size from which malloc maps each buffer separately.
+// The buffer stays below the size from which malloc maps each buffer separately.
 const bufferBytes = 192 * 1024;
 
 /** Each call is one request to the `transfer` subresource, whose request and response bodies stream concurrently. */

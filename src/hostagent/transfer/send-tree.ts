@@ -125,7 +125,7 @@ async function openAnswer(
   const tree = equipReader(found, call.rights ?? 'usual');
   if (call.kind === 'archive') return archiveTree(sessions, tree, signal);
   if (call.kind === 'index') return run(describeIndexing(tree, call.isChanging));
-  // A receiver of an earlier release makes no survey, and would lose the files that need more privileges.
+  // A receiver of an earlier release does not call `survey`, and would lose the files that need more privileges.
   if (call.rights === undefined && tree.storedAs === 0) {
     const needs = await auditTree(files, tree, signal);
     if (needs.isPrivileged || needs.highestId >= tree.ids.count)

@@ -32,7 +32,7 @@ exec 3<&0 4>&1 </dev/null >&2
 exec rsync --blocking-io --rsh='sh -c "exec 5<&0; cat <&5 >&4 2>&- & exec cat <&3"' "$@"
 `;
 
-/** Stays beside `rootfs/` until the last pass. */
+/** The list of the source's files, which stays beside `rootfs/` until the last pass. */
 export const indexFile = 'index';
 
 // rsync skips a file with the same size and mtime, and a program can preserve both, but not the inode number and ctime. So
@@ -170,7 +170,7 @@ export async function receiveFiles(
   } else await syncFiles(sessions, { ...pass, draft, device, rights: needs && rightsFor(needs) }, signal);
 }
 
-/** An archive would hold the empty file that stands in for the disk. */
+/** A raw disk cannot be sent in an archive, which would hold only the disk's empty placeholder file. */
 export function refuseRawArchive(): HostError {
   return new HostError(
     'NotSupported',

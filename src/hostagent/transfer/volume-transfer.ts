@@ -40,7 +40,7 @@ export type TransferCall =
       readonly isInPlace: boolean;
       /** Files are compared by their checksums, regardless of their times. */
       readonly isCompared?: boolean;
-      /** Absent if the receiver has made no survey. */
+      /** Absent if the receiver has not called `survey`. */
       readonly rights?: Rights | undefined;
     }
   /** Runs the `muster-blocks` protocol for a VM's disk, before the other files. */
@@ -65,16 +65,16 @@ export type TransferCall =
 export interface VolumeOffer {
   /** Oldest first. */
   readonly snapshots: readonly string[];
-  /** See `VolumeSpec`. */
+  /** These fields have the same meaning as in `VolumeSpec`. */
   readonly isShared: boolean;
   readonly idCount?: number | undefined;
   /** Whether the `state` call has anything to send. */
   readonly hasState: boolean;
   /** Whether the `blocks` call has anything to send. */
   readonly hasDisk?: boolean;
-  /** The size of that disk, if it is raw. */
+  /** The size of the volume's disk, if it is a raw disk. */
   readonly rawBytes?: number | undefined;
-  /** Its length, if it is a file. Earlier releases do not send it. */
+  /** The length of the volume's disk, if it is a file. Earlier releases do not send this field. */
   readonly fileBytes?: number | undefined;
   /** The stream format that the sender supports for this volume. Absent if it can send only files. */
   readonly format?: string | undefined;
@@ -102,9 +102,9 @@ export interface Reception {
   readonly offer: VolumeOffer;
   /** Distinguishes this receiver from others of the same volume: see `tagReceiver`. */
   readonly tag: string;
-  /** See `VolumeSpec`; by default that of the offer. */
+  /** See `VolumeSpec.sizeBytes`. The default is the size in the sender's offer. */
   readonly sizeBytes?: number | undefined;
-  /** See `VolumeSpec`. The disk gets the size that it has at the sender. */
+  /** See `VolumeSpec.disk`. The disk gets the size that it has at the sender. */
   readonly disk?: DiskSpace | undefined;
   /** The volume gets a size limit afterwards. A pool without quotas then rejects the first pass, before the disk has moved. */
   readonly isLimited?: boolean;
@@ -143,7 +143,10 @@ export async function readOffer(source: VolumeSource, signal: AbortSignal): Prom
   };
 }
 
-/** Returns undefined if the sender's release has no surveys. Such a sender rejects what it cannot send. */
+/**
+ * Asks the sender what copying the tree needs. Returns undefined if the sender's release lacks the `survey` call. Such a sender
+ * rejects what it cannot send.
+ */
 export async function readSurvey(
   source: VolumeSource,
   snapshot: string | undefined,

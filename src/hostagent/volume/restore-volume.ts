@@ -67,8 +67,7 @@ export async function restoreVolume(
     const names = users.map((user) => parseInstanceHostName(user)?.name ?? user).join(', ');
     return { status: 'False', reason: 'InUse', message: `${doing}: waiting until ${names} is stopped` };
   }
-  // Once the volume is reported as not ready, no new start uses it. Starts that were planned earlier are stopped
-  // by the gate.
+  // Once the volume is reported as not ready, no new start uses it. `StartGate` blocks the starts that were planned earlier.
   if (findCondition(stored.status, readyCondition)?.status !== 'False' || awaitsStart(stored))
     return { status: 'False', reason: 'Restoring', message: doing };
   if (!(await isVolumeStillOwn(deps, stored, signal)) || isVolumeHeld(deps, keyOf(stored)))

@@ -66,7 +66,8 @@ function isOverdue(
 }
 
 /**
- * While the reason is `Moving`, the controller may reassign the volume, so it is not touched until that reason is replaced.
+ * Replaces the `Ready` reason `Moving` with `Arrived`. The controller may reassign a volume whose reason is `Moving`, so the
+ * volume is not touched until then.
  */
 function describeArrived({ status }: StorageVolume): ConditionText | undefined {
   if (findCondition(status, readyCondition)?.reason !== 'Moving') return undefined;

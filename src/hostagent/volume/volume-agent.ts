@@ -209,7 +209,7 @@ async function ensureRecord(
     pool,
     isMade: true,
     sizeBytes,
-    // Until an Operation is reported as done, only this record shows that it is.
+    // Until a restore Operation is reported as done, only this record shows that the restore has happened.
     restored: findErasing(stored) === undefined ? lastRestoreOf(stored, known) : known?.restored,
     epoch: status?.epoch,
   };

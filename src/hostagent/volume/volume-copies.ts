@@ -59,7 +59,7 @@ export class VolumeCopies {
     this.#deps = deps;
   }
 
-  /** One pass over each volume that the instance carries. */
+  /** Runs one transfer pass for each volume that moves with the instance. */
   async receive(fetch: Required<VolumeFetch>, signal: AbortSignal): Promise<void> {
     for (const { name } of fetch.carrier.status?.move?.volumes ?? []) {
       const volume = await this.#awaitAnnounced(fetch.carrier, name, signal);
@@ -67,7 +67,7 @@ export class VolumeCopies {
     }
   }
 
-  /** One pass over one volume. */
+  /** Runs one transfer pass for one volume. */
   async receiveOne(volume: StorageVolume, fetch: VolumeFetch, signal: AbortSignal): Promise<void> {
     await this.#whileBusy(volume, () => this.#fetch(volume, fetch, signal), signal);
   }

@@ -9,7 +9,10 @@ export interface VolumeRecord {
   readonly epoch?: number | undefined;
   /** The instance whose move brings the volume here, until the handover. Empty if it moves alone. */
   readonly arrivesWith?: string | undefined;
-  /** The live move of that instance has opened it here, in a shared pool. `epoch` is the one from before the handover. */
+  /**
+   * The live move of the volume's instance has opened the volume here, in a shared pool. `epoch` is the one
+   * from before the handover.
+   */
   readonly isJoined?: true;
   /** A copy left by a move, whose removal has started. */
   readonly isDiscarded?: true;

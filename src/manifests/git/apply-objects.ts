@@ -24,7 +24,7 @@ export interface ApplyDeps {
   readonly accountApi: ClusterApi;
   readonly findOwner: FindOwner;
   readonly watches: Pick<ObjectWatches, 'get'>;
-  /** By the key of the object. */
+  /** The cached results, by object key. */
   readonly findings: Map<string, Finding>;
 }
 
@@ -58,7 +58,7 @@ export function recall({ findings, watches }: ApplyDeps, planned: PlannedObject)
 }
 
 interface Manner {
-  /** Only compares. */
+  /** Compares the objects without changing them. */
   readonly isDryRun: boolean;
   /** Called once for each object that differed. */
   readonly found: (drift: Drift, about: KubernetesObject) => void;

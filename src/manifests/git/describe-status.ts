@@ -19,7 +19,7 @@ export interface Report {
   /** Absent leaves the condition unchanged. */
   readonly ready: ConditionText | undefined;
   readonly drifted?: ConditionText;
-  /** Of the commit that is enforced. Absent leaves the condition unchanged. */
+  /** The warnings about the enforced commit. If absent, the condition is left unchanged. */
   readonly warnings?: readonly Remark[];
   readonly fields?: Omit<GitRepositoryStatus, 'conditions'>;
 }

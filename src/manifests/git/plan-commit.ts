@@ -44,7 +44,7 @@ export function planCommit(repository: Named, { files, isBuilt }: ParsedCommit, 
   const first = planWith(known);
   const coming = first.apply.flatMap(({ object }) => listDefined(object));
   const kinds = known.including(coming);
-  // Whether an object of a kind that the commit itself defines has a namespace is known only now.
+  // Plans again if the commit defines new kinds, because only now is it known whether their objects are namespaced.
   const plan = coming.some((kind) => known.find(kind) === undefined) ? planWith(kinds) : first;
   const { apply, inventory } = plan;
   const placeOf = ({ file, line }: Omit<Remark, 'problem'>) =>

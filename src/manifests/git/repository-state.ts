@@ -23,7 +23,7 @@ export interface Kept {
   readonly kinds: Kinds;
   /** Set once the commit has been fully applied. Later differences are drift. */
   isApplied: boolean;
-  /** Until then, the objects by action, for the commit's Event. */
+  /** The objects that were changed or created until the commit was fully applied, for the commit's Event. */
   readonly done: Record<'changed' | 'created', string[]>;
   /** The last pruning, and the fetch that it followed. */
   pruning?: Pruning & { readonly after: Fetched | undefined };
@@ -32,7 +32,7 @@ export interface Kept {
 export type Hold = NonNullable<GitRepositoryStatus['held']>;
 
 export interface Refusal {
-  /** The `Fetched` result that was rejected. */
+  /** Identifies the fetch result that was rejected. */
   readonly about: string;
   readonly problems: readonly Remark[];
   /** Set if the commit has no problems, and waits for approval. */

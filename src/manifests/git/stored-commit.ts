@@ -11,7 +11,7 @@ import { gitFieldManager } from './find-drift.ts';
 
 /** The last commit that passed its dry run. Stored beside the inventory, where tenants cannot replace it. */
 export interface StoredCommit {
-  /** The spec fields that it was fetched for. */
+  /** The spec fields that the commit was fetched for. */
   readonly asked: string;
   readonly path: string | undefined;
   readonly content: GitContent;

@@ -104,7 +104,8 @@ async function store(
   { stored, plan }: Kept,
   signal: AbortSignal,
 ): Promise<readonly Remark[]> {
-  // Both are stored before any object is applied, so that a new leader can resume and knows all that may have been created.
+  // The inventory and the commit are stored before any object is applied, so that a new leader can resume, and knows every
+  // object that may have been created.
   const source = { id: inventoryIdOf(repository), directory: nameSource(repository) };
   const inventory = await clusterApi.get(configMaps, inventoryName(source.id), signal);
   try {

@@ -11,14 +11,14 @@ import type { PlannedObject } from './plan-commit.ts';
 export interface ObjectWatches {
   /** Replaces the set of objects that trigger this repository. */
   follow(repository: string, objects: readonly PlannedObject[]): void;
-  /** May lag. */
+  /** Returns the cached object, which may be stale. */
   get(planned: PlannedObject): KubernetesObject | undefined;
 }
 
 interface KindWatch {
   readonly informer: Informer<KubernetesObject>;
   readonly stop: AbortController;
-  /** By repository, the keys of its objects. */
+  /** The keys of each repository's objects. */
   readonly followers: Map<string, ReadonlySet<string>>;
 }
 

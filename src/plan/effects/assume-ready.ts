@@ -5,7 +5,7 @@ import { images, members, networks, storagePools } from '../../api/generated/res
 import { holdersOf } from '../../api/image/image-source.ts';
 import type { Scenario } from '../scenario.ts';
 
-/** Stands for the digest of a file that has not been fetched, and so differs from that of every disk. */
+/** A placeholder for the digest of a file that has not been fetched. It differs from the image digest of every disk. */
 const unknownDigest = 'sha256:unknown';
 
 /** Gives new pools, networks and images the status that they get if every member succeeds with them. */
@@ -27,7 +27,7 @@ export function assumeReady(scenario: Scenario): void {
   }
 }
 
-/** The same for an existing image that is still being imported. */
+/** Gives an existing image that is still being imported the status that it gets if the import succeeds. */
 export function assumeImported(image: Image): Image {
   if (holdersOf(image).length > 0 || isTrue(image.status, 'Stalled')) return image;
   return { ...image, status: { ...image.status, members: [{ name: '', state: 'Ready' }] } };

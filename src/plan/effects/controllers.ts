@@ -65,7 +65,7 @@ export class ControllerForecast implements Disposable {
     this.#world.close();
   }
 
-  /** Notes the placed instances among these that refer to something missing or unsuitable. */
+  /** Records an effect for each of these instances that is placed and refers to something missing or unsuitable. */
   checkReferences(changed: readonly Instance[]): void {
     for (const instance of changed) {
       const problem = instance.status?.member && findProblem(instance, this.#depsFor(instance));
@@ -73,7 +73,7 @@ export class ControllerForecast implements Disposable {
     }
   }
 
-  /** Notes evacuations, restores of members, rebalancing, and the moves that specs ask for. */
+  /** Records the effects of evacuations, restores of members, rebalancing, and the moves that specs ask for. */
   async followMoves(): Promise<void> {
     const maintenance = viewMaintenance(this.#world, this.#clock);
     const round = new Round(maintenance);

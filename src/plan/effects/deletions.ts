@@ -26,7 +26,7 @@ type Found = readonly (readonly [AnyResource, KubernetesObject])[];
 /** The kinds that hold data or own what does. A plan does not list other objects that a deletion takes along. */
 const dataKinds: readonly AnyResource[] = [instanceSets, instances, storageVolumes, snapshots, images];
 
-/** Follows each deletion to the objects that go with it, and notes the data that is lost. */
+/** Follows each deletion to the objects that are deleted with it, and records the data that is lost. */
 export function followDeletions(scenario: Scenario, registry: KindRegistry): void {
   for (const resource of dataKinds) collectOwnerless(scenario, registry, resource);
   const pending = scenario

@@ -16,7 +16,7 @@ export type InPlaceUpdates = ReadonlyMap<string, KubernetesObject>;
 
 const instancesPerTurn = 200;
 
-/** Notes what the host agents would do to these instances, which are given as they are afterwards. */
+/** Records what the host agents would do to these instances, which are given in their state after the writes. */
 export async function followHosts(
   scenario: Scenario,
   candidates: readonly Instance[],
@@ -53,7 +53,7 @@ function followHost(
     scenario.note(instance, set === undefined ? effect : asRolledOut(effect), cause);
 }
 
-/** Adds each written object that is read to `written`. */
+/** Wraps the view, and adds each object that is read through it to `written` if the scenario has written that object. */
 function trackWritten(scenario: Scenario, view: StoreView, written: KubernetesObject[]): StoreView {
   return {
     list: view.list,

@@ -5,7 +5,7 @@ import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { resolveInputs, type ResolvedInputs } from '../../hostagent/instance/inputs/resolve-inputs.ts';
 import type { HostView } from './host-view.ts';
 
-/** What the instance gets from the Secrets and ConfigMaps of this view. */
+/** Returns the values that the instance gets from the Secrets and ConfigMaps of this view. */
 export function readInputs({ instance, expanded }: HostView, view: StoreView): ResolvedInputs {
   return resolveInputs(expanded, ({ kind, name }) => {
     const place = { ...instance.metadata, name };
@@ -22,7 +22,10 @@ export function listNewProblem(before: ResolvedInputs, after: ResolvedInputs): r
   return problem === undefined ? [] : [problem];
 }
 
-/** Both are resolved from the same spec, so that only changes of the Secrets and ConfigMaps count. */
+/**
+ * Compares an instance's inputs before and after. Both are resolved from the same spec, so that only changes of the
+ * Secrets and ConfigMaps count.
+ */
 export function compareInputs(
   { values: before }: ResolvedInputs,
   { values: after }: ResolvedInputs,

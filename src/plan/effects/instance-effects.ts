@@ -50,7 +50,7 @@ function findSettingChange(before: HostView, after: HostView): Effect | undefine
   return { ...change, message: `${change.message}; detaches ${names.join(', ')} from the running instance` };
 }
 
-/** Its spec with the profiles applied, and the settings of the networks that it is on in both views. */
+/** Returns the instance's spec with the profiles applied, and the settings of the networks that it is on in both views. */
 function readSettings(view: HostView, other: HostView): object {
   const listNetworks = ({ parts }: HostView): readonly Network[] =>
     (parts?.devices ?? []).flatMap((device) => (device.type === 'nic' ? device.network : []));

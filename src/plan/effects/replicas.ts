@@ -21,7 +21,7 @@ import { isRunning, restartFor } from './instance-effects.ts';
 /** Passes a write of a controller through admission. Rejects with its refusal. */
 export type SendAsController = (request: ApiRequest) => Promise<void>;
 
-// Each is an object in the plan's memory.
+// The number of replicas is limited, because each is an object in the plan's memory.
 const maxReplicas = 10_000;
 
 /** Carries out the end state of each set's rollout. Without `send`, writes skip admission and nothing is created. */
@@ -99,7 +99,7 @@ function listOwned(
     .filter((instance) => findOwningSet(instance)?.uid === uid && !isDeleting(instance.metadata));
 }
 
-/** Makes the writes of one set's controller, and notes their effects or refusals. */
+/** Simulates the writes of one set's controller, and records their effects or rejections. */
 class ReplicaWriter {
   readonly #scenario: Scenario;
   readonly #set: InstanceSet;

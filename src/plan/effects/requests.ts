@@ -15,7 +15,7 @@ import { isRunning, restartFor } from './instance-effects.ts';
 /** `before` is absent for a new object. */
 type Follower<T> = (scenario: Scenario, after: T, before: T | undefined) => void;
 
-/** Notes the effects of objects and fields that ask for one action: Operations, Transfers, renames and the like. */
+/** Records the effects of objects and fields that ask for one action: Operations, Transfers, renames and the like. */
 export function followRequests(scenario: Scenario): void {
   const follow = <T extends KubernetesObject>(resource: Resource<T>, follower: Follower<T>): void => {
     for (const { before, after } of scenario.listTransitions(resource))

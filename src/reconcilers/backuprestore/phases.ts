@@ -81,7 +81,10 @@ function findProblem({ spec }: Restore, { getMember, getPool, isOnline }: Restor
   return unshared && `there is no shared pool ${unshared}; a new host creates its local pools automatically`;
 }
 
-/** Two restores of one object would overwrite each other's offer, so the newer one takes over once it is accepted. */
+/**
+ * Finds other unfinished restores of the same objects. They would overwrite each other's `status.recovery`, so the newer
+ * restore takes over once it is accepted.
+ */
 function findRivals(draft: Restore, { listRestores }: RestoreDeps) {
   const uids = new Set(draft.spec.items?.map(({ uid }) => uid));
   const rank = ({ metadata }: BackupRestore): string =>
@@ -129,7 +132,10 @@ async function run(
   return waiting('Running', doing === undefined ? 'in progress' : `${items[first]?.name ?? ''}: ${doing}`);
 }
 
-/** Runs only once all results are stored: to an unfinished item, a withdrawn offer would look like a restored disk. */
+/**
+ * Runs only once all results are stored, because an unfinished item would mistake a cleared
+ * `status.recovery` for a restored disk.
+ */
 async function conclude(
   draft: Restore,
   cancellation: string | undefined,
@@ -169,7 +175,7 @@ function findResult({ status }: BackupRestore) {
 
 /** Returns the `Ready` condition. */
 export function summarizeRestore(_stored: BackupRestore, draft: Restore, unsettled?: ConditionText) {
-  // The member that carries it out reports its progress.
+  // The member that carries out the restore reports its progress.
   if (draft.status.member !== undefined && !isRestoreFinished(draft)) return undefined;
   const { type, reason = 'Pending', message = '' } = findResult(draft) ?? {};
   const status = type === 'Complete' ? 'True' : 'False';

@@ -72,7 +72,7 @@ function repin({ spec }: Instance | StorageVolume, former: string, member: strin
 
 function followDisk(facts: ItemFacts, { status }: Instance | StorageVolume): ItemPlan {
   if (status?.recovery === undefined) return finish(facts);
-  // An instance that its member still knows is Prepared even if its disk could not be created.
+  // An instance that its member still knows is `Prepared` even if its disk could not be created, so `Ready` has the cause.
   const type = facts.item.kind === 'Instance' && !isTrue(status, 'Prepared') ? 'Prepared' : 'Ready';
   const { reason = '', message = '' } = findCondition(status, type) ?? {};
   if (reason === awaitsBackupReason) return followUpload(facts, status.member ?? '');

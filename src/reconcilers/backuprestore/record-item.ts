@@ -7,7 +7,7 @@ const longestMs: Partial<Record<Progress['state'], number>> = {
   Uploading: 12 * 60 * minuteMs,
   Unpacking: 12 * 60 * minuteMs,
 };
-// Enough for a member that has just joined to create its pools and networks.
+// The default timeout of a state. It allows a member that has just joined to create its pools and networks.
 const patienceMs = 2 * minuteMs;
 // A member retries indefinitely, which would block the items that are queued behind this one.
 const maxFailures = 3;

@@ -63,7 +63,8 @@ function findKeeping(disk: CephDisk, deps: CephDeps): Outcome | undefined {
   if (report === undefined && disk.status?.osd !== undefined && !isForced)
     return blocked('NoAnswer', 'Deleting: waiting for the Ceph monitors');
   if (member === undefined || part?.state === 'Released') return undefined;
-  // Otherwise the removal of an offline member and the deletion of its disk would wait for each other.
+  // The disk is released without a wipe, because the removal of an offline member and the deletion of its disk would
+  // otherwise wait for each other.
   if (!isOnline(member) && isDeleting(member.metadata)) return undefined;
   if (isForced && (!isOnline(member) || part?.state === 'Failed')) return undefined;
   return blocked('CleaningUp', `Deleting: ${part?.message ?? `waiting for ${disk.spec.member} to wipe it`}`);

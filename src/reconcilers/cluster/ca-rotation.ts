@@ -17,7 +17,7 @@ export interface RotationVerdict {
   readonly next?: RotationMove;
   /** Online members that have not applied the step. The next step waits for them. */
   readonly missing: readonly string[];
-  /** Offline members that have not applied the step. Only the end waits for them. */
+  /** Offline members that have not applied the step. Only the end of the rotation waits for them. */
   readonly away: readonly string[];
 }
 

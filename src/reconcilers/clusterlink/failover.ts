@@ -63,7 +63,7 @@ export function evaluateFailover(link: ClusterLink, facts: FailoverFacts): Failo
       'NoFenceDevice',
       `member ${bare} of cluster ${metadata.name} has no FenceDevice that is Ready${describeGroups(bare, facts)}`,
     );
-  // Once hosts may be off, an old copy is better than none.
+  // The age of the replicas is ignored once fencing has begun: hosts may be off by then, and an old copy is better than none.
   const stale = isFencing(link) ? undefined : findStale(namespaces, maxAgeSeconds, facts);
   if (stale !== undefined) return unarmed('ReplicasTooOld', stale);
   const what = `namespace ${namespaces.map((one) => one.metadata.name).join(', ')} when cluster ${metadata.name} has been unreachable for ${afterSeconds} s`;

@@ -34,7 +34,7 @@ export interface LinkReport {
 }
 
 const [soonMs, usualMs, seldomMs] = [3_000, 10_000, 300_000];
-// These can be long, because a change to the link or its Secrets triggers a reconcile anyway.
+// These intervals can be long, because a change to the link or its Secrets triggers a reconcile anyway.
 const pendingRecheckMs = {
   Waiting: soonMs,
   Unreachable: soonMs,

@@ -14,11 +14,11 @@ export interface HealableFacts {
   readonly hasSnapshots: boolean;
   /** Whether the pool of its root disk is shared. */
   readonly isPoolShared: boolean;
-  /** The volumes that can follow it: shared ones, and those in its standby copy. */
+  /** The volumes that can follow the instance: shared ones, and those in its standby copy. */
   readonly freeVolumes: readonly string[];
-  /** Its standby copy predates a restore or rebuild. */
+  /** The instance's standby copy predates a restore or rebuild. */
   readonly isCopySuperseded?: boolean;
-  /** When its member went offline, or the current time if it is online. */
+  /** When the instance's member went offline, or the current time if it is online. */
   readonly lastHeardMs: number;
 }
 
@@ -43,7 +43,7 @@ function findObstacle(
     return no('StaysOnMember', `its evacuation mode is ${evacuation}, which keeps it on its member`);
   if (status?.renamedTo !== undefined)
     return no('Renaming', 'its disk is being handed over to another instance');
-  // Healed without a disk, it would take over the disk of whichever instance has the former name by then.
+  // If the instance were healed without a disk, it would take over the disk of whichever instance has its former name by then.
   if (spec.renamedFrom !== undefined)
     return no('Renaming', 'after the rename, remove spec.renamedFrom to allow healing');
   const [local] = [...devices].find(([, device]) => !isPortable(device, freeVolumes)) ?? [];
@@ -57,7 +57,7 @@ function evaluateDisk(instance: Instance, facts: HealableFacts): ConditionText {
   if (facts.isPoolShared && status.imageDigest === undefined)
     return no('NoDisk', 'its disk has not been created yet');
   if (spec.standby !== undefined) return evaluateStandby(instance, facts);
-  // A new disk would have the name of one that another member is about to delete.
+  // A new disk would have the same name as the spare disk, which another member is about to delete.
   if (facts.isPoolShared && status.spareDisk !== undefined)
     return no('SpareDisk', `a move has a copy of its disk in pool ${status.spareDisk.pool}`);
   if (spec.from !== undefined)

@@ -26,7 +26,7 @@ export interface TakeoverFacts {
   readonly revokedMs: number;
   /** A fence device or an operator has confirmed that the host is off. */
   readonly isOff: boolean;
-  /** The weakest holder whose lease expiry counts as proof. With `Nothing`, the host must be off. */
+  /** The weakest enforcer of a lease whose expiry proves that the instance has stopped. With `Nothing`, the host must be off. */
   readonly trusts: 'Guard' | 'Nothing' | 'Watchdog';
 }
 
@@ -44,7 +44,7 @@ export function evaluateTakeover(
 // After this time, an instance that cannot start no longer blocks the healing of others.
 const startPatienceMs = 60_000;
 
-/** Whether it counts against the limit of instances that are healed at once. */
+/** Whether the instance counts against the limit of instances that are healed at once. */
 export function isBeingHealed({ status }: Instance, nowMs: number): boolean {
   if (status?.healed === undefined) return false;
   const isUnderWay =

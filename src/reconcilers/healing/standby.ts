@@ -19,7 +19,7 @@ import { unavailability } from '../member/availability.ts';
 import type { FindPlace } from '../placement/place.ts';
 
 export interface StandbyFacts {
-  /** The pool of its root disk, unless that is shared. */
+  /** The pool of the instance's root disk, unless that pool is shared. */
   readonly localPool: string | undefined;
   /** The local volumes that only this instance uses. */
   readonly volumes: readonly StorageVolume[];

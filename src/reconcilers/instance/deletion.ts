@@ -9,7 +9,8 @@ export interface DeletionDeps {
   readonly getMember: (name: string) => Member | undefined;
 }
 
-// In effect at least half a second, because timestamps are truncated to whole seconds.
+// How long a deletion's status is deferred. In effect this is at least half a second, because timestamps are
+// truncated to whole seconds.
 const quietMs = 1_500;
 
 /**

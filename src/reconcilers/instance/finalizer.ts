@@ -6,7 +6,7 @@ import { settled, type Step } from '../step.ts';
 
 export interface FinalizerDeps {
   readonly hasMember: (name: string) => boolean;
-  /** Whether all objects that it refers to exist. */
+  /** Whether all objects that the instance refers to exist. */
   readonly isResolvable: (instance: Instance) => boolean;
 }
 

@@ -58,10 +58,12 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
   }
   if (isHandedOver(current)) return;
   const { to, phase = 'Pending', reason } = current;
-  // After the copy, only the target matters: the source has done its part, and starts nothing without checking first.
+  // After the copy, only the target is checked: the source has done its part, and starts nothing without
+  // confirming the placement.
   const obstacle = phase === 'Copied' ? findTargetObstacle(draft, to, deps) : findObstacle(draft, to, deps);
   if (obstacle?.kind === 'outage' && reason === 'Requested') {
-    // The instance runs again, and the copied data is kept. A controller's move fails instead, so it can choose another member.
+    // A requested move waits out the outage: the instance runs again, and the copied data is kept. A controller's move fails
+    // instead, so that the controller can choose another member.
     status.move = enterPhase('controller', current, 'Pending', obstacle.message);
   } else if (obstacle !== undefined)
     end(draft, current, { result: 'Failed', message: obstacle.message }, deps);

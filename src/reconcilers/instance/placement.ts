@@ -38,7 +38,8 @@ export const placement: Step<Draft<Instance>, PlacementDeps> = {
     // An instance that has been placed before is fenced by its epoch.
     const unreported = status.epoch === undefined ? deps.listUnreported() : [];
     if (unreported.length > 0) return describeUnreported(unreported);
-    // Otherwise the member that finishes first would get all instances of the same apply.
+    // Waits until all members have created a new pool or network. Otherwise the member that finishes first would get all
+    // instances of the same apply.
     const unfinished = draft.spec.placement?.member === undefined ? deps.findUnfinished(draft) : undefined;
     if (unfinished !== undefined) {
       const message = `waiting until all members have created ${unfinished}`;

@@ -35,7 +35,9 @@ export const takeOver: Step<Draft<Instance>, TakeOverDeps> = {
   },
 };
 
-/** `promise` and `revoke` write `status.renamedTo`; `finish` passes the snapshots on and deletes the former instance. */
+/**
+ * `promise` sets `status.renamedTo` and `revoke` clears it. `finish` passes the snapshots on, and deletes the former instance.
+ */
 export type RenameStep = 'finish' | 'promise' | 'revoke';
 
 export function planRename(former: Instance, heir: Instance | undefined): RenameStep | undefined {

@@ -7,7 +7,7 @@ import type { Reservation } from './devices.ts';
 export interface AddressHolders {
   /** Returns the instances that reserve the same address. */
   readonly claimantsOf: (reservation: Reservation) => readonly Instance[];
-  /** Whether it is the MAC address of a NIC that sets none. */
+  /** Whether the address is the default MAC address of another instance's NIC. */
   readonly isDefaultOfAnother: (reservation: Reservation) => boolean;
 }
 
@@ -23,7 +23,7 @@ export function findTakenAddress(
   return reservations.find((reservation) => isTaken(instance, reservation, holders));
 }
 
-/** Returns its `status.heldAddresses`. */
+/** Returns the value for the instance's `status.heldAddresses`. */
 export function listHeldAddresses(
   instance: Instance,
   reservations: readonly Reservation[],

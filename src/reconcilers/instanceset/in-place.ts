@@ -28,15 +28,16 @@ import { timedRecheckMs, waiting, type RolloutStep, type Situation, type Write }
 interface ReplicaStep {
   readonly replica: Instance;
   readonly record: ReplicaRecord | undefined;
-  /** It needs the change, and its turn has not come. */
+  /** The replica needs the change, and its turn has not come. */
   readonly isQueued?: true;
-  /** What is being done to it, or awaited from it. */
+  /** What is being done to the replica, or awaited from it. */
   readonly activity?: string;
   readonly write?: Write | undefined;
 }
 
-// After a pause or a refused change, an older snapshot would lose more data than a rollback has to. The gap between the
-// two keeps a stale cache from deleting the snapshot of a replica that has just been changed.
+// A replica's snapshot is used for 300 s, and retaken after 310 s. After a pause or a rejected change, an older snapshot would
+// make a rollback lose more data than necessary. The gap between the two times keeps a stale cache from deleting the snapshot
+// of a replica that has just been changed.
 const snapshotFreshMs = 300_000;
 const snapshotRetakenMs = 310_000;
 
@@ -171,7 +172,8 @@ function followChange(situation: Situation, replica: Instance, record: ReplicaRe
     const isProven = hasLasted(readySince, settings.minReadyMs, nowMs);
     return {
       replica,
-      // The deadline keeps running until the replica is proven, or one that is ready only briefly would never fail.
+      // The deadline keeps running until the replica has been ready for `minReadySeconds`. Otherwise a replica that is ready
+      // only briefly would never fail.
       record: { ...(isProven ? withoutTimes(record) : record), readySince },
       ...(!isProven && { activity: `${record.name} has not been ready for minReadySeconds yet` }),
     };

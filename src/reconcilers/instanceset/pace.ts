@@ -11,12 +11,15 @@ import { timedRecheckMs, waiting, type Situation } from './rollout-step.ts';
 
 type Moment = Pick<Situation, 'nowMs' | 'set' | 'settings'>;
 
-/** Available for at least `minReadySeconds`. */
+/** Whether the replica has been available for at least `minReadySeconds`. */
 export function isProven({ set, settings, nowMs }: Moment, replica: Instance): boolean {
   return isAvailable(set, replica) && hasLasted(readReadyChange(replica), settings.minReadyMs, nowMs);
 }
 
-/** Timestamps are rounded down to the second, so one more is awaited. */
+/**
+ * Whether the duration has passed since the timestamp. Waits one second longer, because timestamps are
+ * rounded down to the second.
+ */
 export function hasLasted(since: string | undefined, durationMs: number, nowMs: number): boolean {
   return durationMs === 0 || nowMs - Date.parse(since ?? '') >= durationMs + 1_000;
 }

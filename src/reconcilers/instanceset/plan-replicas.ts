@@ -25,11 +25,11 @@ export interface ReplicasPlan {
   /** Includes replicas that are being deleted, and will be recreated. */
   readonly create: readonly Instance[];
   readonly remove: readonly Instance[];
-  /** Deleted with their root disks, and created again. */
+  /** The replicas that are deleted with their root disks, and created again. */
   readonly replace: readonly ReplicaChange[];
-  /** Changed in place, and restarted if their member reports that the change needs it. */
+  /** The replicas that are changed in place, and restarted if their member reports that the change needs it. */
   readonly update: readonly ReplicaChange[];
-  /** Restarted for `spec.restartedAt`. */
+  /** The replicas that are restarted for `spec.restartedAt`. */
   readonly restart: readonly Instance[];
   /** The claimed volumes of the replicas in `create`. Those that exist already are used as they are. */
   readonly volumes: readonly StorageVolume[];

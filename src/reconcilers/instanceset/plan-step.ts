@@ -78,7 +78,8 @@ function planScaling(
   const remove = plan.remove.filter((one) => !surge.includes(one));
   if (missing.length === 0 && remove.length === 0) return { writes: [] };
   const { rollout } = set.status ?? {};
-  // A replica that is created before its rollout is stored could not be marked, and a rollback would miss it.
+  // Scaling waits until the rollout is stored. A replica that is created earlier could not be marked, and
+  // a rollback would miss it.
   if (step.rollout !== undefined && step.rollout.id !== rollout?.id) return { writes: [] };
   const isJoining = rollout?.phase === 'Updating' && set.spec.paused !== true;
   const create = missing

@@ -9,12 +9,12 @@ import { hasExited, shouldRun } from '../../api/instance/should-run.ts';
 import { isHeld } from '../../api/placement/evacuation.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 
-/** Neither stopped, exited nor frozen. */
+/** Whether the replica is neither stopped, exited nor frozen. */
 export function isMeantToServe(replica: Instance): boolean {
   return shouldRun(replica) && !wantsFrozen(replica.spec);
 }
 
-/** Stopped or frozen on request, rather than by an exit. */
+/** Whether the replica is stopped or frozen on request, rather than by an exit. */
 export function isStopped(replica: Instance): boolean {
   return !isMeantToServe(replica) && !hasExited(replica);
 }
@@ -23,7 +23,7 @@ export function isServing(replica: Instance): boolean {
   return isReady(replica) && isMeantToServe(replica);
 }
 
-/** Serving, or stopped as the template says. */
+/** Whether the replica is serving, or is stopped as the template says. */
 export function isAvailable({ spec: { template } }: InstanceSet, replica: Instance): boolean {
   const isWantedUp = wantsRunning(template.spec) && !wantsFrozen(template.spec);
   return isWantedUp ? isServing(replica) : isReady(replica);
@@ -49,10 +49,10 @@ export function findObstacle(replica: Instance): string | undefined {
   return isReady(replica) ? findUnresolved(replica) : 'it is being moved or evacuated';
 }
 
-/** Whether it is down for a reason that no template causes, so that no deadline applies. */
+/** Whether the replica is down for a reason that no template causes, so that no deadline applies. */
 export function isInterrupted({ status }: Instance): boolean {
   const isOffline = findCondition(status, readyCondition)?.reason === 'MemberOffline';
-  // The shutdown before a restart is that of its former spec, and has its own timeout.
+  // The shutdown before a restart runs with the replica's former spec, and has its own timeout.
   const isShuttingDown = status?.operation?.action === 'Restart' && status.state === 'Stopping';
   return (
     isOffline ||

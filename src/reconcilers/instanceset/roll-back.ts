@@ -23,10 +23,10 @@ interface Recorded {
 }
 
 interface ReplicaStep extends Recorded {
-  /** What is awaited from it. Absent when it is done, or its turn has not come. */
+  /** What the rollback awaits from the replica. Absent when the replica is done, or its turn has not come. */
   readonly activity?: string;
   readonly write?: Write | undefined;
-  /** Why its disk cannot be restored. */
+  /** Why the replica's disk cannot be restored. */
   readonly loss?: string;
 }
 

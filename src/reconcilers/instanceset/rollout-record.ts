@@ -1,4 +1,4 @@
-// What an in-place rollout stores about each replica, so that any leader can put it back.
+// What an in-place rollout stores about each replica, so that any leader can roll the replica back.
 import { isDeepStrictEqual } from 'node:util';
 import { parseBytes } from '../../api/formats/quantity.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
@@ -29,9 +29,12 @@ import type { Situation } from './rollout-step.ts';
 export type Rollout = InstanceSetStatusRollout;
 export type ReplicaRecord = InstanceSetStatusRolloutReplica;
 
-/** On an instance: the ID of the rollout that changed it. It is written and removed together with the spec. */
+/**
+ * An instance annotation with the ID of the rollout that changed the instance. It is written and
+ * removed together with the spec.
+ */
 const rolloutAnnotation = 'muster.dev/rollout';
-/** On a snapshot: the name of the set that deletes it when its rollout ends. */
+/** A snapshot label with the name of the set that deletes the snapshot when its rollout ends. */
 export const rolloutSnapshotLabel = 'muster.dev/rollout-of';
 
 export function isChangedBy({ id }: Rollout, { metadata }: Instance): boolean {

@@ -9,7 +9,7 @@ import type { ReplicasPlan } from './plan-replicas.ts';
 
 export type Written = Instance | Operation | Snapshot | StorageVolume;
 
-/** Each can be repeated: names are deterministic, and an update is conditional on the version of `before`. */
+/** Each write can be repeated: names are deterministic, and an update is conditional on the version of `before`. */
 export type Write =
   | { readonly verb: 'create' | 'delete'; readonly object: Written }
   | { readonly verb: 'update'; readonly before: Written; readonly object: Written };
@@ -43,7 +43,7 @@ export interface RolloutStep {
 
 /** No event announces that a quota has capacity again, or that a name is free. */
 const idleRecheckMs = 10_000;
-/** For `minReadySeconds` and the deadlines of an in-place rollout. */
+/** The polling interval for `minReadySeconds` and the deadlines of an in-place rollout. */
 export const timedRecheckMs = 1_000;
 
 export function waiting(reason: string, message: string, recheckMs = idleRecheckMs): Outcome {

@@ -6,9 +6,9 @@ import type { Entry, MaintenanceDeps } from './plan.ts';
 export interface BootTurn {
   /** All instances that are on the member or were evacuated from it. */
   readonly concerned: readonly Instance[];
-  /** The entries so far, which include all with a higher priority. */
+  /** The instances that are planned so far, which include all with a higher boot priority. */
   readonly decided: readonly Entry[];
-  /** Whether the evacuation stops it instead of moving it. */
+  /** Whether the evacuation stops the instance instead of moving it. */
   readonly isToStop: (instance: Instance) => boolean;
 }
 

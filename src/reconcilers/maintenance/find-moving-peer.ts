@@ -8,7 +8,7 @@ import { takesConnections } from '../policy/targets.ts';
 import { findActiveMove } from './leave.ts';
 import type { MaintenanceDeps } from './plan.ts';
 
-// After that, a target that does not become ready no longer holds up an evacuation.
+// This long after its move, a forward's target that has not become ready no longer holds up an evacuation.
 const readyMs = 120_000;
 
 /**

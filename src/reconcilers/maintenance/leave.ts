@@ -93,7 +93,10 @@ export function beginMove(instance: Instance, home: string, move: Move): Entry {
   return { instance, action: 'Move', to: move.to, stage: 'due', change: { move, evacuation } };
 }
 
-/** Away from home, the limit doubles: attempts may have been spent on the return, which does not rule out other members. */
+/**
+ * Returns the limit of move attempts. It doubles away from the instance's original member, because attempts may have been spent
+ * on returning there, which does not rule out other members.
+ */
 function attemptsToLeave({ status }: Instance): number {
   return status?.evacuation?.from === status?.member ? attemptsMax : 2 * attemptsMax;
 }
@@ -123,7 +126,7 @@ function hold(instance: Instance, home: string, action: Hold, message: string): 
   };
 }
 
-/** Returns the new `status.evacuation`. An instance that is evacuated a second time keeps its first home. */
+/** Returns the new `status.evacuation`. An instance that is evacuated a second time keeps its original member as its home. */
 function note(
   { status }: Instance,
   home: string,

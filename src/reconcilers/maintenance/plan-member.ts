@@ -60,7 +60,10 @@ export function planMember(
   return decided;
 }
 
-/** A shutdown may take an hour, so the limit is doubled for namespaces that have no move in progress, at one move each. */
+/**
+ * Whether the limit of concurrent moves keeps this instance from moving now. A shutdown may take an hour, so the limit is
+ * doubled for namespaces that have no move in progress, at one move each.
+ */
 function isFullFor(
   { metadata: { namespace } }: Instance,
   moving: readonly Instance[],

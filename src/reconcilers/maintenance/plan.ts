@@ -30,11 +30,11 @@ export interface MaintenanceDeps {
 export interface Entry extends Omit<MemberStatusEvacuationInstance, 'name'> {
   readonly instance: Instance;
   readonly stage: 'done' | 'due' | 'underWay' | 'waiting';
-  /** The change to write to its status now. */
+  /** The change to write to the instance's status now. */
   readonly change?: Pick<InstanceStatus, 'evacuation' | 'move'> | undefined;
 }
 
-/** The decisions made before an instance's turn. */
+/** The decisions that the pass has made for earlier instances. */
 export interface Turn {
   readonly planned: ReadonlyMap<string, string>;
   /** No more moves can start now, so placement can be skipped. */

@@ -24,7 +24,7 @@ export interface RebalanceDeps extends MaintenanceDeps {
   /** The sizes of the disks that a move would copy. */
   readonly copiedBytesOf: (instance: Instance) => number;
   readonly movesLive: (instance: Instance) => boolean;
-  /** Returns its volumes in shared pools. */
+  /** Returns the instance's volumes in shared pools. */
   readonly listShared: (instance: Instance) => readonly StorageVolume[];
   readonly allocatableOf: (member: Member) => Amounts;
 }

@@ -78,7 +78,10 @@ function isOver(instance: Instance, home: Member | undefined): boolean {
   return (member ?? clusterGroup) !== undefined && !isRequested(instance, name, () => home);
 }
 
-/** Ends a hold and drops finished evictions, which the next cordon would otherwise reactivate. */
+/**
+ * Clears what no longer applies in `status.evacuation`: the order to stay stopped, and finished evictions, which the next cordon
+ * would otherwise reactivate.
+ */
 function trimNote(
   instance: Instance,
   { from, evictedFrom = [] }: InstanceStatusEvacuation,

@@ -6,7 +6,10 @@ import { isOnline } from './availability.ts';
 import { evaluateVotes, findDrainObstacle, type MemberFinalizerDeps, type RemovalDeps } from './removal.ts';
 
 export interface DecommissionDeps extends MemberFinalizerDeps, RemovalDeps {
-  /** Drops its entries from the cloud's pool and uplink: another host may get the name, with other disks and interfaces. */
+  /**
+   * Drops the member's entries from the cloud's pool and uplink, because another host, with other disks and
+   * interfaces, may get its name.
+   */
   readonly dropCloudEntries: (member: string, signal: AbortSignal) => Promise<void>;
   readonly deleteMember: (member: Member, signal: AbortSignal) => Promise<void>;
 }
@@ -31,7 +34,7 @@ export const decommission: Step<Draft<Member>, DecommissionDeps> = {
   },
 };
 
-/** The same for a Member without a host, as after a restore. Its other steps stop at `joined`. */
+/** Decommissions a Member without a host, as after a restore. The other steps of such a Member stop at `joined`. */
 export const decommissionUnjoined: Step<Draft<Member>, DecommissionDeps> = {
   run: (draft, deps, signal) =>
     deps.isInDatabase(draft.metadata.name) === false ? decommission.run(draft, deps, signal) : settled,

@@ -60,7 +60,7 @@ function offlineMessage({ isHeard }: Silence, { status }: Draft<Member>, lastHea
   const known = findCondition(status, 'Online');
   if (known?.status === 'False') return known.message;
   if (isHeard) return `No heartbeat since ${lastHeard}`;
-  // Its heartbeats stopped under the previous leader, or it was that leader.
+  // The member's heartbeats stopped under the previous leader, or the member was that leader.
   return known === undefined ? 'No heartbeat yet' : `No heartbeat since ${lastHeard} or earlier`;
 }
 

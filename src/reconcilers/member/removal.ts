@@ -68,7 +68,7 @@ export const removal: Step<Draft<Member>, RemovalDeps> = {
   condition: 'Removed',
   async run(draft, deps, signal) {
     const { metadata, status } = draft;
-    // The `Online` condition still reports whether it is online.
+    // The state no longer shows whether the member is online, but the `Online` condition still does.
     status.state = 'Leaving';
     if (metadata.deletionTimestamp !== undefined) status.since = metadata.deletionTimestamp;
     const outcome = await letGo(draft, deps, signal);

@@ -15,7 +15,7 @@ export interface RoleHolder {
   readonly isLeaving: boolean;
   /** A role change for it just failed, so it keeps its role and other candidates are tried first. */
   readonly isPassedOver: boolean;
-  /** Carries the role `control-plane`. */
+  /** The member has the role `control-plane`. */
   readonly isControlPlane: boolean;
   readonly failureDomain: string;
 }
@@ -32,7 +32,7 @@ export interface RoleView {
   readonly leader: RoleHolder | undefined;
   readonly voterTarget: number;
   readonly standbyTarget: number;
-  /** With three holders or more, only members with the role `control-plane` may get a database role. */
+  /** Once three or more members have the role `control-plane`, only those members may get a database role. */
   readonly isControlPlaneActive: boolean;
   /** The online non-voters that may hold a role, best first. */
   readonly voterCandidates: readonly RoleHolder[];

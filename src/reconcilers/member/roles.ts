@@ -144,7 +144,7 @@ function dropSurplusVoter(view: RoleView): RoleChange | undefined {
   const { onlineVoters, voterTarget } = view;
   if (onlineVoters.length <= voterTarget) return undefined;
   const [first] = onlineVoters.filter(mayLoseVote(view)).toSorted(demotionOrder(view, onlineVoters));
-  // Demoted to stand-by first, because dqlite stops replicating to a voter only by way of that role.
+  // A voter is demoted to stand-by first, because dqlite stops replicating to a voter only by way of that role.
   return assign(first, 'stand-by', `${onlineVoters.length} voters are online, the target is ${voterTarget}`);
 }
 

@@ -36,7 +36,7 @@ export function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void
     ...(sharedVolumes.length > 0 ? { sharedVolumes } : {}),
     from: status.member,
     pool,
-    // A new attempt ID, because a copy that was complete before the instance ran again is outdated now.
+    // Each attempt gets a new ID, because a copy that was complete before the instance ran again is outdated now.
     attempt: metadata.resourceVersion,
     startedAt: asked.startedAt ?? formatTimestamp(nowMs()),
   };

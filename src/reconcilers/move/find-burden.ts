@@ -4,7 +4,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 export interface MovingDisks {
   /** The names of the volumes that are copied. */
   readonly carried: readonly string[];
-  /** Its volumes that stay in shared pools. */
+  /** The instance's volumes that stay in shared pools. */
   readonly shared: readonly StorageVolume[];
   /** See `findPoolChange`. */
   readonly newPool?: string | undefined;

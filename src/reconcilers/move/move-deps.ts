@@ -7,7 +7,7 @@ export interface MoveDeps extends Pick<PlacementDeps, 'assume' | 'findPlace'> {
   readonly getMember: (name: string) => Member | undefined;
   readonly isResolvable: (instance: Instance) => boolean;
   readonly movesLive: (instance: Instance) => boolean;
-  /** Whether one of its networks is Pending on that member, as those of OVN are after each start of musterd. */
+  /** Whether one of the instance's networks is Pending on that member, as OVN networks are after each start of musterd. */
   readonly awaitsNetwork: (instance: Instance, member: string) => boolean;
   /** Returns the volumes that would move with the instance. */
   readonly listCarried: (instance: Instance) => readonly StorageVolume[];

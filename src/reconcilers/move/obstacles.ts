@@ -36,7 +36,8 @@ export function findTarget(draft: Draft<Instance>, deps: MoveDeps): Obstacle | s
   const desired = findDesiredMember(draft);
   if (desired === undefined) return undefined;
   const { member = '', lastMove } = draft.status;
-  // One attempt has been made. The owner could otherwise block the evacuation by naming one target after another.
+  // During an evacuation, a requested move gets only one attempt. The owner could otherwise block the evacuation by naming
+  // one target after another.
   if (lastMove?.from === member && isAwaited(draft, deps))
     return { kind: 'unavailable', message: `the evacuation of member ${member} takes precedence` };
   if (!desired.startsWith('@')) return findObstacle(draft, desired, deps) ?? desired;

@@ -10,7 +10,8 @@ import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import type { Devices } from '../instance/devices.ts';
 
 /**
- * Whether a renamed instance has released its addresses to its successor. Not while it runs: another instance might get them.
+ * Whether a renamed instance has released its addresses to its successor. It keeps them while it runs, because another instance
+ * might otherwise get them.
  */
 export function hasLeftItsAddresses({ status }: Pick<Instance, 'status'>): boolean {
   return status?.renamedTo !== undefined && (status.state ?? 'Stopped') === 'Stopped';

@@ -49,7 +49,10 @@ export function readWebhook(
   return { url, signingKey, authorization, caBundle: read('ca.crt') };
 }
 
-/** Undefined for invalid base64: Node would skip the invalid characters, and the receiver would have another key. */
+/**
+ * Returns undefined for invalid base64, because Node would skip the invalid characters, and the
+ * receiver would have another key.
+ */
 function decodeKey(text: string): Buffer | undefined {
   if (!text.startsWith(keyPrefix)) return Buffer.from(text);
   const encoded = text.slice(keyPrefix.length);
@@ -61,7 +64,7 @@ function isWebhookUrl(text: string): boolean {
   return url !== null && ['http:', 'https:'].includes(url.protocol) && url.username + url.password === '';
 }
 
-/** Without Events it is the test request. Signed as the Standard Webhooks specification says. */
+/** Builds a webhook request, signed as the Standard Webhooks specification says. Without Events, it builds the test request. */
 export function buildRequest(
   { metadata: { name, uid, generation } }: Notifier,
   events: readonly Event[],
@@ -71,12 +74,12 @@ export function buildRequest(
   const described = events.map(describeEvent);
   const body = JSON.stringify({
     type: events.length === 0 ? 'muster.test' : 'muster.events',
-    // The time of the Events. That of the attempt is in the header.
+    // This is the time of the last Event. The time of the delivery attempt is in a header.
     timestamp: described.at(-1)?.time ?? formatTimestamp(nowMs),
     text: events.length === 0 ? `Notifier ${name} works` : summarize(described),
     data: { clusterID: clusterId, notifier: name, events: described },
   });
-  // The same for each retry, so that the receiver can drop a repeat.
+  // The ID is the same for each retry, so that the receiver can drop a duplicate.
   const id = `msg_${sha256Hex(JSON.stringify([uid, events.length === 0 ? generation : described.map((one) => one.id)])).slice(0, 32)}`;
   const timestamp = String(Math.floor(nowMs / 1_000));
   const signature = createHmac('sha256', signingKey).update(`${id}.${timestamp}.${body}`).digest('base64');
@@ -113,7 +116,7 @@ function describeEvent({
   };
 }
 
-/** For chat services, which show this field. They read `<…>` as a link or a mention, and a tenant chooses some of this text. */
+/** Returns the text that chat services show. They read `<…>` as a link or a mention, and a tenant chooses some of this text. */
 function summarize(events: readonly ReturnType<typeof describeEvent>[]): string {
   const lines = events
     .slice(0, linesOfText)

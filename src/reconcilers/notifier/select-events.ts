@@ -33,8 +33,8 @@ export function isSelected({ topics: named, match }: Spec, event: Event): boolea
 }
 
 /**
- * Returns the oldest Events that were written after one version and up to another. A repeat of an Event is a new write.
- * If all Events of that range have expired or were repeated, the upper bound does not apply.
+ * Returns the oldest Events within a range of resourceVersions. A repeat of an Event is a new write, with a new version. If all
+ * Events of the range have expired or were repeated, the upper bound does not apply.
  */
 export function selectEvents(
   spec: Spec,
@@ -50,7 +50,10 @@ export function selectEvents(
   return bounded.length > 0 ? bounded : oldest;
 }
 
-/** A new Notifier begins at its own version. So does one whose status is from another history, as after a restore. */
+/**
+ * Returns the version up to which Events count as sent. A new Notifier begins at its own resourceVersion. So does a Notifier
+ * whose status comes from another history of the store, as after a restore.
+ */
 export function findSentVersion(notifier: Notifier): number {
   const [own, sent] = [versionOf(notifier), Number(notifier.status?.sentVersion)];
   return sent <= own ? sent : own;

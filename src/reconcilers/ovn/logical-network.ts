@@ -15,7 +15,7 @@ export interface LogicalPort {
   readonly addresses: readonly string[];
   readonly routes: readonly string[];
   readonly isUnfiltered: boolean;
-  /** Its current chassis and, during a live move, its target. */
+  /** The NIC's current chassis and, during a live move, its target chassis. */
   readonly chassis: readonly string[];
 }
 
@@ -28,7 +28,7 @@ export interface Segment {
 export interface LogicalNetwork extends Segment {
   readonly way?: Way | undefined;
   readonly peers: readonly Segment[];
-  /** The name prefix of the address sets of networks that it must not reach. */
+  /** The name prefix of the address sets of the networks that this network must not reach. */
   readonly barredSet: string;
   readonly policy: CompiledPolicy;
   readonly forwards: readonly CompiledForward[];

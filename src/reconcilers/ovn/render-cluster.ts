@@ -28,7 +28,7 @@ export interface OvnWorld {
 }
 
 export interface RenderedCluster {
-  /** By owner: a network, or the shared rows. */
+  /** The rows by owner, which is a network or the owner of the shared rows. */
   readonly rows: ReadonlyMap<string, readonly Row[]>;
   readonly ways: ReadonlyMap<string, WayVerdict>;
   /** An entry for each network that has rows. */

@@ -37,7 +37,7 @@ export function renderRouter(logical: LogicalNetwork, balancers: readonly Row[])
     nat: all('nat'),
     load_balancer: balancers,
     options: pairs({
-      // Otherwise each router on an uplink has flows for each other one.
+      // Without these two options, each router on an uplink has flows for every other router on it.
       always_learn_from_arp_request: 'false',
       dynamic_neigh_routers: 'true',
       // In seconds. OVN would otherwise keep the MAC address of the uplink's router even after that is replaced.
@@ -53,7 +53,7 @@ export function renderRouterLink(network: Network, side: 'inside' | 'outside'): 
     name: `${portNameOf(network, side)}-link`,
     type: 'router',
     addresses: 'router',
-    // So that a gateway that takes over announces the addresses.
+    // `nat-addresses` makes a gateway chassis that takes over announce the router's addresses.
     options: pairs({
       'router-port': portNameOf(network, side),
       'nat-addresses': side === 'outside' ? 'router' : undefined,

@@ -7,13 +7,13 @@ export interface Traits {
   readonly namespace: string;
   readonly labels: Labels;
   readonly group: string | undefined;
-  /** Its required anti-affinity, which also applies to later instances. */
+  /** The instance's required anti-affinity, which also applies to instances that are placed later. */
   readonly repels: readonly AffinityTerm[];
 }
 
 /** Instances with equal traits, which are matched against a selector only once. */
 export interface Cohort extends Traits {
-  /** By member. */
+  /** The number of instances, by member. */
   readonly counts: Map<string, number>;
 }
 

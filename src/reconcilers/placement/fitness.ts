@@ -13,15 +13,15 @@ export interface Need {
   readonly clusterGroup: string | undefined;
   /** The groups that its namespace's Restriction allows. These apply to a named member too. */
   readonly allowedGroups?: readonly string[] | undefined;
-  /** The architecture of its image, and the one that it requests. */
+  /** The architecture of the instance's image, and the architecture that the instance requests. */
   readonly architectures: readonly string[];
   readonly isMachine?: boolean;
   readonly pools: readonly string[];
   readonly networks: readonly string[];
-  /** Its required devices, and the member hardware that the cluster grants it. */
+  /** The instance's required devices, and the member hardware that the cluster grants it. */
   readonly hardware: readonly (HardwareMarks & { readonly name: string; readonly type: string })[];
   readonly grants: Pick<HostAccess, 'gpus' | 'usb'>;
-  /** The volumes that cannot follow it. One without a member has not been placed yet. */
+  /** The volumes that cannot follow the instance. A volume without a member has not been placed yet. */
   readonly volumes: readonly {
     readonly name: string;
     readonly member: string | undefined;

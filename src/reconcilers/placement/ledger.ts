@@ -15,7 +15,7 @@ import { hostnameLabel, labelOf, zoneLabel, type Labels } from '../../api/label-
 export interface Host extends Readonly<Load> {
   readonly name: string;
   readonly member: Member;
-  /** Its own labels, and Kubernetes' standard node labels. */
+  /** The member's own labels, and Kubernetes' standard node labels. */
   readonly labels: Labels;
   /** Used to break ties. */
   readonly hash: number;
@@ -56,7 +56,7 @@ interface Supposition {
 /** Tracks the reservations on each member incrementally, so that no decision has to iterate over all instances. */
 export class Ledger {
   readonly cohorts = new Cohorts();
-  /** Volumes are counted here directly, instances by `book`. */
+  /** Volumes' reservations are added here directly, and those of instances through `book`. */
   readonly reservations = new Reservations();
   readonly #hosts = new Map<string, Host & Load>();
   readonly #residents = new Map<string, Residents>();
@@ -134,7 +134,7 @@ export class Ledger {
     }
   }
 
-  /** Runs `ask` with the supposition applied, and then restores the ledger. */
+  /** Applies hypothetical changes to the ledger, runs `ask`, and then restores the ledger. */
   supposing<T>({ without, targets, volumes }: Supposition, ask: () => T): T {
     const real = new Map([without, ...targets.keys()].map((key) => [key, this.#bookings.get(key)]));
     for (const [key, booking] of real)

@@ -18,9 +18,9 @@ export interface Rules {
 /** Members that were rejected for the same reason. */
 export interface Verdict {
   readonly reason: string;
-  /** They passed all filters. */
+  /** These members passed all filters. */
   readonly suitable: boolean;
-  /** The first few of their names. */
+  /** The first few of the members' names. */
   readonly members: string[];
   count: number;
 }

@@ -33,7 +33,7 @@ export function planDraining(
   return { draining, members, ...(removed.length > 0 && { revision }) };
 }
 
-/** Whether it may have open connections. */
+/** Whether the instance may have open connections. */
 export function isUp({ status }: Instance): boolean {
   return status?.state === 'Running' || status?.state === 'Stopping';
 }

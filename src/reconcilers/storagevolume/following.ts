@@ -17,7 +17,7 @@ export interface FollowingDeps {
 export const following: Step<Draft<StorageVolume>, FollowingDeps> = {
   run(draft, { listInstances, getInstance, nowMs }) {
     const { status } = draft;
-    // It may have been detached since the hand-over.
+    // The carrying instance is also looked up by name, because the volume may have been detached from it since the handover.
     const known = status.move?.instance === undefined ? undefined : getInstance(status.move.instance);
     const carrier = [known, ...listInstances()].find((one) => carries(one?.status?.move, draft));
     const move = carrier?.status?.move;
@@ -36,7 +36,7 @@ export function handVolumeTo(
 ): void {
   status.member = member;
   status.epoch = (status.epoch ?? 0) + 1;
-  // From here on a true `Ready` comes from the target, and makes the source delete its copy.
+  // `Ready` is reset here, so that a later true value comes from the target. That value makes the source delete its copy.
   const saying = { status: 'False', reason: 'Moving', message: `moving to member ${member}` } as const;
   reportCondition(metadata, status, readyCondition, saying, nowMs);
 }

@@ -31,7 +31,8 @@ export const sharing: Step<Draft<StorageVolume>, SharingDeps> = {
     // An unused volume on a lost member goes to the pool's keeper, so that it can still be resized or deleted.
     const [to = isWrittenOff(getMember(member)) ? sharedPool.status?.keeper : undefined] = wanted;
     if (wanted.includes(member) || to === undefined || to === member) return settled;
-    // A joined disk cannot be replaced, so a restore that is waiting for its VM to stop would never end on the source.
+    // A disk that a live move has opened cannot be replaced, so a restore that is waiting for the VM to stop
+    // would never end on the source.
     if (arrived.length === 0 && mayBeReplaced(draft) && !isWrittenOff(getMember(member))) return settled;
     status.formerMembers = [...(status.formerMembers ?? []).filter((name) => name !== to), member];
     handVolumeTo(draft, to, nowMs());

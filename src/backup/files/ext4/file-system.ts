@@ -41,7 +41,7 @@ export async function openFileSystem(read: ReadAt): Promise<FileSystem> {
   const superblock = await read(superblockAt, superblockEnd - superblockAt);
   const [inodeCount, blockShift, inodesPerGroup, incompatible] = [0x0, 0x18, 0x28, 0x60].map((at) =>
     superblock.readUInt32LE(at),
-  ) as [number, number, number, number]; // one for each offset
+  ) as [number, number, number, number]; // one number for each of the four offsets
   if ((incompatible & ~knownFeatures) !== 0)
     throw new Error('its file system has features that are not supported');
   const blockBytes = 1_024 * 2 ** blockShift;

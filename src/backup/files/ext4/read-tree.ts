@@ -6,7 +6,7 @@ import { readContent } from './read-content.ts';
 const rootInode = 2;
 const longestName = 4_096;
 const maxFileBytes = 16 * 1024 ** 4;
-/** By the upper bits of the mode. Sockets are left out, as in the backup of a container. */
+/** The file types, keyed by the upper bits of the mode. Sockets are left out, as in the backup of a container. */
 const types = new Map<number, Entry['type']>([
   [0x1, 'fifo'],
   [0x2, 'char'],
@@ -18,7 +18,7 @@ const types = new Map<number, Entry['type']>([
 
 /** Yields the entries on the way to `wanted` and below it, each directory directly before its content. */
 export function readTree(fileSystem: FileSystem, wanted: string): AsyncGenerator<Entry> {
-  /** The first name of each file that has several. */
+  /** The first name of each file that has several hard links. */
   const firstNames = new Map<number, string>();
   const directories = new Set<number>();
   const isWanted = (name: string): boolean =>
@@ -76,7 +76,7 @@ async function* readDirectory(
         bytes.readUInt16LE(at + 4),
         bytes.readUInt8(at + 6),
       ];
-      // The length of a 64 KiB block does not fit.
+      // An entry that spans a whole 64 KiB block stores 0 or 0xffff, because that length does not fit in 16 bits.
       const lengthBytes = stored === 0 || stored === 0xffff ? fileSystem.blockBytes : stored;
       const name = bytes.toString('latin1', at + 8, at + 8 + nameBytes);
       if (lengthBytes < 8 + nameBytes || (number !== 0 && !/^[^/\0]+$/.test(name)))

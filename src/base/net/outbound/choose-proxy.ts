@@ -10,7 +10,7 @@ export interface ProxySettings {
   readonly http?: string | undefined;
   readonly https?: string | undefined;
   readonly ignoreHosts?: readonly string[] | undefined;
-  /** Called only if `http` or `https` is chosen. Throws if the Secret is missing. */
+  /** Called only if the `http` or `https` setting of the Cluster is chosen as the proxy. Throws if the Secret is missing. */
   readonly readCredentials?: () => ProxyCredentials | undefined;
 }
 

@@ -71,7 +71,7 @@ export async function secure(
   } catch (error) {
     socket.destroy();
     signal.throwIfAborted();
-    // Node advises a flag of its own, which would not help.
+    // Removes Node's advice to pass a Node flag, which would not help the user.
     if (error instanceof Error) error.message = error.message.replace(/; if the root CA is installed.*/s, '');
     throw new Error(`TLS handshake with ${url.host} failed`, { cause: error });
   }

@@ -29,7 +29,7 @@ export async function fetchOutbound(
     return toResponse(await follow(url, { ...init, method, signal }));
   } catch (cause) {
     signal.throwIfAborted();
-    // Without the query, which may hold a signature.
+    // The message omits the URL's query, which may hold a signature.
     throw new Error(`${method} ${url.origin}${url.pathname}`, { cause });
   }
 }
@@ -68,7 +68,7 @@ function findRedirect(from: URL, { headers: { location } }: OutboundResponse): U
 }
 
 async function encodeBody(body: OutboundInit['body'], headers: Headers): Promise<Uint8Array | undefined> {
-  // A part of a backup is too large to copy.
+  // Bytes are passed through unchanged, because a part of a backup upload is too large to copy.
   if (body === undefined || body === null || body instanceof Uint8Array) return body ?? undefined;
   const encoded = new Response(body);
   const type = encoded.headers.get('content-type');

@@ -1,6 +1,7 @@
 import { chooseProxy, type HttpProxy, type ProxySettings } from './choose-proxy.ts';
 
-// Process-wide, like the variables that it overrides. A set, because a member that is restarted overlaps its predecessor.
+// The proxy settings are process-wide, like the environment variables that they override. This is a set because a member that
+// is restarted overlaps its predecessor.
 const sources = new Set<() => ProxySettings>();
 
 /** Makes all outbound requests of this process follow `read`, which is called for each request, until disposed. */

@@ -123,7 +123,7 @@ function limit(source: Readable, { maxBytes = Infinity }: OutboundLimits, idleMs
     },
   });
   source.on('error', (error) => limited.destroy(explain(error, idleMs))).pipe(limited);
-  // The reader gets the error from its own read; one that has stopped reading has no use for it.
+  // Error events are ignored: an active reader gets the error from its read, and a reader that has stopped does not need it.
   return limited.on('error', () => undefined).once('close', () => source.destroy());
 }
 

@@ -34,7 +34,7 @@ export interface GateOrder {
 /** A connection to a server, or to the proxy that forwards plain HTTP requests to it. */
 interface Far {
   readonly socket: Socket;
-  /** Present if it leads to a proxy. */
+  /** Present if the connection leads to a proxy. */
   readonly proxyHeaders?: Readonly<Record<string, string>>;
 }
 

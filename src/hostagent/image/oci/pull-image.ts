@@ -26,7 +26,7 @@ export interface RegistryRequest {
 }
 
 export interface RegistryImage {
-  /** The digest of its manifest for that architecture. */
+  /** The digest of the image's manifest for the requested architecture. */
   readonly manifest: string;
   /** Pulls the image, and returns it as a unified tarball. */
   readonly open: ContentSource['open'];
@@ -200,6 +200,6 @@ function reportFetched(
       await clock.sleep(1_000, over.signal);
     }
   };
-  pollProgress().catch(() => undefined); // it rejects when it is aborted
+  pollProgress().catch(() => undefined); // the polling rejects when it is aborted
   return { [Symbol.dispose]: () => over.abort() };
 }

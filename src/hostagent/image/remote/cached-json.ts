@@ -44,7 +44,7 @@ export function createCachedJson<T>(
 
   return async (web, request) => {
     const { url, signal } = request;
-    // One at a time, so that simultaneous launches download and parse a list once.
+    // Requests for one URL run one at a time, so that simultaneous launches download and parse a list only once.
     for (let other = running.get(url); other !== undefined; other = running.get(url))
       await orAborted(other, signal);
     const result = refresh(web, request).finally(() => running.delete(url));

@@ -22,7 +22,10 @@ import { renderTemplate } from './render-template.ts';
 export type TemplateDeps = Uses<'clock' | 'driver' | 'events'> &
   Watches<'images' | 'profiles'> & { readonly templates: Pick<KeptTemplates, 'find'> };
 
-/** Holds the uid of the instance that the templates were written for. On the disk, it follows every copy, move and restore. */
+/**
+ * This file holds the UID of the instance that the templates were written for. It is on the instance's disk, so it follows
+ * every copy, move and restore.
+ */
 const markPath = '/var/lib/muster/instance-id';
 const longestWritingMs = 60_000;
 

@@ -10,7 +10,8 @@ import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { CloudSeed, InputFile, InputValues } from '../driver.ts';
 
 const valuesFile = 'values.json';
-// Two generations of the values at their limits, in each of their forms, and a VM's config drive.
+// The size allows for two generations of the values at their size limits, in each of their formats,
+// and for a VM's config drive.
 const mountOptions = 'size=64m,mode=700,nodev,nosuid';
 
 /**
@@ -19,7 +20,7 @@ const mountOptions = 'size=64m,mode=700,nodev,nosuid';
  */
 export class InputStore {
   readonly directory: string;
-  /** Has `NAME=VALUE` and a NUL for each variable. `muster-lxc` and `muster-session` read it. */
+  /** A file with `NAME=VALUE` and a NUL for each variable. `muster-lxc` and `muster-session` read it. */
   readonly environmentFile: string;
 
   constructor(home: string) {

@@ -61,10 +61,12 @@ export async function prepareSeed(
   if (id === undefined && !isRequested) return undefined;
   const { name } = pass.stored.metadata;
   const uid = uidOf(pass.stored);
-  // Otherwise removing `spec.cloudInit` would change the ID, and cloud-init would run again.
+  // Stores the instance ID on the disk. Otherwise removing `spec.cloudInit` would change the ID, and
+  // cloud-init would run again.
   if (cloudInit !== undefined && id !== undefined && id !== uid) await writeId(deps, pass, disk, uid);
   const base = buildCloudSeed({ name, uid: id ?? uid }, { networkConfig: buildNetworkConfig(devices) });
-  // The container once had `spec.cloudInit`, whose ID must keep replacing that of the image's own seed.
+  // If the container once had `spec.cloudInit`, the instance ID from that time must keep overriding the
+  // ID in the image's own seed.
   const formerId =
     id?.endsWith(defaultIdSuffix) === false ? { 'meta-data': base['meta-data'] ?? '' } : undefined;
   const requested = cloudInit ?? (olderSeed === undefined ? formerId : { ...olderSeed, ...formerId });

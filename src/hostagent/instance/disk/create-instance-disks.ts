@@ -35,7 +35,7 @@ export interface InstanceDisksDeps {
   readonly onEnd?: (volume: string) => void;
   /** Called with the name of an unusable pool, so that it is reconciled and reports the cause. */
   readonly onTrouble?: (pool: string) => void;
-  /** Stops the users of a severed volume, given the path of its files. */
+  /** Stops the instances that use a volume whose storage client has exited, given the path of the volume's files. */
   readonly endUsers?: (path: string, signal: AbortSignal) => Promise<void>;
 }
 
@@ -58,7 +58,7 @@ export function createInstanceDisks({
   /** The description of the job that is replacing each volume. */
   const replacements = new Map<string, string>();
 
-  /** The pool from which the spare copy of a volume was removed, until `removeSpare` has reported that. */
+  /** The pool from which a volume's spare copy was removed. The entry stays until `removeSpare` has reported the removal. */
   const removedSpares = new Map<string, string>();
 
   /** A raw disk stays raw, whether or not the receiver knows what the volume is for. */
@@ -148,7 +148,8 @@ export function createInstanceDisks({
   }
 
   async function removeCopy(pool: string, volume: string, signal: AbortSignal): Promise<void> {
-    // A driver releases the ids with the volume, but the copy in the other pool has the same ones.
+    // Keeps the volume's ID range allocated: a driver releases it with the volume, but the copy in the
+    // other pool has the same IDs.
     using _ = ids?.hold(volume);
     const place = await placeOf(pool);
     if (place === undefined) return;

@@ -18,7 +18,8 @@ export async function endDiskUsers(
   for (const name of await listVolumeUsers(driver, path, signal)) {
     const key = parseInstanceHostName(name);
     const stored = key && instances.get(formatKey(key));
-    // An ephemeral instance is deleted if it exits without a stop request. The request counts even if it cannot respond.
+    // An ephemeral instance is deleted if it exits without a stop request, so a stop is requested first. The request counts
+    // even if the instance cannot respond.
     if (stored?.spec.ephemeral === true)
       await driver.apply({ action: 'requestStop', name }, signal).catch(() => undefined);
     await driver.apply({ action: 'kill', name }, signal);

@@ -101,7 +101,7 @@ interface PoolCopy extends Pick<Reception, 'disk' | 'isLimited' | 'sizeBytes'> {
 }
 
 export interface SnapshotRequest extends Omit<JobRequest, 'on'> {
-  /** Runs as part of the job, so it is complete when the job has ended. */
+  /** Runs after the work as part of the same job, so it is complete when the job has ended. */
   readonly after?: () => Promise<void>;
   /** Wraps the work with setup and cleanup. */
   readonly around?: (work: () => Promise<void>, signal: AbortSignal) => Promise<void>;

@@ -37,7 +37,7 @@ export async function moveToPool(
   const to = parts.pool.metadata.name;
   const wake = (): void => deps.wake(hostName);
   if (!(await isMoveDue(deps, stored, known, to))) return undefined;
-  // The record can hold only one spare copy, and its removal must finish before the next copy starts.
+  // The record can hold only one spare copy, so an earlier spare copy must be removed before the next copy starts.
   if (sparePool !== undefined && (sparePool !== to || disks.isRemovingSpare(volume))) {
     const progress = disks.removeSpare(volume, sparePool, wake);
     if (progress !== undefined) return progress;

@@ -92,7 +92,7 @@ export async function prepareDisk(
     };
     return restoreDisk(deps, { ...order, remember: rememberRestored }, signal);
   }
-  // Listing some pools is expensive, and would delay the job.
+  // The pool is not listed while the disk is being created, because listing some pools is expensive and would delay the job.
   const isBeingMade = known?.isMade === false && disks.isBusy(volume) && disks.isAtWork(volume, making);
   const rootfs = isBeingMade ? undefined : await disks.find(poolName, volume, signal);
   const verdict = evaluateDisk({ isThere: rootfs !== undefined, record, toldDigest });
@@ -229,7 +229,7 @@ interface FoundOrigin {
   readonly kind: 'found';
   readonly from: DiskOrigin;
   readonly digest: string | undefined;
-  /** How many IDs the disk of a backup had, if more than 65,536. */
+  /** The number of user IDs that the disk of a backup had, if more than 65,536. */
   readonly idCount?: number | undefined;
 }
 

@@ -14,7 +14,7 @@ export interface RestoreDeps extends Pick<AgentTools, 'events'> {
   readonly disks: Pick<InstanceDisks, 'changeSnapshot'>;
   readonly driver: Pick<InstanceDriver, 'apply' | 'observe'>;
   readonly informers: { readonly snapshots: { readonly get: (key: string) => Snapshot | undefined } };
-  /** Begins or continues the drain of the instance. True while it may not stop yet. */
+  /** Begins or continues draining the instance's connections. Returns true while the instance may not stop yet. */
   readonly isDraining: (observed: InstanceObservation | undefined) => Promise<boolean>;
   /** Requeues the instance. */
   readonly wake: (hostName: string) => void;

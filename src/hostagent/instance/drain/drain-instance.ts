@@ -15,7 +15,7 @@ export async function drainInstance(
 ): Promise<WorkResult | undefined> {
   const { clock, drains, driver } = deps;
   if (!drains.concerns(stored)) return undefined;
-  // If it cannot be observed, the next step fails in the same way, and reports that.
+  // An error is ignored here, because the next step also observes the instance, and reports the error.
   const observed = await driver.observe(hostNameOf(stored), signal).catch(() => undefined);
   const wait = observed?.uid === uidOf(stored) ? await drains.wait(stored, observed) : undefined;
   if (wait === undefined) return undefined;

@@ -29,7 +29,7 @@ export function checkLiveness({ clock, liveness: probes }: Uses<'clock' | 'liven
   };
 }
 
-/** Whether it runs, and nothing is about to stop it. */
+/** Whether the instance is running, and nothing is about to stop it. */
 function staysUp(pass: Pass): boolean {
   const { observed, stored } = pass;
   if (observed?.state !== 'Running' || observed.stopRequestedAtMs !== undefined) return false;

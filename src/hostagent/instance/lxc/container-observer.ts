@@ -70,7 +70,7 @@ export class ContainerObserver {
     return this.#askLiblxc(state, known, signal);
   }
 
-  /** For a container whose state file was never written or cannot be read. liblxc still knows whether it runs. */
+  /** Observes a container whose state file was never written or cannot be read. liblxc still knows whether it runs. */
   async #observeHalfMade(name: string, signal: AbortSignal): Promise<InstanceObservation | undefined> {
     if (!(await this.isThere(name))) return undefined;
     const { state, pid } = await this.#deps.tools.info(name, signal);
@@ -80,7 +80,8 @@ export class ContainerObserver {
   }
 
   /**
-   * For a container whose init is gone or was never recorded: its start was interrupted, it is rebooting, or it has exited.
+   * Queries liblxc about a container whose init is gone or was never recorded: its start was interrupted, it is
+   * rebooting, or it has exited.
    */
   async #askLiblxc(
     state: LxcState,

@@ -49,7 +49,7 @@ export async function prepareInputFiles(
     isReadOnly: true,
     isShifted: false,
   }));
-  // An init mounts /run unless it is mounted already, which would hide these.
+  // An init mounts a tmpfs at /run unless one is mounted already, which would hide the directories that are mounted below /run.
   const isBelowRun = mounts.paths.some((path) => /^(\/var)?\/run\//.test(path));
   return { inputs: needsRun && isBelowRun ? [runTmpfs, ...directories] : directories };
 }
@@ -67,7 +67,7 @@ export async function checkFileDirectory(
   for (const part of path.split('/').slice(1)) {
     inside += `/${part}`;
     if (mountPoints.includes(inside)) return;
-    const found = await lstat(join(rootfs, inside)).catch(() => undefined); // a missing one is created
+    const found = await lstat(join(rootfs, inside)).catch(() => undefined); // a missing directory is created later
     if (found === undefined || found.isSymbolicLink()) return;
     if (!found.isDirectory())
       throw new HostError(
@@ -93,8 +93,8 @@ function baseOf({ directory }: InputStore, path: string): string {
 }
 
 /**
- * As in a Pod, each name is a link into `..data`, itself a link to the present generation, so one rename changes all files.
- * Everything is built where the container cannot see it. An interrupted update is finished by the next.
+ * Publishes the files as in a Pod: each name is a link into `..data`, which links to the current generation, so one rename
+ * changes all files. Everything is built where the container cannot see it. The next update finishes an interrupted one.
  */
 async function publish(
   store: InputStore,

@@ -91,7 +91,8 @@ function rootEntries(
   { remapped }: LxcPlaces,
 ): readonly (readonly [string, string])[] {
   if (remapped === undefined) return [['lxc.rootfs.path', `dir:${rootfs}`]];
-  // By start-host the container has its own mount. post-stop is for a boot that fails before that.
+  // When the start-host hook runs, the container has its own copy of the mount. The post-stop hook covers
+  // a boot that fails earlier.
   const hooks = ['pre-start', 'start-host', 'post-stop'].map(
     (type) => [`lxc.hook.${type}`, `'${remapped.hook}'`] as const,
   );

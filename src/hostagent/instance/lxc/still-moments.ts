@@ -6,7 +6,7 @@ const restCheckMs = 5;
 // The wait is limited, because a process that is blocked on a disk or a network file system may never freeze.
 const restPatienceMs = 1_000;
 
-/** One freeze, shared by all copies that begin while it lasts. The first copy sets its time limit. */
+/** A temporary freeze of a container, shared by all disk copies that begin while it lasts. The first copy sets its time limit. */
 interface Moment {
   readonly cgroups: readonly string[];
   readonly cancelTimer: () => void;

@@ -18,7 +18,7 @@ export async function connectIn(directory: string, name: string): Promise<Socket
   }
 }
 
-/** Listens on a socket in the directory, and returns the one connection that `bring` causes. */
+/** Listens on a socket in the directory, calls `bring`, and returns the one connection that this call causes. */
 export async function acceptIn(
   directory: string,
   name: string,

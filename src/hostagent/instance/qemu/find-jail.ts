@@ -5,7 +5,10 @@ import { idsOfOwner, type IdMap } from '../../id-map.ts';
 import type { InstanceSpec } from '../driver.ts';
 import type { MachineTools } from './machine-tools.ts';
 
-/** Takes the place of a shared volume that the source of a live move still has mounted: see `migration/stand-in.ts`. */
+/**
+ * Returns the local directory that replaces a shared volume while the source of a live move still has that volume mounted:
+ * see `migration/stand-in.ts`.
+ */
 export function standInOf({ home }: Pick<MachineTools, 'home'>): string {
   return join(home, 'stand-in');
 }

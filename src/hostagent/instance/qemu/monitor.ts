@@ -12,7 +12,7 @@ import { vmProgram } from '../../exec/jail.ts';
 import { acceptIn, connectIn } from './connect-in.ts';
 
 const answerMs = 30_000;
-// Responses are limited, because a guest may have compromised its QEMU.
+// The size of a response is limited, because a guest may have compromised its QEMU.
 const maxBytes = 256 * 1024;
 const longestComplaint = 500;
 

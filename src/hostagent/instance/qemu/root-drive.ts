@@ -11,7 +11,7 @@ export interface RootDrive {
   readonly device?: string;
   /** The root disk's file system cannot use direct I/O. */
   readonly isBuffered?: boolean;
-  /** Only for a file with direct I/O. Native AIO would block QEMU's main thread while a sparse file allocates. */
+  /** Set only for a file with direct I/O, where native AIO would block QEMU's main thread while a sparse file allocates space. */
   readonly hasIoUring?: boolean;
 }
 
@@ -43,7 +43,7 @@ export function describeRootDrive({
   const drive = 'if=none,id=root,node-name=root-disk,format=raw,discard=unmap';
   const access = `cache=${isBuffered ? 'writeback' : 'none'}${hasIoUring ? ',aio=io_uring' : ''}`;
   if (device === undefined) return ['-drive', `${drive},${access},file=${machineDiskFile}`];
-  // With auto-read-only, QEMU would first look for a read-only descriptor in the set.
+  // auto-read-only is off, because QEMU would otherwise first look for a read-only descriptor in the fdset.
   const file = 'auto-read-only=off,file.driver=host_device,file.filename=/dev/fdset/0,file.locking=off';
   return [
     ...['-add-fd', `fd=${deviceDescriptor},set=0`],

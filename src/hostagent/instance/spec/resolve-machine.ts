@@ -22,7 +22,8 @@ export function resolveMachine(
     .toSorted((a, b) => b.bootPriority - a.bootPriority)
     .map(({ name, path }) => (path === '/' ? 'root' : deviceId(metadata.uid ?? '', name)));
   const { hardwareVersion: version = 1, guestOS } = spec;
-  // A VM of version 1 may have been created from a Windows image before that affected the hardware, so it stays as it is.
+  // A VM of hardware version 1 ignores its image's OS: it may have been created from a Windows image before
+  // that affected the hardware.
   const isWindows =
     guestOS === undefined
       ? version > 1 && namesWindows(image?.status?.properties?.['os'])

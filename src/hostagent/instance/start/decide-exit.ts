@@ -3,14 +3,17 @@ import { shouldRun } from '../../../api/instance/should-run.ts';
 
 export interface ExitFacts {
   readonly policy: InstanceBoot['restartPolicy'];
-  /** The last exit, while the instance is stopped without a request. */
+  /** The last exit, if the instance is stopped without a stop request. */
   readonly seen: Pick<InstanceStatusExit, 'code' | 'id'> | undefined;
   readonly isRunning: boolean;
-  /** `boot.autostart` starts it now. */
+  /** `boot.autostart` starts the instance now. */
   readonly isAutostarted: boolean;
 }
 
-/** Returns `status.exit`. A released exit stays until the next run, because the driver reports it until then. */
+/**
+ * Returns `status.exit`. An exit that no longer keeps the instance stopped is marked `released`. It stays until the next run,
+ * because the driver reports it until then.
+ */
 export function decideExit(instance: Instance, facts: ExitFacts): InstanceStatusExit | undefined {
   const { policy, seen } = facts;
   const before = instance.status?.exit;

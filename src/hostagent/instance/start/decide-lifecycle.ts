@@ -12,11 +12,11 @@ export interface LifecycleFacts {
   readonly settings: Pick<ExpandedInstance, 'boot' | 'security'>;
   /** See `readHostBoot`. */
   readonly bootId: string;
-  /** `Exited`: it has stopped in this boot without a request. */
+  /** `Exited` means that the instance has stopped without a stop request since the host booted. */
   readonly state: 'Changing' | 'Exited' | 'Running' | 'Stopped';
-  /** Present with `Exited`. */
+  /** Present if the state is `Exited`. */
   readonly exit?: ExitFacts['seen'];
-  /** A transfer or a standby namespace keeps it stopped. */
+  /** A transfer or a standby namespace keeps the instance stopped. */
   readonly isOnHold: boolean;
 }
 
@@ -24,7 +24,8 @@ export interface LifecycleFacts {
 export function decideLifecycle(instance: Instance, facts: LifecycleFacts): Lifecycle {
   const { spec, status: { epoch = 0, hostBoot } = {} } = instance;
   const { bootId, settings } = facts;
-  // As in LXD, a boot does not count for an instance that an evacuation keeps stopped.
+  // As in LXD, a reboot of the host does not trigger `boot.autostart` or end an ephemeral instance while an evacuation or a
+  // hold keeps the instance stopped.
   const isKeptStopped = facts.isOnHold || isHeld(instance);
   const hasRebooted = hostBoot?.epoch === epoch && hostBoot.id !== bootId && !isKeptStopped;
   const isTracked = settings.boot.autostart !== undefined || spec.ephemeral === true;

@@ -7,7 +7,10 @@ import { briefLine } from '../../../base/plain-line.ts';
 /** Sends a GET to a linked cluster, with a short deadline. The response is untrusted. */
 export type AskLinked = (link: string, path: string) => Promise<unknown>;
 
-/** Returns why this member may not start the namespace's instances: its heir may have taken over while the host was off. */
+/**
+ * Returns why this member may not start the namespace's instances: the namespace's heir, the cluster that it fails over to, may
+ * have taken over while the host was off.
+ */
 export type FindHeirObstacle = (namespace: KubernetesObject | undefined) => Promise<string | undefined>;
 
 // Responses are cached, because hundreds of instances may be waiting for an unreachable heir.
@@ -15,7 +18,8 @@ const askEveryMs = 10_000;
 const maxOutputChars = 300;
 
 export function createHeirCheck(ask: AskLinked, memberName: string, clock: Clock): FindHeirObstacle {
-  // Permission lasts as long as this process, because the heir takes over only after it has powered this host off.
+  // Permission to start is cached for the life of this process, because the heir takes over only after it
+  // has powered this host off.
   const allowed = new Set<string>();
   const asked = new Map<string, { readonly atMs: number; readonly answer: Promise<Estate | string> }>();
   function hear(heir: string): Promise<Estate | string> {

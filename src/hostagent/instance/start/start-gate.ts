@@ -4,7 +4,7 @@ export interface Closure extends Disposable {
   readonly settled: Promise<unknown>;
   /** Opens the gate before the work has ended. */
   open(): void;
-  /** Whether a start has passed since. */
+  /** Whether an instance has begun to use the disk since the gate was closed, because the gate was opened early. */
   wasPassed(): boolean;
 }
 

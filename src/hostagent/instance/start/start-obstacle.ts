@@ -47,7 +47,7 @@ export async function findStartObstacle(
   if (current.spec.hold !== undefined) return { reason: heldReason, message: 'a transfer keeps it stopped' };
   if (readReplicaState(home).mode === 'standby')
     return { reason: heldReason, message: 'its namespace is a standby' };
-  // A crashed instance ran since the host booted, so no heir has powered this host off and taken over.
+  // A crashed instance has run since the host booted, so no failover target has powered this host off and taken over.
   const message = isRestart ? undefined : await findHeirObstacle(home);
   if (message !== undefined) return { reason: 'HeirMayRun', message };
   if (mayRun(guard, current)) return undefined;

@@ -8,7 +8,7 @@ import type { Question, ReadyProbes } from './ready-probes.ts';
 export type UnreadyDeps = Uses<'driver'> & { readonly readyProbes: ReadyProbes };
 
 const cloudInitFailed = 4;
-// Also the code for an image without a shell.
+// The exit code if cloud-init is missing. An image without a shell exits with the same code.
 const cloudInitMissing = 127;
 // `cloud-init status` reads the same files, but starts Python each time.
 const cloudInitScript = `
@@ -20,7 +20,7 @@ grep -q '"errors": *\\[\\]' /run/cloud-init/result.json || exit ${cloudInitFaile
 ! grep -qs 'Failed loading yaml blob' /run/cloud-init/status.json || exit ${cloudInitFailed}
 `;
 const cloudInit: Question = { subject: 'cloud-init', command: ['sh', '-c', cloudInitScript], isFinal: true };
-// This variant fails without cloud-init, so that references and SSH keys are not silently ignored.
+// This script fails if cloud-init is not installed, so that references to Secrets and SSH keys are not silently ignored.
 const requiredScript = `command -v cloud-init || exit ${cloudInitMissing}${cloudInitScript}`;
 const requiredCloudInit: Question = { ...cloudInit, command: ['sh', '-c', requiredScript] };
 // Without user data, readiness does not require cloud-init to succeed: the image may have it disabled, or broken.

@@ -162,7 +162,7 @@ const settledRecheckMs = 120_000;
 export function addressRecheckMs(
   facts: Pick<InstanceFacts, 'addresses' | 'nics' | 'observed' | 'unready'>,
   nowMs: number,
-  /** False if the kernel reports all that can change: for a container without a readiness probe. */
+  /** False for a container without a readiness probe, because the kernel reports all of its changes. */
   isPolled: boolean,
 ): number {
   const { observed, unready } = facts;

@@ -2,11 +2,11 @@ import type { Instance } from '../../../api/generated/instance.ts';
 import type { MemberStatusStray } from '../../../api/generated/member.ts';
 
 export interface StrayFacts {
-  /** Absent if no record on this host has it. */
+  /** Absent if no record on this host has the instance's UID. */
   readonly uid: string | undefined;
-  /** The API has confirmed its deletion. */
+  /** The API has confirmed the instance's deletion. */
   readonly isDeleted: boolean;
-  /** A user has discarded it by name. */
+  /** A user has discarded the instance by name. */
   readonly isDiscarded: boolean;
 }
 

@@ -7,7 +7,7 @@ export interface StrayList {
   /** Replaces the strays recorded under a name. */
   set(hostName: string, strays: readonly MemberStatusStray[]): void;
   has(hostName: string): boolean;
-  /** At startup: sets the names on this host that no placed instance has. */
+  /** Called at startup with the names on this host that belong to no placed instance, and so have to be checked. */
   expect(hostNames: readonly string[]): void;
   noteChecked(hostName: string): void;
   /** Whether all expected names have been checked. */

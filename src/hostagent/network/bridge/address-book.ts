@@ -31,7 +31,7 @@ export class AddressBook {
   readonly #seats = new Map<string, Seat>();
   /** Maps each MAC and IP address to the ID of its holder. */
   readonly #holders = new Map<string, string>();
-  /** The IDs of the hosts that have `isRefused`. */
+  /** The IDs of the NICs that have `isRefused` set. */
   readonly #refused = new Set<string>();
 
   constructor(seats: Iterable<readonly [id: string, seat: Seat]>) {
@@ -42,7 +42,10 @@ export class AddressBook {
     return this.#seats.get(id);
   }
 
-  /** Returns the ID of a NIC that uses this host's MAC address although the cluster has refused it. That NIC must yield. */
+  /**
+   * Returns the ID of another NIC that uses this NIC's MAC address although the cluster has refused it that address. The other
+   * NIC must give the address up.
+   */
   findUsurper({ hwaddr, isRefused }: NetworkHost): string | undefined {
     const holder = this.#holders.get(hwaddr.toLowerCase());
     return isRefused !== true && holder !== undefined && this.#refused.has(holder) ? holder : undefined;

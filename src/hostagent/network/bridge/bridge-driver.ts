@@ -291,7 +291,7 @@ function namesOf({ dns, isJoined }: NetworkSpec, { name }: NetworkHost) {
   const domain = `${name?.namespace ?? ''}.${dns.domain}`;
   const qualify = (names: readonly string[]): string => names.map((one) => `${one}.${domain}`).join(' ');
   return {
-    // A joined bridge gets its names from its `Directory` instead.
+    // A bridge that spans members gets its DNS names from its cluster-wide `Directory` instead.
     name: name === undefined || isJoined === true ? undefined : qualify([name.name, ...(name.aliases ?? [])]),
     domains: [...(name === undefined ? [] : [domain]), ...(dns.search ?? [])],
   };
@@ -338,7 +338,7 @@ async function deleteNetwork(tools: BridgeTools, network: NetworkRef, signal: Ab
   }
   await tools.policies.remove(network, signal);
   tools.closeBook();
-  // The files are removed before the last piece, because without any piece, leftovers would never be found.
+  // The files are removed before the network's last piece, because leftover files would never be found once no piece remains.
   await tools.dnsmasq.stop(signal);
   await rm(tools.directory, { recursive: true, force: true });
   for (const id of [...pieces.keys()].toReversed()) await removePiece(tools, network, id, signal);

@@ -7,7 +7,7 @@ import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { FarRoute, NetworkRef } from '../driver.ts';
 import { routeProtocols } from '../route-protocols.ts';
 
-// A lower priority than the route that an instance gets when it arrives here.
+// These routes have a lower priority than the route that an instance gets when it arrives on this member.
 const metric = 2_000;
 
 /** Sets the routes to subnets behind remote NICs. A file records them, so that no command runs if there are none. */
@@ -28,7 +28,7 @@ export async function putFarRoutes(
   const set = (text: string) =>
     commands.run({ program: 'ip', args: ['-force', '-batch', '-'], input: { kind: 'text', text } }, signal);
   if ((await readText(path)) === wanted) {
-    // Set again, because the kernel drops them together with the link's addresses.
+    // Unchanged routes are set again, because the kernel drops them together with the link's addresses.
     if (wanted !== '') await set(wanted);
     return;
   }

@@ -13,7 +13,10 @@ export function linkOf({ hwaddr, mtu, ipv4, ipv6, externalInterfaces }: NetworkS
   return { hwaddr, mtu, addresses: [ipv4, ipv6].flatMap(addressesIn), ports: externalInterfaces };
 }
 
-/** If the member has its own address, the gateway's gets a host prefix, so that it is not chosen as a source address. */
+/**
+ * If the member has its own address, the gateway address gets a /32 or /128 prefix, so that it is not
+ * chosen as a source address.
+ */
 function addressesIn(subnet: SubnetSpec | undefined): readonly string[] {
   if (subnet === undefined) return [];
   const { address, nodeAddress } = subnet;

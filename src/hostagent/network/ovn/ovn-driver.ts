@@ -148,7 +148,8 @@ class OvnPorts {
       [['--if-exists', 'get', 'Interface', end, 'external_ids:iface-id']],
       signal,
     );
-    // A NIC that has moved to another network keeps its name, and so do its port and files.
+    // A NIC that has moved to another network keeps its name, so the port and the files with that name may
+    // belong to the other network.
     const isOthers = (found ?? '').trim() !== '' && found?.includes(logicalPortName(network, id)) !== true;
     if (!isOthers) {
       const isSpliced = (await readText(join(portsDirectory, id))).includes(receivingChain);

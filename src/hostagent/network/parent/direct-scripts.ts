@@ -47,7 +47,7 @@ export function wirePhysical(wiring: Wiring): Lines {
     'if [ -z "$device" ]; then ! ip link show dev "$id" >/dev/null 2>&1 || back=$id',
     'else',
     '  for one in "$device"/net/*; do [ "$(cat "$one/dev_port" 2>/dev/null)" != "$port" ] || back=${one##*/}; done',
-    // Otherwise the interface that was taken out is a decoy that the container created in its place.
+    // If the hardware has another name, the interface that was taken out is a decoy that the container created, and is deleted.
     '  [ "$back" = "$id" ] || ip link delete dev "$id" 2>/dev/null || true',
     '  [ -n "$back" ] || [ ! -d "$device" ] || { echo "$parent has not come back from the container yet" >&2; exit 1; }',
     'fi',

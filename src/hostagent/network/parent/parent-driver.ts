@@ -27,7 +27,7 @@ export interface ParentDriverDeps {
 
 const pieceIds = {
   owner: 'owner',
-  /** Followed by the parent's name. */
+  /** The prefix of a parent's piece ID. The parent's name follows it. */
   parent: `${hostPiece}parent/`,
 } as const;
 const isThere = 'there';

@@ -8,9 +8,9 @@ import type { Freshness, PoolRef, PoolUsage, StorageStep } from '../driver.ts';
 export interface BlockDevices {
   /** Whether clones are instant. If so, an image is unpacked once and volumes are cloned from it. */
   areClonedAtOnce(pool: PoolRef): boolean;
-  /** Whether an interrupted `clone` lists either no disk or a complete one, which is not mapped. Then it needs no draft. */
+  /** Whether an interrupted `clone` leaves either no disk or a complete, unmapped one. Such a clone needs no temporary name. */
   areClonesAtomic?(pool: PoolRef, use: { readonly isReplacement: boolean }): boolean;
-  /** Called in every reconcile of every instance, so it must be cheap. By default it is current. */
+  /** Called in every reconcile of every instance, so it must be cheap. By default the listing is current, not cached. */
   list(pool: PoolRef, signal: AbortSignal, freshness?: Freshness): Promise<DiskListing>;
   measure(pool: PoolRef, signal: AbortSignal): Promise<PoolUsage>;
   /** No disk is mapped at `closePool`, and none is listed at `deletePool`. */
@@ -45,7 +45,7 @@ export interface BlockDevices {
 }
 
 export interface Cloning {
-  /** The clone becomes a snapshot as it is, so it always has the content that `from` has now. */
+  /** The clone becomes a snapshot without further changes, so it always has the content that `from` has now. */
   readonly isFinal?: boolean;
 }
 

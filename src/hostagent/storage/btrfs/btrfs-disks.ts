@@ -81,7 +81,7 @@ mkdir -p -- "$2"
 exec mount -t btrfs -o user_subvol_rm_allowed -- "$device" "$2"
 `;
 
-// A mount that was killed before its detach has left a loop device that would outlive the pool, and hold its space.
+// Also detaches a loop device that a killed mount command has left, because it would outlive the pool and hold its space.
 const unmountScript = `
 if mountpoint --quiet -- "$1"; then
   device=$(findmnt --noheadings --first-only --output SOURCE --mountpoint "$1")
@@ -223,7 +223,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       }
       await script(unmountScript, [directory, isDisk ? 'disk' : 'file'], signal, formatMs);
       await (isDisk ? script(wipeScript, [place], signal, formatMs) : files.run('rm', ['--', place], signal));
-      // Only after wipefs, which refuses a disk that is still mounted somewhere.
+      // The disk is zeroed only after wipefs, because wipefs refuses a disk that is still mounted somewhere.
       if (isDisk) await blankDisk(files, place, signal);
     },
   };

@@ -55,7 +55,9 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
   const disks = createBtrfsDisks(files);
   const mounted = (pool: PoolRef): PoolRef =>
     lieOn(pool.source) === 'folder' ? pool : { ...pool, source: join(directory, pool.name) };
-  /** After the drop, the pool is missing, and the next reconcile mounts it again. */
+  /**
+   * Unmounts a pool whose file system the kernel has aborted. The pool is then missing, and the next reconcile mounts it again.
+   */
   const drop = (pool: PoolRef, signal: AbortSignal): Promise<void> =>
     disks.dropIfAborted(pool, mounted(pool).source, signal).catch(() => undefined);
   const orDrop = <T>(pool: PoolRef, work: Promise<T>, signal: AbortSignal): Promise<T> =>

@@ -18,7 +18,7 @@ export interface DiskLock {
 interface Holder {
   readonly name: string;
   readonly cookie: string;
-  /** The name of its member. */
+  /** The name of the member that holds the lock. */
   readonly description: string;
 }
 
@@ -45,7 +45,7 @@ export async function vacate(tools: CephTools, disk: Disk, claim: Claim): Promis
   return object;
 }
 
-/** Like `vacate`, for a joiner: the disk keeps its holder, whose lock is returned. */
+/** Ensures that the disk has no joiner, as `vacate` does for the holder. The disk keeps its holder, whose lock is returned. */
 export async function vacateJoiner(tools: CephTools, disk: Disk, former?: DiskLock): Promise<DiskLock> {
   const object = await findHeader(tools, disk);
   await vacateRole(tools, disk, { object, role: 'joiner' }, { isTakeover: false, former });
@@ -130,14 +130,15 @@ export async function releaseLock(
 }
 
 /**
- * Whether the lock's clients are gone. No healing breaks the lock of a member that died reading a snapshot, or as a joiner.
+ * Whether the lock's clients are gone. This check is needed because no healing breaks the lock of a member that died while it
+ * was reading a snapshot, or was the target of a live move.
  */
 async function isForsaken(tools: CephTools, disk: Disk, holder: Holder, role: LockRole): Promise<boolean> {
   if (role === 'holder' && subjectOf(disk.name) === disk.name) return false;
   return !(await listClients(tools, disk)).some((client) => clientsOf(holder).includes(client));
 }
 
-/** For a disk that only this host opens, and has closed: any remaining client is a tool that was killed. */
+/** Evicts the clients of a disk that only this host opens, and has closed. Any remaining client is a tool that was killed. */
 export async function evictClients(tools: CephTools, disk: Disk): Promise<void> {
   for (const address of await listClients(tools, disk))
     await tools.ceph(['osd', 'blocklist', 'add', address, `${hourSeconds}`]);

@@ -35,7 +35,7 @@ interface MappingRecord {
    */
   readonly suffix?: string;
   readonly lock?: DiskLock;
-  /** The lock is the joiner's, or is just becoming the holder's. */
+  /** This member has the disk open as the target of a live move, or is just becoming its holder. */
   readonly isJoined?: true | undefined;
   /** All steps are done. */
   readonly isReady?: true;
@@ -178,7 +178,7 @@ async function close(mapping: Mapping, { client, disk }: MappingRecord): Promise
   await clients[client].close(mapping, device);
 }
 
-/** Hashed, because a disk's name may be too long for a file name. */
+/** Returns the mapping's file name. The disk's name is hashed, because it may be too long for a file name. */
 function keyOf({ pool }: CephTools, { id }: Disk): string {
   return `${pool.uid}.${sha256Hex(id).slice(0, 24)}`;
 }

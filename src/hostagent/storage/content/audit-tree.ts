@@ -34,7 +34,10 @@ export async function auditTree(files: PoolFiles, tree: OwnedTree, signal: Abort
   };
 }
 
-/** Adoption reads another process's directory through `withBorrowed`, and only with an unprivileged container's rights. */
+/**
+ * Throws if the tree cannot be adopted. Adoption reads another process's directory through `withBorrowed`, and only with an
+ * unprivileged container's rights.
+ */
 export async function requireAdoptable(
   files: PoolFiles,
   { pid, directory, base }: { readonly pid: number; readonly directory: string; readonly base: number },

@@ -81,7 +81,7 @@ export function reportingLosses(tar: readonly string[]): readonly string[] {
   return ['bash', '-c', lossScript, lossFilter, ...tar];
 }
 
-/** The same for unsquashfs. */
+/** Wraps an unsquashfs command so that it fails if it cannot preserve something. */
 export function reportingSquashfsLosses(unsquashfs: readonly string[]): readonly string[] {
   return ['bash', '-c', lossScript, squashfsLossFilter, ...unsquashfs];
 }
@@ -106,7 +106,7 @@ type OpenArchive = (signal: AbortSignal) => AsyncIterable<Buffer>;
 
 interface Extraction {
   readonly tree: OwnedTree;
-  /** Within the tree, and empty or absent. */
+  /** The target directory, which is within the tree and is empty or absent. */
   readonly directory: string;
   readonly options: readonly string[];
   /** An uncompressed tarball. */
@@ -123,7 +123,8 @@ export async function extractArchive(
     stash: `.muster-${randomBytes(8).toString('hex')}`,
     allowsFlags: tree.isHostRoot === true,
   };
-  // Folded directories interrupt their parents, whose times and modes must be set last.
+  // Directories' times and modes are set last, because the directories that `foldPaths` has moved
+  // interrupt their parents' entries.
   const tar = reportingLosses(['tar', ...tarOptions(directory), '--delay-directory-restore', ...options]);
   const words = ['bash', '-c', extractScript, 'extract', directory, folding.stash, diskProgram, ...tar];
   const command = { ...limitMemory(asRootOf(tree, words)), doing: `unpacking into ${tree.directory}` };

@@ -18,7 +18,7 @@ interface Filling {
   readonly draft: string;
   readonly own: IdMap;
   readonly entries: readonly string[];
-  /** See `Trees.make`. */
+  /** The directory will hold the disk of a VM or block volume: see `Trees.make`. */
   readonly isForDisk?: boolean;
 }
 
@@ -73,7 +73,8 @@ async function fillFromImage(
           if (isHostError(error, 'NotSupported') && exceedsUsual(allowance)) return undefined;
           throw error;
         });
-    // If the cached image looks too large, the pool's quota decides, as without a cache: it may fit when compressed.
+    // If the cached image looks too large, it is unpacked as without a cache, and the pool's quota decides:
+    // it may fit when compressed.
     if (kept !== undefined && (await findExcess(deps.files, kept, image, signal)) === undefined)
       return deps.trees.copy(kept, draft, own, signal);
   }
@@ -126,7 +127,7 @@ async function cacheImage(
   for (;;) {
     const other = unpacking.get(path);
     if (other === undefined) break;
-    // The other caller's volume may be cancelled, in which case a waiter unpacks the image.
+    // The other caller's job may be cancelled, in which case one of the waiting callers unpacks the image.
     const ended = other.catch(() => undefined);
     await orAborted(ended, signal);
   }

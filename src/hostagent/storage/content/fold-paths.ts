@@ -18,7 +18,7 @@ const longestPath = 2 * 65_536;
 const maxHeaderBytes = 2 * maxFlagBytes;
 
 export interface Folding {
-  /** A name that does not occur in the archive. */
+  /** The name of the directory that holds the folded paths. It must not occur in the archive. */
   readonly stash: string;
   readonly allowsFlags: boolean;
 }

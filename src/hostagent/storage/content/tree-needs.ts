@@ -1,14 +1,17 @@
 /** The privileges and format needed to copy a tree completely. */
 export interface TreeNeeds {
-  /** Among owners, groups and ACL entries, as the container sees them. 0 if there can be none above 65535. */
+  /** The highest ID among owners, groups and ACL entries, as the container sees them. 0 if there can be none above 65535. */
   readonly highestId: number;
-  /** It holds a file that only a privileged container can create, and only root of the host can copy. */
+  /** The tree has a file that only a privileged container can create, and only root of the host can copy. */
   readonly isPrivileged: boolean;
-  /** It has a long path or a file flag, which neither cp nor rsync can carry. */
+  /** The tree has a long path or a file flag, which neither cp nor rsync can copy. */
   readonly needsArchive: boolean;
   /** Names the file that needs the most privileges, for an error message. */
   readonly cause: string;
 }
 
-/** A user namespace with the IDs of the tree's container, one with `maxIds` IDs, or no user namespace. */
+/**
+ * `usual` is a user namespace with the IDs of the tree's container, `wide` is one with `maxIds` IDs, and
+ * `hostRoot` is no user namespace.
+ */
 export type Rights = 'hostRoot' | 'usual' | 'wide';

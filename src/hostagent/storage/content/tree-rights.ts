@@ -15,7 +15,10 @@ export const usualAllowance: Allowance = { idCount: fewestIds, isPrivileged: fal
 /** Above the containers' usual range and that of the OCI workspaces, so these IDs own no file. */
 const wideBase = 30_000 * fewestIds;
 
-/** Returns the allowance of a volume with these IDs. Containers with any map size write to a shared volume. */
+/**
+ * Returns the maximum privileges for a volume with these IDs. A shared volume allows all IDs, because containers with
+ * any map size write to it.
+ */
 export function allowanceOf(own: IdMap, isPrivileged: boolean): Allowance {
   return { idCount: own.base === 0 ? maxIds : own.count, isPrivileged };
 }
@@ -47,7 +50,10 @@ export function equip(tree: OwnedTree, needs: TreeNeeds, allowance: Allowance): 
   throw new HostError('NotSupported', `${needs.cause}, ${limit}; ${advice}`);
 }
 
-/** Returns the tree with all allowed rights, for files that are not known in advance. Returns `tree` itself if it has them. */
+/**
+ * Returns the tree with all allowed rights, for files that are not known in advance. Returns `tree` itself if it
+ * already has those rights.
+ */
 export function equipFully(tree: OwnedTree, { idCount, isPrivileged }: Allowance): OwnedTree {
   if (isPrivileged) return { ...tree, isHostRoot: true };
   return idCount > tree.ids.count ? widen(tree, idCount) : tree;

@@ -35,7 +35,7 @@ export async function unpackDisk(
   const format = checkDisk(Buffer.from(digits.replaceAll(/\s/g, ''), 'hex'));
   const qemuImg = (verb: string, ...words: readonly string[]): Promise<string> =>
     run('prlimit', `--data=${maxMemoryBytes}`, 'qemu-img', verb, '-f', format, ...words);
-  // For the other formats, and to check the size limit, the header is not enough.
+  // Runs `qemu-img info`, because the header is not enough to check the size limit, or formats other than qcow2 and raw.
   if (maxBytes !== undefined || (format !== 'qcow2' && format !== 'raw'))
     checkDescription(await qemuImg('info', '--output=json', source), maxBytes);
   report('converting the disk of its image');
@@ -54,7 +54,7 @@ export function checkDisk(header: Buffer): DiskFormat {
   const format = detectDisk(header);
   if (format === undefined)
     throw refusal('it is neither qcow2, vmdk, vhdx or vdi, nor a raw disk with a partition table');
-  // Without a capacity, qemu-img would open the files that its descriptor lists.
+  // If a VMDK has no capacity in its header, qemu-img would open the files that its descriptor lists.
   if (format === 'vmdk' && header.readBigUInt64LE(12) === 0n) throw refusal(notAlone);
   if (format !== 'qcow2') return format;
   const features = header.readUInt32BE(4) > 2 ? header.readBigUInt64BE(72) : 0n;

@@ -193,7 +193,7 @@ function unsquash(directory: string, leftOut: readonly string[]): readonly strin
     ...['-no-progress', '-quiet', '-force', '-dest', directory],
     // By default it uses all CPUs and 512 MB of memory.
     ...['-processors', '1', '-data-queue', '64', '-frag-queue', '64'],
-    // Its messages decide whether it has failed.
+    // unsquashfs ignores all errors, and its messages are checked instead to decide whether it has failed.
     ...['-ignore-errors', '-no-exit-code'],
     ...['-excludes', '/proc/self/fd/0', ...leftOut],
   ]);

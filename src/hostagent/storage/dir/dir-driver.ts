@@ -35,8 +35,8 @@ export function createDirDriver(deps: DirDriverDeps): StorageDriver {
     ...driver,
     async apply(pool, step, signal, report) {
       await driver.apply(pool, step, signal, report);
-      // A removal interrupted at its very end leaves an empty directory without a marker. Only the default one
-      // is surely Muster's.
+      // A removal that is interrupted at its very end leaves an empty directory without a marker. It is removed only at the
+      // default location, which certainly belongs to Muster.
       if (step.action === 'deletePool' && pool.source === join(deps.directory, pool.name))
         await deps.files.run('sh', ['-c', 'rmdir -- "$1" 2>/dev/null || :', 'remove', pool.source], signal);
     },

@@ -19,7 +19,7 @@ export async function growGroup(group: Group, sizeBytes: number): Promise<void> 
     await change(group, 'lvextend', `${name}/${thinPool}`, device);
 }
 
-/** This comes first, because the data then takes all remaining space. */
+/** Grows the thin pool's metadata. This must precede growing the data, which takes all remaining space. */
 async function growMetadata(group: Group, thinPool: string): Promise<void> {
   const { device, freeBytes } = await readOwnDisk(group);
   const [thin] = await report(group, 'lvs', 'lv_size,lv_metadata_size,chunk_size,vg_extent_size', thinPool);
@@ -27,7 +27,7 @@ async function growMetadata(group: Group, thinPool: string): Promise<void> {
   const chunks = (read('lv_size') + freeBytes) / read('chunk_size');
   const lacking = Math.min(chunks * metadataBytesPerChunk, maxMetadataBytes) - read('lv_metadata_size');
   const moreBytes = Math.ceil(lacking / read('vg_extent_size')) * read('vg_extent_size');
-  // LVM keeps a spare of the same size.
+  // Twice the space is needed, because LVM keeps a spare metadata volume of the same size.
   if (moreBytes > 0 && 2 * moreBytes <= freeBytes)
     await change(group, 'lvextend', `--poolmetadatasize=+${moreBytes}b`, `${group.name}/${thinPool}`, device);
 }

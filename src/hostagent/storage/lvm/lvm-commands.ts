@@ -20,7 +20,8 @@ export interface Group {
 
 const reportMs = 30_000; // a report waits for all earlier changes
 const changeMs = 5 * 60_000;
-// Otherwise each change leaves a copy of all metadata in /etc for a month. The newest backup is still kept.
+// Disables LVM's archive, which would keep a copy of all metadata in /etc for a month after each change. The
+// newest backup is still kept.
 const noArchive = ['--config', 'backup/archive=0'];
 // Without udev, LVM must create device nodes itself. The shell stays to hold the lock, because LVM closes
 // inherited descriptors.

@@ -126,7 +126,7 @@ async function freeGround(group: Group): Promise<void> {
   const { pv_name: device, vg_name: user = '' } =
     parseReport(await files.run('lvm', ask, signal, diskMs))[0] ?? {};
   if (device === undefined) return;
-  // For example, an operator may have renamed the group.
+  // A volume group may still use the disk, for example if an operator has renamed the pool's group.
   if (user !== '')
     throw new HostError(
       'InUse',

@@ -4,11 +4,11 @@ import type { PoolUsage } from '../driver.ts';
 /** One row of `lvs`, `vgs` or `pvs`, with the requested fields. */
 export type Row = Readonly<Partial<Record<string, string>>>;
 
-/** On a volume group: the UID of its pool. */
+/** The tag of a volume group, followed by the UID of its pool. */
 export const poolTag = 'muster.pool=';
-/** On a thin pool that was created for the pool with this UID. */
+/** The tag of a thin pool that Muster created, followed by the UID of the pool that it was created for. */
 export const madeTag = 'muster.made=';
-/** On a snapshot that exists only while a thick volume is copied. */
+/** The tag of a snapshot that exists only while a thick volume is copied. */
 export const scratchTag = 'muster.scratch';
 
 export function parseReport(text: string): readonly Row[] {

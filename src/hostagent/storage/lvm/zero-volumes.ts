@@ -4,7 +4,7 @@ import { change, report, type Group } from './lvm-commands.ts';
 import { readTag } from './lvm-report.ts';
 import { activate, pathOf, readSize, resizeVolume } from './lvm-volumes.ts';
 
-/** On a thick volume: the offset from which it may still hold the data of an earlier volume. */
+/** The tag of a thick volume that is not fully zeroed, followed by the offset from which it may hold an earlier volume's data. */
 const dirtyTag = 'muster.dirty=';
 const stepBytes = 8 * 1024 ** 3;
 const stepMs = 30 * 60_000;
@@ -23,7 +23,7 @@ export async function resizeZeroed(group: Group, disk: Disk, sizeBytes: number):
   if (!needsZeroing(group, disk)) return resizeVolume(group, disk, sizeBytes);
   await finishZeroing(group, disk);
   const { bytes } = await readSize(group, disk);
-  // First, so that the next use finishes the work after a crash.
+  // Tags the volume before growing it, so that after a crash the next use finishes zeroing.
   await change(group, 'lvchange', '--addtag', `${dirtyTag}${bytes}`, pathOf(group, disk.id));
   await resizeVolume(group, disk, sizeBytes);
   await finishZeroing(group, disk);
@@ -43,7 +43,7 @@ export async function finishZeroing(group: Group, disk: Disk): Promise<void> {
   if (to < bytes) await finishZeroing(group, disk);
 }
 
-/** For a draft, which is discarded after a crash. */
+/** Zeroes a whole volume without recording progress. Only for a draft, because an unfinished draft is discarded after a crash. */
 export async function zeroVolume(group: Group, disk: Disk): Promise<void> {
   const { bytes } = await readSize(group, disk);
   for (let from = 0; from < bytes; from += stepBytes)

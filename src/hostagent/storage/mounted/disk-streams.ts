@@ -5,10 +5,13 @@ import type { PoolRef } from '../driver.ts';
 
 export type StreamCall = Extract<TransferCall, { kind: 'stream' }>;
 
-/** A snapshot of a reception, or the volume itself. */
+/** One part of a volume's transfer: a snapshot, or the volume itself. */
 export type StreamPart = Pick<Reception, 'source' | 'tag' | 'volume'> & Pick<StreamCall, 'snapshot'>;
 
-/** The format of a volume that is sent as two streams. An earlier release does not know it, and asks for files. */
+/**
+ * Returns the format of a volume whose file system and raw disk are sent as two streams. An earlier release does not know that
+ * format, and asks for files.
+ */
 export function formatWithRawDisk({ format }: DiskStreams): string {
   return `${format}-raw`;
 }

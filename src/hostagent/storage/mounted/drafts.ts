@@ -13,8 +13,9 @@ export function inTurn<T>(work: PoolWork, subject: string, task: (turn: Turn) =>
 }
 
 /**
- * Like `inTurn`, without finishing a replacement, for releasing a volume that another member may own by now. That member may
- * be replacing it, and if both finished the replacement, the later one would delete the new disk as the old.
+ * Like `inTurn`, but does not finish an interrupted replacement. Use it to release a volume that another member may
+ * own by now. That member may be replacing the volume, and if both finished the replacement, the later one would
+ * delete the new disk as the old.
  */
 export function inTurnAsFound<T>(
   work: PoolWork,
@@ -43,7 +44,7 @@ export async function place(turn: Turn, draft: Disk, name: string): Promise<void
   await unmount(turn, draft.name, draft);
   await unmount(turn, name);
   const next = isTaken ? nameSuccessor(name) : name;
-  // An earlier attempt may have renamed only its raw disk.
+  // An earlier attempt may have renamed only the draft's raw disk, which is removed here.
   const stale = findDisk(turn, nameRawDisk(next));
   if (stale !== undefined) await turn.fileSystems.remove(turn.pool, stale, turn.signal);
   turn.signal.throwIfAborted();
@@ -60,13 +61,13 @@ export async function placeClone(turn: Turn, from: Disk, name: string, how?: Clo
   if (hasRawDisk || turn.fileSystems.areClonesAtomic?.(turn.pool, { isReplacement: isTaken }) !== true)
     return withDraft(turn, name, (draft) => clone(turn, from, draft, how));
   await discard(turn, nameDraft(turn.pool, subjectOf(name)));
-  // First, because a successor counts as the volume, which must not be in use by then.
+  // Unmounts the volume before cloning, because the clone that replaces it counts as the volume at once.
   await unmountForRemoval(turn, name);
   await clone(turn, from, next, how);
   if (isTaken) await succeed(await look(turn), name);
 }
 
-/** Replaces the volume with its successor. Returns false if it has none. */
+/** Replaces the volume with its successor, the complete disk that waits for its name. Returns false if there is no successor. */
 async function succeed(turn: Turn, volume: string): Promise<boolean> {
   const successor = findDisk(turn, nameSuccessor(volume));
   if (successor === undefined) return false;

@@ -24,7 +24,7 @@ import {
   type Turn,
 } from './pool-work.ts';
 
-/** See `VolumeSpec`. */
+/** The fields have the same meaning as in `VolumeSpec`. */
 export interface Shape {
   readonly isShared?: boolean;
   readonly idCount?: number | undefined;
@@ -81,7 +81,10 @@ export async function createRaw(work: PoolWork, name: string, space: DiskSpace):
   return addRawDisk(work, await createEmpty(work, name, spaceBesideDisk(space)), space.diskBytes);
 }
 
-/** Any owner other than root marks a volume that gets its own IDs on the host where it is attached. */
+/**
+ * Sets the owner of the volume's directory. Any owner other than root marks a volume that gets its own IDs on the
+ * host where it is attached.
+ */
 export async function markOwner(work: PoolWork, disk: Disk, shape: Shape): Promise<Disk> {
   const directory = await mount(work, disk);
   // A clone with fewer IDs than its origin would lose file owners.
@@ -188,7 +191,7 @@ async function findKept(turn: Turn, from: ImageOrigin, shape: Shape): Promise<Di
   const name = nameImage(from.digest);
   const found = findDisk(turn, name);
   if (found !== undefined && (found.raw !== undefined) === isRaw) return found;
-  // A volume that keeps the earlier layout is the exception, and does not evict the cached raw disk.
+  // A volume that keeps its disk as a file is rare, so it does not evict the image's cached raw disk.
   if (found?.raw !== undefined) return undefined;
   try {
     return await inTurn(turn, name, (own) => keep(own, name, from.image, isRaw));

@@ -110,7 +110,7 @@ async function release(
   await hideRawDevice(directory);
   // The file system's lock is taken first and released last, so it covers both.
   if (disk?.raw !== undefined) await unmapRawDisk(turn, disk.raw);
-  // A raw disk without a file system is a zvol even in a pool of datasets.
+  // A raw disk without a file system is unmapped as a raw disk, because it is a zvol even in a ZFS pool of datasets.
   if (disk !== undefined)
     await (isRawDisk(name)
       ? unmapRawDisk(turn, disk)

@@ -97,6 +97,6 @@ async function listOwn({ fileSystems, pool, signal }: PoolWork): Promise<Turn['d
 async function letGo(turn: Turn): Promise<void> {
   for (const name of await listHeld(turn)) await unmount(turn, name);
   await removeDirectory(directoryOf(turn));
-  // The backend may keep its own files there.
+  // A failure to remove the parent directory is ignored, because the backend may keep its own files there.
   await removeDirectory(dirname(directoryOf(turn))).catch(() => undefined);
 }

@@ -26,7 +26,7 @@ export interface PoolWork extends MountedTools {
   readonly readers: Map<string, number>;
 }
 
-/** The exclusive turn of one volume or image, with the pool's listing at its start. */
+/** Exclusive access to one volume or image, with the pool's listing from when that access began. */
 export interface Turn extends PoolWork {
   readonly disks: readonly Disk[];
 }

@@ -26,7 +26,7 @@ export async function readShape(work: PoolWork, disk: Disk): Promise<Required<Sh
   return {
     isShared: base === sharedIds.base,
     idCount: count > sharedIds.count ? count : undefined,
-    // The size that it needs with its disk as a file.
+    // The size that the volume needs if its disk is stored as a file.
     sizeBytes:
       ownBytes === undefined || diskBytes === undefined ? ownBytes : ownBytes + spaceForDisk({ diskBytes }),
     disk: diskBytes === undefined ? undefined : { diskBytes },
@@ -75,7 +75,7 @@ async function resize(
     );
   } finally {
     const now = await look(turn);
-    // A volume with a successor is not attached again, because writes to it would be lost.
+    // A volume whose replacement is already complete is not attached again, because writes to the old disk would be lost.
     if (findDisk(now, nameSuccessor(name)) === undefined) await attach(now, name);
   }
 }

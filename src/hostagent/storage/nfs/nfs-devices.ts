@@ -96,7 +96,7 @@ async function clone(work: NfsWork, from: Disk, name: string): Promise<Disk> {
 
 async function rename(work: NfsWork, disk: Disk, name: string): Promise<void> {
   const volume = subjectOf(name);
-  // A successor counts as its volume, whose holder would otherwise lose its writes.
+  // A disk with a successor's name counts as the volume, so the volume must have no holder, which would lose its writes.
   if (name === nameSuccessor(volume)) await move(work, describeDisk(volume), volume);
   await move(work, disk, name);
 }
@@ -110,7 +110,7 @@ async function move(work: NfsWork, disk: Disk, name: string): Promise<void> {
 }
 
 async function remove(work: NfsWork, disk: Disk): Promise<void> {
-  // A draft is this member's own, and a rename may need space that a full server does not have.
+  // A draft is erased without a rename: only this member uses it, and a rename may need space that a full server does not have.
   if (disk.name.startsWith(draftPrefix)) return erase(work, disk.name);
   const doomed = doomedPrefixOf(work.pool) + randomUUID();
   work.beingRemoved.add(doomed);

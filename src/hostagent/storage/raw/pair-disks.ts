@@ -37,7 +37,7 @@ export function pairDisks(disks: readonly Disk[]): readonly Disk[] {
   const byName = new Map(disks.map((disk) => [disk.name, disk]));
   const pairs = disks.map((disk): Disk => {
     const volume = subjectOf(disk.name);
-    // The replaced volume is gone, so a raw disk with its name has been renamed ahead of the successor.
+    // If the replaced volume is gone, a raw disk with the volume's name belongs to the successor, and was renamed ahead of it.
     const isSucceeding = disk.name === nameSuccessor(volume) && !byName.has(volume);
     const raw =
       byName.get(nameRawDisk(disk.name)) ?? (isSucceeding ? byName.get(nameRawDisk(volume)) : undefined);

@@ -5,7 +5,7 @@ import { sha256Hex } from '../../../base/sha256-hex.ts';
 import { systemCodeOf } from '../../../base/system-code-of.ts';
 import { imagePrefix } from '../content/tree-entries.ts';
 
-// A volume's name ends with a hash, so none ends with this.
+// The suffix of raw disks. A volume's name ends with a hash, so it never ends with this suffix.
 const suffix = '.raw';
 // Outside every pool: tenants cannot write here, a hung disk cannot block a lookup, and no link outlives a boot.
 const linksDirectory = '/run/muster-raw-disks';

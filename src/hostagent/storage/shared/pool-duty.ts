@@ -2,8 +2,8 @@ import type { StoragePool } from '../../../api/generated/storage-pool.ts';
 import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
 
 /**
- * `owner`: the pool is local. A shared pool is created, cleaned up and deleted by its `keeper`, and only opened
- * by a `guest`.
+ * Returns this member's role for a pool. A member is the `owner` of a local pool. A shared pool is created, cleaned up and
+ * deleted by one member, its `keeper`. Every other member is a `guest`, and only opens the pool.
  */
 export function evaluateDuty(
   { spec, status }: StoragePool,
@@ -13,7 +13,7 @@ export function evaluateDuty(
   return status?.keeper === memberName ? 'keeper' : 'guest';
 }
 
-/** The keeper does not delete a pool that other members still have open. */
+/** Whether the keeper has to delay the pool's deletion, because other members still have the pool open. */
 export function waitsForGuests(pool: StoragePool, memberName: string): boolean {
   return (
     evaluateDuty(pool, memberName) === 'keeper' &&

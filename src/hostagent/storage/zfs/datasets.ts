@@ -22,7 +22,7 @@ export interface DatasetListing {
 export const markProperty = 'muster:pool';
 // The name is a property, because a path is too short for the longest names, and cannot change while a container mounts it.
 export const nameProperty = 'muster:name';
-/** The name of every disk that was removed. */
+/** The name that a removed disk has until ZFS has destroyed its dataset. */
 export const doomedName = '.old';
 
 /** The prefixes of Muster's own ZFS snapshots: origins of clones, and received snapshots. */

@@ -30,7 +30,7 @@ export interface DiskWork extends ZfsWork {
   readonly listings: RecentListings<DatasetListing>;
 }
 
-/** Followed by the ID of the disk that was cloned from this snapshot and is never written. */
+/** The prefix of a snapshot whose clone is never written. The ID of that clone follows the prefix. */
 const finalOrigin = `${snapshotKinds.origin}final-`;
 
 // The kernel keeps a dataset's kstats for as long as any mount namespace has it mounted.
@@ -70,7 +70,10 @@ export async function createDisk(work: DiskWork, name: string, how: readonly str
   return { name, id };
 }
 
-/** A final disk shares its origin with its clones, which saves creating and destroying a snapshot for each. */
+/**
+ * Clones a disk. A disk that is never written shares its origin with its clones, which saves creating and
+ * destroying a snapshot for each.
+ */
 export function cloneDisk(work: DiskWork, from: Disk, name: string, how?: Cloning): Promise<Disk> {
   return work.turns.take(work.pool.uid, work.signal, async () => {
     const { datasets } = await readDatasets(work, 'recent');
@@ -91,7 +94,10 @@ function chooseId(datasets: readonly Dataset[], name: string): string {
   return replaced === undefined ? drawId() : sha256Hex(replaced.path).slice(0, 16);
 }
 
-/** Returns the snapshot's path. The caller must hold the pool's turn, and clone the snapshot before releasing it. */
+/**
+ * Returns the snapshot's path. The caller must hold the pool's lock in `turns`, and clone the snapshot
+ * before releasing the lock.
+ */
 export async function takeSnapshot(
   work: DiskWork,
   { id }: Disk,

@@ -89,7 +89,7 @@ async function createZpool(work: ZfsWork, sizeBytes: number | undefined): Promis
   await ask(work, 'zpool', ['create', ...properties, zpoolOf(pool), source], changeMs);
 }
 
-/** Every disk inherits these. */
+/** Returns the properties of the pool's top dataset, which every disk inherits. */
 function describeTop({ settings, uid }: PoolRef): readonly string[] {
   const recordSize = settings?.zfs?.recordSize;
   return [

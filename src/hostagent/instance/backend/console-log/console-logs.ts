@@ -17,7 +17,7 @@ const checksumBytes = 1024;
 /** A log has at most 1 MiB, unless raw LXC settings change that. */
 const maxReadBytes = 16 * mebibyte;
 
-/** The marks of a log since it was last truncated. A truncation replaces this object. */
+/** The timestamps of a log since it was last truncated. A truncation replaces this object. */
 interface Generation {
   marks: Mark[];
 }
@@ -36,7 +36,7 @@ export class ConsoleLogs {
   readonly #directory: string;
   readonly #clock: Clock;
   readonly #generations = new Map<string, Generation>();
-  /** Each function stops the tracking of one log. */
+  /** Holds a function for each tracked log that stops its tracking. */
   readonly #tracked = new Map<string, () => void>();
   readonly #turns = new Turns();
 

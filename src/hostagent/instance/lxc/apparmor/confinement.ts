@@ -47,7 +47,7 @@ export class Confinement {
   /** Removes what the host holds for a container that is being deleted. */
   async remove(name: string): Promise<void> {
     if (this.#deps.host.appArmor === undefined) return;
-    // It exists only if the container has started since the host booted.
+    // The AppArmor namespace exists only if the container has started since the host booted.
     await rmdir(namespacePath(this.#namespaceOf(name))).catch(() => undefined);
     await this.#removeGeneratedProfiles();
   }

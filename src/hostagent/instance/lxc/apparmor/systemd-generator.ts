@@ -5,7 +5,10 @@ import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
 
 const target = '/dev/.muster-generators';
 
-/** For the init of a container whose mounts AppArmor restricts. The colon keeps systemd's own directories in the path. */
+/**
+ * The environment for the init of a container whose mounts AppArmor restricts. The trailing colon keeps systemd's default
+ * directories in the search path.
+ */
 export const generatorEnvironment = { SYSTEMD_GENERATOR_PATH: `${target}:` };
 
 /** Each of these settings makes systemd bind-mount the root directory. Grouped by the systemd version that introduced them. */

@@ -56,7 +56,7 @@ export function planLaunch(
   };
 }
 
-/** The settings that no image has. */
+/** Returns the application settings that only the instance can set, and no image. */
 function pickOwnSettings(own: InstanceApplication): Partial<Launch> {
   return {
     ...(own.additionalGroups && { additionalGroups: own.additionalGroups }),

@@ -6,7 +6,7 @@ import { writeFileAtomic } from '../../../exec/write-file-atomic.ts';
 import { InputStore } from '../../backend/input-store.ts';
 import type { CloudSeed } from '../../driver.ts';
 
-/** The facts about a run that the socket needs. They are stored, so that they survive a restart of musterd. */
+/** The data about a running container that its guest socket needs. It is stored, so that it survives a restart of musterd. */
 export interface GuestRun {
   /** The host ID of the container's root. */
   readonly owner: number;

@@ -10,7 +10,7 @@ import { answerGuest, type GuestView } from './answer-guest.ts';
 export interface GuestListener {
   readonly clock: Clock;
   readonly directory: string;
-  /** The only user who may connect. */
+  /** The ID of the only user who may connect. */
   readonly owner: number;
   readonly view: () => GuestView;
 }

@@ -11,15 +11,15 @@ import { plugProgram } from '../plug-devices.ts';
 import { findRootId, listIdRanges } from './container-ids.ts';
 import { pathBeside } from './path-beside.ts';
 
-/** The path that liblxc boots from, and the hook that mounts the root file system there while it does. */
+/** The path that liblxc boots from, and the hook that mounts the root file system there during the boot. */
 export interface RemappedRoot {
   readonly path: string;
   readonly hook: string;
 }
 
 /**
- * For `raw.idmap` on a disk whose files are stored with the container's own host IDs. An idmapped mount shows them with the
- * IDs of the new map, so the disk stays as it is, and so do its snapshots.
+ * Applies `raw.idmap` to a disk whose files are stored with the container's own host IDs. An idmapped mount shows the files
+ * with the IDs of the new map, so the disk and its snapshots stay unchanged.
  */
 export async function prepareRemappedRoot(
   directory: string,
@@ -32,7 +32,7 @@ export async function prepareRemappedRoot(
       `starting container ${name}: raw.idmap names an ID in the container above ${ids.count - 1}, which its disk cannot store`,
     );
   const { parent, path } = placesOf(directory);
-  // Like the volume's directory, it keeps the host's users away from the container's setuid programs.
+  // Like the volume's directory, the parent directory keeps the host's users away from the container's setuid programs.
   await mkdir(path, { recursive: true, mode: 0o700 });
   await chown(parent, 0, findRootId(ids, hostIds, 'gid'));
   await chmod(parent, 0o710);

@@ -17,7 +17,7 @@ export interface CpuChoice {
   readonly isNesting?: boolean | undefined;
   /** This host's CPU, with nesting as requested. */
   readonly own?: ExpandedCpu | undefined;
-  /** For a VM that continues from its memory: the CPU that it booted with, if that was recorded. */
+  /** Set if the VM resumes from its memory. `cpu` is the CPU that it booted with, if that was recorded. */
   readonly resumed?: { readonly cpu?: ExpandedCpu | undefined } | undefined;
 }
 

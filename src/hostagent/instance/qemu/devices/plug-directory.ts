@@ -56,7 +56,7 @@ export async function unplugDirectory(
   { id, isCutOff }: DirectorySpec,
   signal: AbortSignal,
 ): Promise<void> {
-  // Retries do not wait, so that a guest that never releases the device does not block a worker each time.
+  // A retry does not wait for the guest, so that a guest that never releases the device does not block a worker each time.
   await removeDevice(tools, id, signal, isCutOff ? 0 : undefined).finally(() => endHelper(tools, id, signal));
   await disconnect(tools, id, signal);
 }

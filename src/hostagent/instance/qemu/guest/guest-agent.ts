@@ -19,7 +19,7 @@ const greetingCheckMs = 50;
 const addressesMs = 300;
 const socketsMs = 3_000;
 const silentMs = 10_000;
-// The metrics of the whole member wait for this.
+// This timeout is short, because the metrics of the whole member wait for a guest's usage.
 const usageMs = 1_000;
 // The guest has to write out its page cache.
 const freezeMs = 20_000;

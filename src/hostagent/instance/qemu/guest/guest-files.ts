@@ -29,7 +29,7 @@ export class GuestFiles {
     this.#agent = agent;
   }
 
-  /** See `InstanceObservation`. */
+  /** Returns `InstanceObservation.pendingFiles`. */
   observe(): Pick<InstanceObservation, 'pendingFiles'> {
     return this.#findDue() === undefined ? {} : { pendingFiles: { failure: this.#failure } };
   }
@@ -59,7 +59,7 @@ export class GuestFiles {
     return undefined;
   }
 
-  /** After a failure, the next `update` or `repeat` tries again. */
+  /** Sends the pending files to the guest. After a failure, the next `update` or `repeat` tries again. */
   async #deliver(): Promise<void> {
     if (this.#isBusy) return;
     this.#isBusy = true;

@@ -38,7 +38,7 @@ interface Board {
   readonly nowMs?: number | undefined;
 }
 
-/** A VM with a BIOS does not use the variables. */
+/** Returns the UEFI firmware files. A VM with a BIOS does not use the UEFI variables. */
 export function firmwareOf({ machine }: InstanceSpec): (typeof firmware)[keyof typeof firmware] {
   return machine?.hasSecureBoot === true ? firmware.secure : firmware.plain;
 }

@@ -3,7 +3,7 @@ import type { InstanceSpec } from '../../driver.ts';
 import type { Slots } from '../machine-shape.ts';
 import { countQueues } from './version.ts';
 
-// With four ports before it the first NIC is enp5s0, which LXD's images configure.
+// With four PCIe ports before it, the first NIC is named enp5s0, which is the name that LXD's images configure.
 export const fixedPorts = 4;
 
 /** How the host serves the NICs of a VM. */
@@ -33,7 +33,7 @@ export function describeNic(
   };
 }
 
-/** The options of muster-vm that open such taps. */
+/** Returns the options with which muster-vm opens taps with these settings. */
 export function listTapOptions({ queues, hasVhost }: TapSettings): readonly string[] {
   return [...(queues > 1 ? [`--queues=${queues}`] : []), ...(hasVhost ? ['--vhost'] : [])];
 }

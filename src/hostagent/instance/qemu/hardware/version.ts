@@ -7,8 +7,8 @@ export function isVersion1({ machine }: Versioned): boolean {
 }
 
 /**
- * The queues of the SCSI controller and of each NIC. The number is fixed, because it cannot change when CPUs are added, and must be
- * the same on the target of a live move. A guest uses at most one for each CPU.
+ * Returns the number of queues of the SCSI controller and of each NIC. The number is fixed, because it cannot change when CPUs
+ * are added, and must be the same on the target of a live move. A guest uses at most one queue for each CPU.
  */
 export function countQueues(spec: Versioned): number {
   return isVersion1(spec) ? 1 : 4;

@@ -12,7 +12,7 @@ export interface Frame {
 
 const headerBytes = 4;
 
-/** One byte for the kind and three for the length. */
+/** Encodes a frame. Its header has one byte for the kind and three for the length. */
 export function formatFrame({ kind, bytes }: Frame): Buffer {
   const header = Buffer.alloc(headerBytes, kinds.indexOf(kind));
   header.writeUIntBE(bytes.length, 1, 3);

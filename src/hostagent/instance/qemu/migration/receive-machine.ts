@@ -91,7 +91,10 @@ async function checkLayout(
   );
 }
 
-/** Either side decides this from its own copy of the object. If they differed, the guest would continue on an empty disk. */
+/**
+ * Throws unless the source and the target agree on whether the disk is shared, because the guest would otherwise continue on an
+ * empty disk. Each side decides that from its own copy of the object.
+ */
 async function requireSameDisk({ rootfs }: InstanceSpec, layout: Layout, isShared: boolean): Promise<void> {
   if (
     isShared !== (layout.isDiskShared === true) ||

@@ -19,7 +19,7 @@ const reportEveryMs = 1_000;
 const pausing = 'it was paused, as migration.maxPauseMilliseconds requires';
 
 interface Sending extends LiveTarget {
-  /** Called when only a thaw can end the pause, with the monotonic time by which the pause must end. */
+  /** Called once the VM is paused and only a thaw can resume it, with the monotonic time by which the pause must end. */
   readonly onPaused: (dueMs: number) => void;
 }
 

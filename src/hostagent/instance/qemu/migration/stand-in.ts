@@ -19,8 +19,8 @@ import { awaitMirror, giveUpSending } from './mirror.ts';
 const settleMs = 60_000;
 const volumeNode = 'vars-volume';
 
-// The stand-in is mounted at /etc. QEMU writes the variables when the guest first runs; until then they equal
-// their template.
+// The local stand-in directory is mounted at /etc. QEMU writes the UEFI variables when the guest first runs; until then
+// they equal their template.
 const copyScript = `
 for from in /etc/tpm2-* /etc/*.vars; do
   to=\${from#/etc/}

@@ -89,7 +89,10 @@ export class BridgePolicies {
     });
   }
 
-  /** Repeats the last `put` for the current NICs. Before the first `put`, the network's reconcile is still to come. */
+  /**
+   * Repeats the last `put` for the current NICs. Does nothing before the first `put`, because the
+   * network's reconcile will follow.
+   */
   async putAgain(signal: AbortSignal): Promise<void> {
     await this.#last?.(signal);
   }
@@ -160,7 +163,10 @@ export class BridgePolicies {
     if (shown?.status === 'rejected') throw shown.reason;
   }
 
-  /** Packets that wait for a neighbor's address have passed the hooks before its rules existed. */
+  /**
+   * Drops the packets that wait for neighbor resolution of a NIC that has just got ingress rules, because those packets passed
+   * the hooks before the rules existed.
+   */
   async #dropQueued(
     network: NetworkRef,
     nics: readonly LocalNic[],

@@ -12,7 +12,7 @@ interface Guarded extends LocalNic {
 
 type Bridge = Pick<NetworkSpec, 'interface' | 'ipv4' | 'ipv6'>;
 
-/** Until a frame between two ports is filtered, its mark has this in the highest byte, and its group in the other bytes. */
+/** Until a frame between two ports is filtered, its mark has this value in the highest byte, and its group in the other bytes. */
 const unjudged = 0x6d_00_00_00;
 const isUnjudged = `meta mark & 0xff000000 == ${unjudged}`;
 const discovery =

@@ -40,7 +40,8 @@ export function renderTiers(
   }
   const chains: Record<string, readonly string[]> = {
     refuse: [
-      // After a move, this may belong to an allowed connection that the other side opened. A reset would end it.
+      // After a move, a TCP packet without SYN may belong to an allowed connection that the other side opened. It is dropped,
+      // because a reset would end that connection.
       'tcp flags & (syn | ack) != syn ct state new drop',
       'ct state invalid drop',
       // Within a bridge the kernel sends a reset straight back, without undoing a translation.

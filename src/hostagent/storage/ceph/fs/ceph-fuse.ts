@@ -26,7 +26,8 @@ function describeClient(settings: Settings, root: string): readonly string[] {
 }
 
 /**
- * The same, but the snapshot directory has a name that cannot be typed, because a tenant's snapshots would escape its quota.
+ * Like `describeClient`, but gives the snapshot directory a name that no path can contain, because a tenant's
+ * snapshots would escape its quota.
  */
 export function describeCephFuse(settings: Settings, root: string): readonly string[] {
   return [...describeClient(settings, root), '--client_snapdir=/'];
