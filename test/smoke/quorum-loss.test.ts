@@ -22,7 +22,7 @@ describe('smoke: the loss of the quorum', function () {
   const recover = (index: number): Promise<string> =>
     musterdCluster(member(index), ['recover-from-quorum-loss', '--yes']);
 
-  it('names the members that hold the database, with the daemon running or not', async () => {
+  it('names the members that hold the database while the daemon is running', async () => {
     await waitForVoters(['n1', 'n2', 'n3']);
     const listing = await musterdCluster(member(1), ['list-database']);
     for (const index of [1, 2, 3]) {

@@ -273,6 +273,13 @@ describe('daemon: init, token, join', function () {
     assert.equal((await clusterApi.get(secrets, place, signal))?.data?.['token'], undefined);
   });
 
+  it('accepts a join with a DNS name as the address', async () => {
+    const address = `localhost:${await findFreePort()}`;
+    const { code, stderr } = await cluster.join('n12', await cluster.token('n1', 'n12'), address);
+    assert.equal(code, 0, stderr);
+    assert.equal((await cluster.api('n1').get(members, { name: 'n12' }, signal))?.spec.address, address);
+  });
+
   it('refuses an expired token, for good', async () => {
     const clusterApi = cluster.api('n1');
     const expire = (joinTokenExpiry: string) =>

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { configMaps } from '../../../src/api/builtin.ts';
 import { members } from '../../../src/api/generated/resources.ts';
-import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
+import { DaemonCluster, runMusterd } from '../../support/members/daemon-cluster.ts';
 import { waitUntilFound } from '../../support/wait-until.ts';
 
 const { signal } = new AbortController();
@@ -38,6 +38,11 @@ describe('daemon: two members', function () {
     );
   }
 
+  function write(member: string, name: string) {
+    const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'default' } };
+    return cluster.api(member).apply(configMaps, object, { fieldManager: 'test', isForced: true }, signal);
+  }
+
   it('accepts writes on either member while the other is stopped cleanly', async () => {
     for (const [stopped, left] of [
       ['n1', 'n2'],
@@ -45,12 +50,7 @@ describe('daemon: two members', function () {
     ] as const) {
       await cluster.leave(stopped);
       const name = `while-${stopped}-is-off`;
-      const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'default' } };
-      const options = { fieldManager: 'test', isForced: true };
-      const clusterApi = cluster.api(left);
-      await waitUntilFound(`${left} takes a write`, () =>
-        clusterApi.apply(configMaps, object, options, signal),
-      );
+      await waitUntilFound(`${left} takes a write`, () => write(left, name));
       await waitForRoles(left, { [stopped]: 'stand-by', [left]: 'voter' });
       await cluster.start(stopped);
       const place = { name, namespace: 'default' };
@@ -58,5 +58,30 @@ describe('daemon: two members', function () {
       await waitUntilFound(`${stopped} has it`, () => returned.get(configMaps, place, signal));
     }
     await waitForRoles('n2', { n1: 'voter', n2: 'stand-by' });
+  });
+
+  it('lists the database members while the daemon is stopped', async () => {
+    await cluster.stop('n1');
+    const { stdout } = await runMusterd(['cluster', 'list-database', '--data-dir', cluster.dataDir('n1')]);
+    await cluster.start('n1');
+    assert.match(stdout, /^n1 +127\.0\.0\.1:\d+ +voter /m);
+    assert.match(stdout, /^n2 +127\.0\.0\.1:\d+ +stand-by /m);
+  });
+
+  it('rejects writes while the voter is lost, and accepts them when it returns', async () => {
+    // Unlike leave(), stop() does not transfer the vote.
+    await cluster.stop('n1');
+    // The error depends on whether n2 has noticed the loss before it forwards the write.
+    await assert.rejects(
+      write('n2', 'without-voter'),
+      /the store is unavailable|the store did not answer|the outcome of the write is not known/,
+    );
+    await cluster.start('n1');
+    await waitUntilFound('n2 takes a write', () => write('n2', 'with-voter'), 30_000);
+  });
+
+  it('accepts writes while the stand-by is lost', async () => {
+    await cluster.stop('n2');
+    await waitUntilFound('n1 takes a write', () => write('n1', 'without-stand-by'), 30_000);
   });
 });

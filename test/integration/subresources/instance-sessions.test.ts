@@ -263,4 +263,11 @@ describe('daemon: sessions in instances', function () {
       [],
     );
   });
+
+  it('stops an instance through another member', async () => {
+    const { code, stderr } = await muster('n1', ['stop', 'on-n2']);
+    assert.equal(code, 0, stderr);
+    const found = await cluster.api('n2').get(instances, { name: 'on-n2', namespace: 'default' }, signal);
+    assert.deepEqual([found?.status?.member, found?.status?.state], ['n2', 'Stopped']);
+  });
 });

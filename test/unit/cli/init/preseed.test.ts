@@ -151,6 +151,16 @@ cluster:
     });
   });
 
+  it("plans a join from a token alone, with the host's default address", () => {
+    assert.deepEqual(plan('cluster: {enabled: true, cluster_token: abc}'), {
+      kind: 'join',
+      by: { token: 'abc' },
+      address: '192.0.2.9:8443',
+      clientAddresses: [],
+      memberConfig: [],
+    });
+  });
+
   it('plans a join with the trust password, pinned to the fingerprint of an inline certificate', async () => {
     const certificate = await createAuthority('x', createPrivateKeyPem(), Date.parse('2030-01-01'));
     const made = plan(

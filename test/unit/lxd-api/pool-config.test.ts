@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { storagePools } from '../../../src/api/generated/resources.ts';
+import type { StoragePool } from '../../../src/api/generated/storage-pool.ts';
+import { buildPool } from '../../../src/lxd-api/resources/pool-config.ts';
+
+describe('lxd-api/resources/pool-config', () => {
+  it('accepts a source for each member, but only one size', () => {
+    const { apiVersion, kind } = storagePools;
+    const blank: StoragePool = { apiVersion, kind, metadata: { name: 'fast' }, spec: { driver: 'btrfs' } };
+    const build = (secondSize: string) =>
+      buildPool(
+        blank,
+        {},
+        new Map([
+          ['n1', { source: '/srv/a.img', size: '1GiB' }],
+          ['n2', { source: '/srv/b.img', size: secondSize }],
+        ]),
+      );
+    const { size, members } = build('1GiB').spec;
+    assert.equal(size, '1GiB');
+    assert.deepEqual(members, [
+      { name: 'n1', source: '/srv/a.img' },
+      { name: 'n2', source: '/srv/b.img' },
+    ]);
+    assert.throws(() => build('2GiB'), /Only the key "source" may differ/);
+  });
+});
