@@ -38,7 +38,7 @@ export interface TakenBackup {
 
 const reportEveryMs = 10_000;
 
-/** Saves the store and each disk. Only a failure of the store rejects; the index lists any other. */
+/** Saves the store and each disk. A disk or image that fails is listed as missing in the index; other failures reject. */
 export async function takeBackup(
   deps: TakingDeps,
   order: BackupOrder,
@@ -46,8 +46,8 @@ export async function takeBackup(
 ): Promise<BackupIndex> {
   const { writer, schedule, selection } = order;
   const atStart = listWanted(await listObjects(deps, signal), selection);
-  // The store is packed between two listings, so that they cover every disk in it, and before any of this
-  // backup's snapshots exists.
+  // List the objects before and after packing the store, to cover every disk that it mentions. Pack it first, so that
+  // it excludes this backup's Snapshots.
   const archive = await whileMoving(
     deps.clock,
     async (_, until) => buffer(await deps.packStore(until)),
@@ -119,7 +119,7 @@ async function saveGroups(
         if (reason !== undefined) missing.push({ ...one, reason });
       }
     }
-    // Snapshots that cannot be deleted now are deleted with the next group, or expire.
+    // Snapshots that cannot be deleted now are deleted after the next group of disks, or expire.
     if (group[0]?.kind !== 'Image')
       await removeSnapshots(deps, order.schedule, signal).catch(() => undefined);
   }
@@ -200,7 +200,7 @@ interface Lack {
   readonly atStart: readonly Wanted[];
 }
 
-/** Returns why the backup lacks the subject, or undefined if it was deleted since the backup began and so is not missing. */
+/** Returns why the backup lacks the instance, volume or image, or undefined if that was deleted since the backup began. */
 async function explainLack(
   { clusterApi }: TakingDeps,
   { one, failure, atStart }: Lack,

@@ -88,7 +88,7 @@ function readValue(field: Field, reader: ProtobufReader, depth: number): unknown
   }
 }
 
-/** Reads the types that occur only in CRD schemas, and nested messages. */
+/** Reads quantities, the types of CRD schemas, and nested messages. */
 function readSchemaValue(field: Field, reader: ProtobufReader, depth: number): unknown {
   switch (field.type) {
     case 'double':

@@ -19,7 +19,7 @@ export interface Work {
   readonly onProgress?: (() => void) | undefined;
 }
 
-/** restic requires a password. This one is documented, and protects nothing. */
+/** The documented password of backups without an encryption key, because restic requires one. */
 const keylessPassword = 'muster';
 const namePattern = /^[a-z][a-z\d-]*\.restic$/;
 const forgetAtOnce = 5_000;

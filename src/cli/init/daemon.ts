@@ -8,7 +8,7 @@ import { findReleaseRoot } from '../../base/release-root.ts';
 
 /** Runs `musterd` of the same release as this program. */
 export interface Daemon {
-  /** Runs musterd to completion, with its output on the terminal. Rejects if it fails. */
+  /** Runs musterd to completion, showing only its stderr. Rejects if it fails. */
   run(args: readonly string[], input?: string): Promise<void>;
   /** Starts the member as a daemon, and returns how it was started. */
   start(dataDir: string): Promise<string>;

@@ -28,8 +28,8 @@ export async function findJoined(
 }
 
 /**
- * The end of a live move on shared storage: this member becomes the holder of the disks that the VM already uses. It never ends
- * the reconcile, because the VM must stay manageable while that fails.
+ * The end of a live move on shared storage: this member becomes the holder of the disks that the VM already uses. A host error
+ * only records an event, so that the later steps can still manage the VM.
  */
 export async function finishJoin(
   deps: FinishJoinDeps,

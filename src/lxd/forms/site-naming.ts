@@ -4,7 +4,7 @@ import { mapName, type NamedKind } from '../map-name.ts';
 import type { Naming } from '../translate-devices.ts';
 import type { Site } from './lxd-form.ts';
 
-/** Returns the name itself unless it has characters that no name may have. The API checks the rest. */
+/** Maps a name with invalid characters to a valid one, and notes the change. The API checks the rest. */
 export function fitName(kind: NamedKind, name: string, note: Site['note']): string {
   if (/^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/.test(name)) return name;
   const mapped = mapName(kind, name);

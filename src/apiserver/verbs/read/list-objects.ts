@@ -16,7 +16,7 @@ export async function listObjects(deps: ReadDeps, context: ResourceContext): Pro
   const { exchange, kind } = context;
   const options = withPageSize(parseListOptions(exchange.url.searchParams), context);
   const selection = parseSelection(exchange.url.searchParams, kind);
-  // A page of an older snapshot needs no fresh state, and a lagging member may not have reached it yet.
+  // A continued list waits only for its token's revision, which a lagging member may not have reached.
   const wanted = options.token === undefined ? options.revision : snapshotOf(options.token);
   await reachRevision(deps, wanted, exchange.signal);
   const prefix = collectionPrefix(context);

@@ -16,8 +16,8 @@ export async function canUseVhost(
 }
 
 /**
- * A NIC of hardware version 1 offers queue reset. vhost-net before Linux 6.2 lacks that feature, so saved memory
- * would not load.
+ * The NICs of a VM with hardware version 1 offer virtio queue reset. vhost-net lacks that before Linux 6.2, so the
+ * VM's saved state would not load.
  */
 export function keepsNicFeatures(spec: Pick<InstanceSpec, 'machine'>, kernel: string): boolean {
   const [major = 0, minor = 0] = kernel.split('.').map((part) => parseInt(part, 10));

@@ -77,7 +77,7 @@ export async function lookAfterStrays(
     const verdict = evaluateStray(facts, current);
     const waitMs = await carryOut(deps, hostName, stray, verdict, signal);
     if (waitMs !== undefined) waits.push(waitMs);
-    // The stray stays listed until it is fully removed, because the discard request is dropped together with the entry.
+    // Keep the stray in the Member's status until it is fully removed: dropping it also drops the user's discard annotation.
     if (verdict.fate !== 'remove' || waitMs !== undefined)
       kept.push(describeStray(hostName, stray, verdict.reason));
   }
@@ -105,7 +105,7 @@ async function findStrays(
     const observed = await driver.observe(hostName, signal);
     const isOwner = await ownsContainer(records, observed, hostName, id);
     const record = await records.get(id);
-    // The record was written before the disk's creation, which never completed.
+    // This host recorded the instance, but never finished creating its disk.
     const isNothing =
       !isOwner && record !== 'unreadable' && record?.disk?.isMade === false && record.move === undefined;
     if (isNothing && !(await disks.listOf(hostName, signal)).includes(id)) await records.remove(id);
