@@ -6,6 +6,7 @@ import type { Run } from './plan-runs.ts';
 export const maxShareSeconds = 300;
 
 const needsConda = 'needs micromamba, which Debian does not have';
+const needsDownload = 'installs a Debian system or image of its own, which takes minutes the first time';
 const needsZfs = 'needs the ZFS module, which takes too long to compile';
 
 /** Runs that need more than `scripts/setup long` installs. */
@@ -17,6 +18,10 @@ export const notRotated: Readonly<Record<string, string>> = {
   'long/opentofu.test.ts': needsConda,
   'long/pages.test.ts': needsConda,
   'long/stock-host.test.ts': needsConda,
+  'long/cloud-init.test.ts': needsDownload,
+  'long/hosts-from-maas.test.ts': needsDownload,
+  'long/image-proxy.test.ts': needsDownload,
+  'long/two-releases.test.ts': needsDownload,
   'long/guest-member.test.ts': needsZfs,
   'long/zfs-killed.test.ts': needsZfs,
   'long/zfs.test.ts': needsZfs,
