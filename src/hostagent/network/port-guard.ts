@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { Turns } from '../../base/turns.ts';
 import type { CommandRunner } from '../exec/command.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
+import { listDirectory } from '../exec/list-directory.ts';
 import { readText } from '../exec/read-text.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { NetworkRef, RenderedText } from './driver.ts';
@@ -22,6 +23,8 @@ export interface PortGuard {
    * interface is still on this network, because it would be left unfiltered.
    */
   remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<boolean>;
+  /** Returns `known`, and the other NICs that have rules of this network. */
+  list(network: NetworkRef, known: readonly string[]): Promise<readonly string[]>;
   /** Throws `NotSupported` if the kernel cannot attach rules to one interface. */
   checkKernel(signal: AbortSignal): Promise<void>;
 }
@@ -90,6 +93,16 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
         await rm(pathOf(id), { force: true });
         return true;
       }),
+
+    async list(network, known) {
+      const ids = new Set(known);
+      // A name with a dot is a NIC's script or route list, or a temporary file.
+      for (const id of (await listDirectory(directory)).filter(
+        (name) => /^\w+$/.test(name) && !ids.has(name),
+      ))
+        if ((await readText(pathOf(id))).startsWith(`${markOf(network)}\n`)) ids.add(id);
+      return [...ids];
+    },
 
     async checkKernel(signal) {
       if (kernel.isKnownGood) return;

@@ -290,6 +290,20 @@ describe('host: hostagent drivers', function () {
     test.run('ip', 'link', 'delete', 'dev', 'theirs0');
   });
 
+  it('bridge finds and removes the rules of a NIC whose DHCP entry was never written', async () => {
+    const { host } = open();
+    const { bridge } = host.networks;
+    const spec = { ...network, name: 'crash0', uid: 'n4', interface: 'crash0' };
+    // A barred NIC gets only rules, which is also what a crash between the two writes leaves.
+    const nic = { id: 'mv2', hwaddr: '00:16:3e:00:00:03', isUnfiltered: false, isBarred: true };
+    await bridge.apply(spec, { action: 'putHost', host: nic, network: spec }, signal);
+    assert.deepEqual((await bridge.observe(spec, signal)).hostIds, ['mv2']);
+    assert.deepEqual((await bridge.observe(network, signal)).hostIds, []);
+    await bridge.apply(spec, { action: 'removeHost', id: 'mv2' }, signal);
+    assert.throws(() => readFileSync(join(host.places.ports, 'mv2')), /ENOENT/);
+    await bridge.apply(spec, { action: 'deleteNetwork' }, signal);
+  });
+
   it('bridge releases an external interface that is removed from its spec', async () => {
     const { host, test } = open();
     const { bridge } = host.networks;

@@ -126,7 +126,7 @@ interface BridgeTools {
 }
 
 async function observe(
-  { commands, dnsmasq }: BridgeTools,
+  { commands, dnsmasq, ports }: BridgeTools,
   network: NetworkRef,
   signal: AbortSignal,
 ): Promise<NetworkObservation> {
@@ -135,7 +135,8 @@ async function observe(
     commands.run({ program: 'nft', args: ['--json', 'list', 'chains'] }, signal),
     commands.run({ program: 'ip', args: ['-json', 'netconf', 'show'] }, signal),
     dnsmasq.observe(),
-    dnsmasq.listHosts(),
+    // A NIC's rules are written before its DHCP entry, so a crash can leave only the rules.
+    dnsmasq.listHosts().then((known) => ports.list(network, known)),
   ]);
   const { forwardsIpv4, forwardsIpv6 } = parseForwarding(netconf);
   const link = findLink(links, network);
