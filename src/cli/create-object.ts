@@ -18,13 +18,19 @@ export async function createObject<T extends KubernetesObject>(
   const create = (): Promise<T> =>
     clusterApi.create(resource, { apiVersion, kind, ...fields, metadata } as T, signal);
   try {
-    return await create();
-  } catch (error) {
-    if (isApiError(error, 'AlreadyExists') && error.message.startsWith('object is being deleted')) {
+    return await create().catch(async (error: unknown) => {
+      if (!isBeingDeleted(error)) throw error;
       const previous = await clusterApi.get(resource, metadata, signal);
       if (previous !== undefined) await waitForDeletion({ clusterApi, signal }, resource, previous);
       return create();
-    }
-    throw ifTaken !== undefined && isApiError(error, 'AlreadyExists') ? new UsageError(ifTaken) : error;
+    });
+  } catch (error) {
+    if (ifTaken === undefined || !isApiError(error, 'AlreadyExists')) throw error;
+    const stuck = `${kind} "${name}" is still being deleted; "kubectl describe" shows why`;
+    throw new UsageError(isBeingDeleted(error) ? stuck : ifTaken);
   }
+}
+
+function isBeingDeleted(error: unknown): boolean {
+  return isApiError(error, 'AlreadyExists') && error.message.startsWith('object is being deleted');
 }

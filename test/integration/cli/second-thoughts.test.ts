@@ -82,6 +82,22 @@ describe('cli: commands that do more, or less, than they seem to', function () {
       assert.equal(code, 0, stderr);
     });
 
+  it('exits with a usage error if the previous network is still there after the wait', async () => {
+    const all = '/apis/muster.dev/v1alpha1/networks';
+    const metadata = { name: 'stuck', finalizers: ['example.org/keep'] };
+    const network = {
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'Network',
+      metadata,
+      spec: { type: 'bridge' },
+    };
+    assert.equal((await api.send('POST', all, network)).code, 201);
+    await api.send('DELETE', `${all}/stuck`);
+    const { code, stderr } = await muster('network create stuck');
+    assert.match(stderr, /"stuck" is still being deleted; "kubectl describe" shows why/);
+    assert.equal(code, 2);
+  });
+
   const withVolume = (volume: string) => ({
     image: 'i',
     devices: { store: { type: 'disk', disk: { path: '/srv', volume } } },

@@ -63,7 +63,7 @@ function revokeLogin(connection: ClusterConnection, who: string, flags: ScopeFla
   );
 }
 
-/** With a role, removes the subject from every binding of it in the scope, whoever created it. Otherwise revokes the login. */
+/** With a role, removes the subject from every binding of it in the scope, also those of other tools. Otherwise revokes the login. */
 export async function revoke(
   connection: ClusterConnection,
   who: string,
