@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../api/api-error.ts';
 import { findCondition } from '../api/conditions.ts';
 import type { Operation } from '../api/generated/operation.ts';
@@ -11,13 +10,14 @@ import { advanceOperation, hasFinished } from '../operations/advance-operation.t
 import type { Target } from '../operations/step.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 import { outlastElection } from '../runtime/outlast-election.ts';
+import { pollUntil, watchUntil } from '../runtime/watch-until.ts';
 import type { WaitFlags } from './program/flags.ts';
 import { isWorthShowing, openProgressLine } from './progress-line.ts';
 
 type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
 
-const firstPauseMs = 25;
-const longestPauseMs = 300;
+/** The pause between the steps of an operation that runs in this process. */
+const localStepMs = 100;
 /** How long the command follows an operation that reports no progress. A copy or the restore of a backup reports none while a disk is written. */
 const patienceMs = 120_000;
 
@@ -61,19 +61,20 @@ export async function followOperation(
   const isLocal = created.metadata.resourceVersion === undefined;
   using interrupt = deferSignals(!isCopy ? [] : isLocal ? endingSignals : ['SIGINT']);
   using line = openProgressLine();
-  let operation = created;
   let last = { progress: '', sinceMs: performance.now() };
-  for (let pauseMs = firstPauseMs; !hasFinished(operation); pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
-    await sleep(pauseMs, undefined, { signal: connection.signal });
-    operation = await outlastElection(() => refresh(connection, operation, interrupt.signal.aborted));
+  const evaluate = (operation: Operation): Operation | undefined => {
     const { progress = '', applied } = operation.status ?? {};
-    if (wait === false && applied === true) return '';
+    if (hasFinished(operation) || (wait === false && applied === true)) return operation;
     if (progress !== last.progress) last = { progress, sinceMs: performance.now() };
     const stoodMs = performance.now() - last.sinceMs;
     if (isStuck(operation, stoodMs)) throw new Error(`${of.name}: ${progress}; ${describeRest(operation)}`);
     if (progress !== '' && isWorthShowing(stoodMs)) line.show(`${of.name}: ${progress}`);
-  }
-  const { phase, message = '' } = operation.status?.outcome ?? {};
+    return undefined;
+  };
+  const follow = isLocal ? advanceLocally : watchOperation;
+  const { status } = await follow(connection, created, interrupt.signal, evaluate);
+  if (wait === false && status?.applied === true) return '';
+  const { phase, message = '' } = status?.outcome ?? {};
   if (phase !== 'Succeeded')
     throw new Error(
       `${of.name}: ${message}${isCopy ? '; everything that was created has been removed' : ''}`,
@@ -99,29 +100,36 @@ function describeRest({ metadata: { name, namespace = '', resourceVersion } }: O
   return `it continues in the background, or cancel with "kubectl delete operation -n ${namespace} ${name}"`;
 }
 
-async function refresh(
-  { clusterApi, signal }: Connection,
-  operation: Operation,
-  cancel: boolean,
+function watchOperation(
+  connection: Connection,
+  { metadata }: Operation,
+  interrupt: AbortSignal,
+  evaluate: (operation: Operation) => Operation | undefined,
 ): Promise<Operation> {
-  const { metadata } = operation;
-  if (metadata.resourceVersion === undefined) {
-    const next = { ...operation, spec: { ...operation.spec, cancel } };
-    return {
-      ...next,
-      status: await advanceOperation(
-        { own: clusterApi, requester: clusterApi },
-        next,
-        systemClock.now(),
-        signal,
-      ),
-    };
-  }
-  if (cancel) return clusterApi.mergePatch(operations, metadata, { spec: { cancel } }, {}, signal);
-  const found = await clusterApi.get(operations, metadata, signal);
-  if (found === undefined)
-    throw new Error(`operation ${metadata.name} was deleted while this command waited for it`);
-  return found;
+  const { clusterApi, signal } = connection;
+  const cancel = (): Promise<Operation> =>
+    clusterApi.mergePatch(operations, metadata, { spec: { cancel: true } }, {}, signal);
+  return watchUntil(connection, operations, metadata, async (seen) => {
+    if (seen === undefined)
+      throw new Error(`operation ${metadata.name} was deleted while this command waited for it`);
+    return evaluate(interrupt.aborted && seen.spec.cancel !== true ? await outlastElection(cancel) : seen);
+  });
+}
+
+function advanceLocally(
+  { clusterApi, signal }: Connection,
+  created: Operation,
+  interrupt: AbortSignal,
+  evaluate: (operation: Operation) => Operation | undefined,
+): Promise<Operation> {
+  const clients = { own: clusterApi, requester: clusterApi };
+  let operation = created;
+  return pollUntil({ signal }, localStepMs, async () => {
+    const next = { ...operation, spec: { ...operation.spec, cancel: interrupt.aborted } };
+    const status = await outlastElection(() => advanceOperation(clients, next, systemClock.now(), signal));
+    operation = { ...next, status };
+    return evaluate(operation);
+  });
 }
 
 /** An Operation that exists only in this process. A restore or rebuild is requested in the spec, which every member understands. */

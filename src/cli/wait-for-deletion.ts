@@ -22,7 +22,7 @@ export async function waitForDeletion<T extends KubernetesObject>(
   using line = openProgressLine();
   line.show(message);
   const wait = async (until: AbortSignal): Promise<void> => {
-    await waitFor({ clock: systemClock, clusterApi, signal: until }, resource, previous, () => message);
+    await waitFor({ clusterApi, signal: until }, resource, previous, () => message);
   };
   return await succeedsWithin(systemClock, deletionMs, wait, signal);
 }

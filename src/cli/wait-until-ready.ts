@@ -1,12 +1,13 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { findCondition, isTrue, type Conditioned } from '../api/conditions.ts';
 import type { Resource } from '../api/resource.ts';
+import { watchUntil } from '../runtime/watch-until.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 import { isWorthShowing, openProgressLine } from './progress-line.ts';
 
-const lookEveryMs = 300;
+/** Most objects are ready within this time, and the states that they pass through are not worth a line. */
+const quietMs = 300;
 
-/** Polls until the object is ready and `isDone`. Throws the cause if it stalls and needs user action. */
+/** Waits until the object is ready and `isDone`. Throws the cause if it stalls and needs user action. */
 export function waitUntilReady<T extends Conditioned>(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
@@ -35,31 +36,30 @@ export async function waitUntilMade<T extends Conditioned>(
   );
 }
 
-/** Polls until `isDone`, whether or not the object is ready. */
+/** Waits until `isDone`, whether or not the object is ready. */
 export async function waitUntil<T extends Conditioned>(
-  { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
+  connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
-  { metadata: { name, namespace, uid }, status: before }: T,
+  { metadata, status: before }: T,
   isDone: (seen: T) => boolean,
   isHopeless: (seen: T) => boolean = isStalled,
 ): Promise<T> {
-  const what = `${resource.kind} ${name}`;
+  const what = `${resource.kind} ${metadata.name}`;
   using line = openProgressLine();
   const startMs = performance.now();
-  for (;;) {
-    const named = { name, ...(namespace === undefined ? {} : { namespace }) };
-    const seen = await clusterApi.get(resource, named, signal);
-    if (seen === undefined || seen.metadata.uid !== uid)
+  return await watchUntil(connection, resource, metadata, (seen) => {
+    if (seen === undefined || seen.metadata.uid !== metadata.uid)
       throw new Error(`${what} was deleted while this command waited for it`);
     if (isDone(seen)) return seen;
     if (isHopeless(seen)) throw new Error(`${what}: ${explainUnready(seen)}`);
     const { status, message = '' } = findCondition(seen.status, 'Ready') ?? {};
     // A message from before the request would be mistaken for its result.
     const isNews = message !== findCondition(before, 'Ready')?.message;
-    if (status === 'False' && message !== '' && (isNews || isWorthShowing(performance.now() - startMs)))
+    const waitedMs = performance.now() - startMs;
+    if (status === 'False' && message !== '' && ((isNews && waitedMs >= quietMs) || isWorthShowing(waitedMs)))
       line.show(`${what}: ${message}`);
-    await sleep(lookEveryMs, undefined, { signal });
-  }
+    return undefined;
+  });
 }
 
 /** Ignores a condition from an earlier generation, because the change may be what fixes it. */

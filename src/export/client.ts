@@ -7,6 +7,7 @@ import { systemClock } from '../base/clock.ts';
 import type { ApiEndpoint } from '../runtime/api-connection.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { outlastElection } from '../runtime/outlast-election.ts';
+import { pollUntil, watchUntil } from '../runtime/watch-until.ts';
 
 /** The API as the user who exports or imports, on a member or in the CLI. Every step is an ordinary request of that user. */
 export interface Client {
@@ -36,18 +37,13 @@ export function read<T extends KubernetesObject>(
   return outlastElection(() => clusterApi.get(resource, { namespace, name }, signal));
 }
 
-/** Returns false if `isDone` has not returned true within the time. */
-export async function poll(
-  { signal }: Client,
-  limitMs: number,
-  isDone: () => Promise<boolean>,
-): Promise<boolean> {
+/** For a condition that spans several objects. Returns false if `isDone` has not returned true within the time. */
+export function poll({ signal }: Client, limitMs: number, isDone: () => Promise<boolean>): Promise<boolean> {
   const endMs = systemClock.monotonicMs() + limitMs;
-  while (!(await isDone())) {
-    if (systemClock.monotonicMs() > endMs) return false;
-    await systemClock.sleep(pollMs, signal);
-  }
-  return true;
+  return pollUntil({ signal }, pollMs, async () => {
+    if (await isDone()) return true;
+    return systemClock.monotonicMs() > endMs ? false : undefined;
+  });
 }
 
 interface Awaited extends KubernetesObject {
@@ -55,22 +51,21 @@ interface Awaited extends KubernetesObject {
 }
 
 /** Waits until `isDone`, which may throw to give up. */
-export async function waitFor<T extends Awaited>(
+export function waitFor<T extends Awaited>(
   client: Client,
   resource: Resource<T>,
   created: T,
   isDone: (seen: T) => boolean,
 ): Promise<T> {
   const { name, uid } = created.metadata;
-  let last = created;
-  const isInTime = await poll(client, copyLimitMinutes * 60_000, async () => {
-    const seen = await read(client, resource, name);
+  const endMs = systemClock.monotonicMs() + copyLimitMinutes * 60_000;
+  return watchUntil(client, resource, { namespace: client.namespace, name }, (seen) => {
     if (seen === undefined || seen.metadata.uid !== uid || seen.metadata.deletionTimestamp !== undefined)
       throw apiError('Conflict', `${resource.kind} ${name} was deleted meanwhile`);
-    return isDone((last = seen));
+    if (isDone(seen)) return seen;
+    if (systemClock.monotonicMs() <= endMs) return undefined;
+    throw apiError('Timeout', `${describeState(seen)}; gave up after ${copyLimitMinutes} minutes`);
   });
-  if (isInTime) return last;
-  throw apiError('Timeout', `${describeState(last)}; gave up after ${copyLimitMinutes} minutes`);
 }
 
 /** Waits for `Ready`, and gives up with the reason if the object keeps failing. `show` gets each state, and may throw to give up. */
@@ -80,14 +75,16 @@ export function waitUntilReady<T extends Awaited>(
   created: T,
   show: (state: string, reason?: string) => void,
 ): Promise<T> {
-  let troubleCount = 0;
+  let [lastMs, troubledMs] = [systemClock.monotonicMs(), 0];
   return waitFor(client, resource, created, (seen) => {
     const { status, reason } = findCondition(seen.status, readyCondition) ?? {};
     if (status === 'True') return true;
     const isUnplaced = findCondition(seen.status, 'Placed')?.reason === 'NoSuitableMember';
+    const nowMs = systemClock.monotonicMs();
     // Added up, because a member that retries reports its failure only between the attempts.
-    if (isUnplaced || reason === 'Failed' || isTrue(seen.status, 'Stalled')) troubleCount += 1;
-    if (troubleCount * pollMs > troubleMs) throw apiError('InternalError', describeState(seen));
+    if (isUnplaced || reason === 'Failed' || isTrue(seen.status, 'Stalled')) troubledMs += nowMs - lastMs;
+    lastMs = nowMs;
+    if (troubledMs > troubleMs) throw apiError('InternalError', describeState(seen));
     show(describeState(seen), reason);
     return false;
   });

@@ -8,6 +8,7 @@ import type { ObjectMeta } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { briefLine } from '../../base/plain-line.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
 import { createDrillNamespace, type NamespaceDeps } from './drill-namespaces.ts';
 import type { Candidate, InstanceResult } from './plan-drill.ts';
 
@@ -70,16 +71,16 @@ async function restore(
   };
   await clusterApi.create(backupRestores, { apiVersion, kind, metadata, spec }, signal);
   const untilMs = clock.monotonicMs() + longestRestoreMs;
-  while (clock.monotonicMs() < untilMs) {
-    await clock.sleep(pollMs, signal);
-    const seen = await clusterApi.get(backupRestores, { name: metadata.name }, signal);
+  await watchUntil({ clusterApi, clock, signal }, backupRestores, { name: metadata.name }, (seen) => {
     if (seen === undefined) throw new Error('not restored: its BackupRestore was deleted');
-    if (seen.status?.phase === 'Succeeded') return;
-    if (!isRestoreFinished(seen)) continue;
-    const why = findCondition(seen.status, 'Failed') ?? findCondition(seen.status, readyCondition);
-    throw new Error(`not restored: ${why?.message ?? 'the restore was cancelled'}`);
-  }
-  throw new Error(`not restored in ${longestRestoreMs / 3_600_000} hours`);
+    if (seen.status?.phase === 'Succeeded') return true;
+    if (isRestoreFinished(seen)) {
+      const why = findCondition(seen.status, 'Failed') ?? findCondition(seen.status, readyCondition);
+      throw new Error(`not restored: ${why?.message ?? 'the restore was cancelled'}`);
+    }
+    if (clock.monotonicMs() < untilMs) return undefined;
+    throw new Error(`not restored in ${longestRestoreMs / 3_600_000} hours`);
+  });
 }
 
 /** Returns what was checked. Throws if the instance is not ready in time. */

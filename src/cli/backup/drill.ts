@@ -1,18 +1,14 @@
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
-import { isUnheard } from '../../api/healing/is-unheard.ts';
 import { plainLine } from '../../base/plain-line.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { getMember } from '../members/member-access.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { openProgressLine } from '../progress-line.ts';
-import { getSchedule } from './schedules.ts';
+import { getSchedule, requireMemberOnline } from './schedules.ts';
 
 type LastDrill = NonNullable<NonNullable<NonNullable<BackupSchedule['status']>['drill']>['lastRun']>;
-
-const pollMs = 300;
 
 /** Only watches: the drill continues when this program ends. */
 export async function runDrill(
@@ -29,23 +25,20 @@ export async function runDrill(
     throw new Error('this cluster does not support drills; upgrade all members first');
   if (wait === false) return;
   using line = openProgressLine();
-  for (;;) {
-    await sleep(pollMs);
-    const { spec, status } = await getSchedule(connection, name);
+  const finished = await watchUntil(connection, backupSchedules, { name }, async (seen) => {
+    const { spec, status } = seen ?? (await getSchedule(connection, name));
     const { request, running, lastRun } = status?.drill ?? {};
     if (spec.drill?.run === undefined) throw new Error(`the request was removed from schedule ${name}`);
-    if (request === spec.drill.run && running === undefined && lastRun !== undefined) {
-      line.clear();
-      printResult(lastRun);
-      return;
-    }
-    if (spec.member !== undefined && isUnheard(await getMember(clusterApi, spec.member, signal)))
-      throw new Error(`member ${spec.member} is offline; the drill runs when it is back`);
+    if (request === spec.drill.run && running === undefined && lastRun !== undefined) return lastRun;
+    await requireMemberOnline(connection, spec.member, 'drill');
     line.show(
       running?.message ??
         (status?.running === undefined ? 'starting' : `waiting for backup ${status.running.id}`),
     );
-  }
+    return undefined;
+  });
+  line.clear();
+  printResult(finished);
 }
 
 function printResult({ state, message, instances = [] }: LastDrill): void {

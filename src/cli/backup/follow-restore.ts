@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { isRestoreFinished, restoreRejectedReason } from '../../api/cluster/backup.ts';
 import { findCondition } from '../../api/conditions.ts';
@@ -16,9 +15,9 @@ import { describeError } from '../../base/describe-error.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
 import { UsageError } from '../usage-error.ts';
 
-const lookEveryMs = 300;
 const quietMs = 5_000;
 const results: Readonly<Record<string, string>> = {
   Restored: 'is restored',
@@ -46,12 +45,10 @@ export async function followRestore(
   backup: OpenedBackup,
   items: readonly BackupItem[],
 ): Promise<BackupRestore> {
-  const { clusterApi, signal } = connection;
   using stack = new DisposableStack();
   const uploads = stack.adopt(new AbortController(), (one) => one.abort());
   const [printed, sent] = [new Set<string>(), new Set<string>()];
-  for (;;) {
-    const seen = await outlastElection(() => clusterApi.get(backupRestores, metadata, signal));
+  return await watchUntil(connection, backupRestores, metadata, (seen) => {
     if (seen === undefined) throw new Error(`the restore was cancelled: ${metadata.name} was deleted`);
     for (const [index, item] of items.entries()) {
       const { state = '', message, image = '', since = '' } = seen.status?.items?.[index] ?? {};
@@ -72,9 +69,8 @@ export async function followRestore(
     const { reason, message = '' } = findCondition(seen.status, 'Failed') ?? {};
     if (reason === restoreRejectedReason) throw new UsageError(message);
     if (seen.status?.phase === 'Cancelled') throw new Error(`the restore was cancelled: ${message}`);
-    if (isRestoreFinished(seen)) return seen;
-    await sleep(lookEveryMs, undefined, { signal });
-  }
+    return isRestoreFinished(seen) ? seen : undefined;
+  });
 }
 
 /** If the upload fails, deletes the Image, which is how the restore learns of the failure. */

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
 import { isRestoreFinished } from '../../api/cluster/backup.ts';
@@ -23,6 +22,7 @@ import {
   readContents,
 } from '../../backup/restore/read-contents.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { instanceCommandMs, waitForInstance } from '../instances/wait-for-instance.ts';
 import { requireFeatureLevel } from '../members/require-feature-level.ts';
@@ -42,8 +42,6 @@ export interface RestoreIntoFlags extends BackupChoice {
   readonly keepVolumes?: boolean;
   readonly isolated?: boolean;
 }
-
-const lookEveryMs = 300;
 
 /** Returns the object that the flags select, or undefined to restore everything that has lost its data. */
 export function selectSubject(flags: RestoreIntoFlags, namespace: string): BackupRestoreOf | undefined {
@@ -148,12 +146,11 @@ async function follow(
   { metadata }: BackupRestore,
   backup: OpenedBackup,
 ): Promise<BackupRestore> {
-  const { clusterApi, namespace, signal } = connection;
+  const { namespace } = connection;
   using stack = new DisposableStack();
   const uploads = stack.adopt(new AbortController(), (one) => one.abort());
   const last = { image: '', message: '' };
-  for (;;) {
-    const seen = await outlastElection(() => clusterApi.get(backupRestores, metadata, signal));
+  return await watchUntil(connection, backupRestores, metadata, (seen) => {
     if (seen === undefined) throw new Error(`the restore was cancelled: ${metadata.name} was deleted`);
     if (isRestoreFinished(seen)) return seen;
     const { message = '' } = findCondition(seen.status, readyCondition) ?? {};
@@ -164,8 +161,8 @@ async function follow(
     if (item !== undefined && image !== last.image)
       void uploadItem({ ...connection, signal: uploads.signal }, { namespace, name: image }, backup, item);
     Object.assign(last, { image, message });
-    await sleep(lookEveryMs, undefined, { signal });
-  }
+    return undefined;
+  });
 }
 
 async function waitForStart(

@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { namespaces, secrets } from '../../api/builtin.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
@@ -14,6 +13,8 @@ import { isBucket } from '../../backup/backup-store.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
 import { readTextFile } from '../../documents/read-text.ts';
 import { parseSelector } from '../../lxd/acl-rule.ts';
+import { outlastElection } from '../../runtime/outlast-election.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { getMember } from '../members/member-access.ts';
 import type { WaitFlags } from '../program/flags.ts';
@@ -24,8 +25,6 @@ import { readSettings, type SettingFlags } from './schedule-settings.ts';
 interface CreateFlags extends Pick<BackupSchedule['spec'], 'member'>, SettingFlags {
   readonly keyFile?: string;
 }
-
-const lookEveryMs = 150;
 
 export async function createSchedule(
   connection: ClusterConnection,
@@ -152,22 +151,27 @@ export async function runSchedule(
   await change(connection, name, { run });
   if (wait === false) return;
   using line = openProgressLine();
-  for (;;) {
-    await sleep(lookEveryMs);
-    const { spec, status: { request, running, lastRun } = {} } = await getSchedule(connection, name);
+  const finished = await watchUntil(connection, backupSchedules, { name }, async (seen) => {
+    const { spec, status: { request, running, lastRun } = {} } =
+      seen ?? (await getSchedule(connection, name));
     // Compare with the current `spec.run`, so that a run that another user has requested since also ends the wait.
-    if (request === spec.run && running === undefined && lastRun !== undefined) {
-      line.clear();
-      reportRun(lastRun);
-      return;
-    }
-    if (
-      spec.member !== undefined &&
-      isUnheard(await getMember(connection.clusterApi, spec.member, connection.signal))
-    )
-      throw new Error(`member ${spec.member} is offline; the backup runs when it is back`);
+    if (request === spec.run && running === undefined && lastRun !== undefined) return lastRun;
+    await requireMemberOnline(connection, spec.member, 'backup');
     if (running !== undefined) line.show(`${running.id}: ${running.message ?? ''}`);
-  }
+    return undefined;
+  });
+  line.clear();
+  reportRun(finished);
+}
+
+/** Ends a wait that cannot succeed, because the member that runs the schedule is offline. */
+export async function requireMemberOnline(
+  { clusterApi, signal }: ClusterConnection,
+  member: string | undefined,
+  work: 'backup' | 'drill',
+): Promise<void> {
+  if (member !== undefined && isUnheard(await outlastElection(() => getMember(clusterApi, member, signal))))
+    throw new Error(`member ${member} is offline; the ${work} runs when it is back`);
 }
 
 function reportRun({

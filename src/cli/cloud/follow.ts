@@ -1,8 +1,8 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../api/api-error.ts';
 import { findCondition, type Conditioned } from '../../api/conditions.ts';
 import { cloudNames } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { pollUntil } from '../../runtime/watch-until.ts';
 import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
 import { openProgressLine } from '../progress-line.ts';
 import { findNamed, readObjects, type CloudObjects } from './survey.ts';
@@ -29,13 +29,13 @@ export async function follow(
   using line = openProgressLine();
   const look = async (connection: ClusterConnection) => list(await readObjects(connection), connection);
   const last = { said: '', sinceMs: 0 };
-  for (;;) {
+  await pollUntil({}, lookEveryMs, async () => {
     const awaited = await withCluster(kubeconfig, look).catch((error: unknown): readonly Awaited[] => {
       if (!isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
       return [{ message: describeError(error) }];
     });
     const first = awaited.find(({ isStalled }) => isStalled === true) ?? awaited[0];
-    if (first === undefined) return;
+    if (first === undefined) return true;
     const said = awaited.map(({ message }) => message).join('\n  ');
     if (said !== last.said) Object.assign(last, { said, sinceMs: performance.now() });
     if (performance.now() - last.sinceMs > (first.isStalled === true ? stalledMs : silentMs))
@@ -43,8 +43,8 @@ export async function follow(
         `no progress:\n  ${said}\nThe cluster continues automatically once that is fixed; "muster cloud status" shows the progress`,
       );
     line.show(first.message + (awaited.length > 1 ? ` (and ${awaited.length - 1} more)` : ''));
-    await sleep(lookEveryMs);
-  }
+    return undefined;
+  });
 }
 
 /** Returns the objects that `muster cloud` creates, in dependency order. */

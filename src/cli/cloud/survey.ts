@@ -20,8 +20,8 @@ import { defaultNamespace } from '../../api/names.ts';
 import { cephName } from '../../api/storage/ceph.ts';
 import { requestOnce } from '../../runtime/request.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../api/api-error.ts';
+import { pollUntil } from '../../runtime/watch-until.ts';
 
 export interface CloudObjects {
   readonly members: readonly Member[];
@@ -80,7 +80,7 @@ export async function takeSurvey(connection: ClusterConnection, only?: string): 
 }
 
 /** Reads a member's resources. With `query`, wipes the disk that it describes instead. */
-export async function askMember<Answer>(
+export function askMember<Answer>(
   { endpoint, signal }: ClusterConnection,
   name: string,
   query?: Record<string, string>,
@@ -89,14 +89,14 @@ export async function askMember<Answer>(
   const request =
     query === undefined ? ({ method: 'GET', path } as const) : ({ method: 'DELETE', path, query } as const);
   // A member that has just joined is online shortly before it can inspect its host.
-  for (let tries = 1; ; tries += 1) {
-    try {
-      return await requestOnce<Answer>(endpoint, request, answerMs, signal);
-    } catch (error) {
+  let tries = 0;
+  return pollUntil({ signal }, 1_000, () =>
+    requestOnce<Answer>(endpoint, request, answerMs, signal).catch((error: unknown) => {
+      tries += 1;
       if (tries === 10 || query !== undefined || !isApiError(error, 'ServiceUnavailable')) throw error;
-      await sleep(1_000, undefined, { signal });
-    }
-  }
+      return undefined;
+    }),
+  );
 }
 
 /** Marks a disk that an object names as in use, even while it is still blank. */

@@ -1,7 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { namespaces, type Namespace } from '../../api/builtin.ts';
 import { instances, storageVolumes } from '../../api/generated/resources.ts';
 import { readReplicaState } from '../../api/link/replica.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { createObject } from '../create-object.ts';
 import { formatObjects, type Column } from '../output.ts';
@@ -15,7 +15,6 @@ import { projectForm } from '../../lxd/forms/project-form.ts';
 import { inDocument } from '../../lxd/key-error.ts';
 
 const namesShown = 5;
-const lookEveryMs = 300;
 
 export async function listProjects(
   { clusterApi, namespace, signal }: ClusterConnection,
@@ -84,18 +83,13 @@ async function requireNoData({ clusterApi, signal }: ClusterConnection, namespac
   throw new UsageError(`namespace "${namespace}" has ${some}; delete them first, or pass --force`);
 }
 
-async function waitUntilGone(
-  { clusterApi, signal }: ClusterConnection,
-  name: string,
-  uid: string,
-): Promise<void> {
+async function waitUntilGone(connection: ClusterConnection, name: string, uid: string): Promise<void> {
   const startMs = performance.now();
   using line = openProgressLine();
-  for (;;) {
-    const seen = await clusterApi.get(namespaces, { name }, signal);
-    if (seen?.metadata.uid !== uid) return;
+  await watchUntil(connection, namespaces, { name }, (seen) => {
+    if (seen?.metadata.uid !== uid) return true;
     const left = seen.status?.conditions?.find(({ status }) => status === 'True')?.message;
     if (isWorthShowing(performance.now() - startMs)) line.show(`${name}: ${left ?? 'being emptied'}`);
-    await sleep(lookEveryMs, undefined, { signal });
-  }
+    return undefined;
+  });
 }

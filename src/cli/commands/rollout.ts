@@ -1,9 +1,10 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../api/api-error.ts';
 import type { InstanceSet, InstanceSetStatusRevision } from '../../api/generated/instance-set.ts';
 import { instanceSets } from '../../api/generated/resources.ts';
 import { hashTemplate, retryAnnotation } from '../../api/instance/instance-set.ts';
 import { hasRolloutFailed, rolloutSettings, summarizeRollout } from '../../api/instance/rollout.ts';
+import { systemClock } from '../../base/clock.ts';
+import { createDeadline, DeadlineError } from '../../base/deadline.ts';
 import { formatTable } from '../../base/format-table.ts';
 import { plainLine, plainLines } from '../../base/plain-line.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
@@ -12,13 +13,13 @@ import type { ClusterConnection } from '../cluster-connection.ts';
 import { formatWhole } from '../output.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
+import { pollUntil, watchUntil } from '../../runtime/watch-until.ts';
 import { UsageError } from '../usage-error.ts';
 
 interface FormFlags {
   readonly output: 'json' | 'table' | 'yaml';
 }
 
-const pollMs = 300;
 const exitCodes = { Complete: 0, Failed: 1, Paused: 3, Progressing: 3 } as const;
 const unitsMs: Readonly<Record<string, number>> = { '': 1_000, s: 1_000, m: 60_000, h: 3_600_000 };
 
@@ -27,16 +28,27 @@ export async function showStatus(
   word: string,
   { timeout, wait = true, output }: FormFlags & WaitFlags & { readonly timeout: string },
 ): Promise<void> {
-  const endMs = performance.now() + parseTimeoutMs(timeout);
-  let summary = summarizeRollout(await readSet(connection, word));
-  for (let shown = ''; ;) {
-    if (output === 'table' && summary.message !== shown) console.log(plainLines((shown = summary.message)));
-    if (summary.state !== 'Progressing' || !wait || performance.now() >= endMs) break;
-    await sleep(pollMs, undefined, { signal: connection.signal });
-    // Keep waiting through a leader election.
-    summary = await readSet(connection, word).then(summarizeRollout, (error: unknown) => {
-      if (!isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
-      return { ...summary, message: error.message };
+  const timeoutMs = parseTimeoutMs(timeout);
+  const set = await readSet(connection, word);
+  let [summary, shown] = [summarizeRollout(set), ''];
+  const hasEnded = (seen: typeof summary): true | undefined => {
+    summary = seen;
+    if (output === 'table' && seen.message !== shown) console.log(plainLines((shown = seen.message)));
+    return seen.state !== 'Progressing' || !wait || undefined;
+  };
+  if (hasEnded(summary) === undefined) {
+    using deadline = createDeadline(systemClock, timeoutMs, 'waiting for the rollout', connection.signal);
+    const bounded = { ...connection, signal: deadline.signal };
+    const follow = (): Promise<true | undefined> =>
+      watchUntil(bounded, instanceSets, set.metadata, async (seen) =>
+        hasEnded(summarizeRollout(seen ?? (await readSet(bounded, word)))),
+      ).catch((error: unknown) => {
+        // Only --timeout ends the wait during an outage, because exit code 1 means that the rollout has failed.
+        if (!isApiError(error, 'ServiceUnavailable', 'Timeout')) throw error;
+        return hasEnded({ ...summary, message: error.message });
+      });
+    await pollUntil(bounded, 0, follow).catch((error: unknown) => {
+      if (!(deadline.signal.reason instanceof DeadlineError)) throw error;
     });
   }
   if (output !== 'table') process.stdout.write(formatWhole(summary, output));

@@ -1,10 +1,10 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeJoinToken, JoinTokenError } from '../../api/formats/join-token.ts';
 import { members } from '../../api/generated/resources.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { fetchSigningAuthority } from '../../membership/client/fetch-authorities.ts';
 import { issueJoinToken } from '../../membership/client/issue-join-token.ts';
+import { pollUntil } from '../../runtime/watch-until.ts';
 import { confirm } from '../ask.ts';
 import { withCluster } from '../cluster-connection.ts';
 import { UsageError } from '../usage-error.ts';
@@ -103,13 +103,12 @@ async function admitHost(
 
 async function waitUntilOnline(kubeconfig: string, name: string): Promise<void> {
   const endMs = performance.now() + onlineMs;
-  while (performance.now() < endMs) {
+  await pollUntil({}, lookEveryMs, async () => {
+    if (performance.now() >= endMs) throw new Error(`it is not Online after ${onlineMs / 1_000} s`);
     const isOnline = await withCluster(kubeconfig, async ({ clusterApi, signal }) => {
       const member = await clusterApi.get(members, { name }, signal);
       return member?.status?.state === 'Online';
     }).catch(() => false);
-    if (isOnline) return;
-    await sleep(lookEveryMs);
-  }
-  throw new Error(`it is not Online after ${onlineMs / 1_000} s`);
+    return isOnline || undefined;
+  });
 }

@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -9,6 +8,7 @@ import { instances } from '../../api/generated/resources.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sendContent } from '../../runtime/send-content.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { measureDisk } from '../import/backup.ts';
 import { upload } from '../import/upload.ts';
@@ -20,7 +20,6 @@ import { buildTestDisk, marks } from './test-guest.ts';
 const stepMs = 180_000;
 /** The time limit for all four steps: the import, the boot, the move and the deletion. */
 export const vmTrialMs = 4 * stepMs;
-const pollMs = 250;
 const leastRounds = 5;
 
 /**
@@ -108,7 +107,7 @@ async function boot(trial: Trial, { metadata: { name: member }, status }: Member
 async function moveLive(trial: Trial, member: string): Promise<Finding> {
   const startMs = performance.now();
   await patch(trial, { placement: { member } });
-  await poll(trial, ({ status }) => {
+  await waitForVm(trial, ({ status }) => {
     const { message, result } = status?.lastMove ?? {};
     const placed = findCondition(status, 'Placed');
     if (placed?.reason === 'CannotMove') throw new Error(placed.message);
@@ -124,7 +123,7 @@ async function moveLive(trial: Trial, member: string): Promise<Finding> {
 /** The log comes from the VM's current member. */
 function awaitRounds(trial: Trial): Promise<void> {
   const path = `${resourcePath(instances, trial)}/log`;
-  return poll(trial, async ({ status }) => {
+  return waitForVm(trial, async ({ status }) => {
     if (!isTrue(status, 'Running')) return false;
     const log = await text(await sendContent(trial.endpoint, { method: 'GET', path }, trial.signal));
     if (log.includes(marks.bad))
@@ -133,19 +132,21 @@ function awaitRounds(trial: Trial): Promise<void> {
   });
 }
 
-async function poll(trial: Trial, isDone: (seen: Instance) => Promise<boolean> | boolean): Promise<void> {
+async function waitForVm(
+  trial: Trial,
+  isDone: (seen: Instance) => Promise<boolean> | boolean,
+): Promise<void> {
   let said = '';
   try {
-    for (;;) {
-      const seen = await getInstance(trial, trial.name);
+    await watchUntil(trial, instances, trial, async (found) => {
+      const seen = found ?? (await getInstance(trial, trial.name));
       const ready = findCondition(seen.status, 'Ready');
       said = isTrue(seen.status, 'Running')
         ? 'the VM runs, but its guest does not respond'
         : (ready?.message ?? '');
       if (ready?.reason === 'Failed' || isTrue(seen.status, 'Stalled')) throw new Error(ready?.message);
-      if (await isDone(seen)) return;
-      await sleep(pollMs, undefined, { signal: trial.signal });
-    }
+      return (await isDone(seen)) || undefined;
+    });
   } catch (error) {
     if (!trial.signal.aborted) throw error;
     throw new Error(`not done after ${stepMs / 1_000} s: ${said}`, { cause: error });
@@ -156,11 +157,9 @@ function patch({ clusterApi, name, namespace, signal }: Trial, spec: object): Pr
   return clusterApi.mergePatch(instances, { name, namespace }, { spec }, {}, signal);
 }
 
-async function remove({ clusterApi, name, namespace, signal }: Trial): Promise<void> {
-  const exists = async (): Promise<boolean> =>
-    (await clusterApi.get(instances, { name, namespace }, signal)) !== undefined;
-  if (await exists()) await clusterApi.delete(instances, { name, namespace }, {}, signal);
-  while (await exists()) await sleep(pollMs, undefined, { signal });
+async function remove(trial: Trial): Promise<void> {
+  await trial.clusterApi.delete(instances, trial, {}, trial.signal);
+  await watchUntil(trial, instances, trial, (seen) => seen === undefined || undefined);
 }
 
 function secondsSince(startMs: number): string {

@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { pollUntil } from '../../runtime/watch-until.ts';
 import type { HostRecord } from './host-record.ts';
 import { HostRefused, type HostSource, type HostState } from './host-source.ts';
 
@@ -54,14 +55,15 @@ export async function bringUp(
   }
 }
 
-async function follow(
+function follow(
   host: HostRecord,
   goal: Goal,
   { source, clock, report, endMs }: BringUpDeps,
   run: { isStartedHere: boolean },
 ): Promise<HostState> {
-  const { signal } = new AbortController();
-  for (let told = '', failedLooks = 0; clock.now() < endMs;) {
+  let [told, failedLooks] = ['', 0];
+  return pollUntil({ clock }, lookEveryMs, async () => {
+    if (clock.now() >= endMs) throw new Error('it was not ready within --timeout');
     const { state, message, isReached } = await look(host, goal, source);
     if (isReached) return state;
     failedLooks = state === undefined ? failedLooks + 1 : 0;
@@ -73,9 +75,8 @@ async function follow(
       report('requesting it');
       await source.start(host, await goal.buildUserData());
     } else if (message !== told) report((told = message));
-    await clock.sleep(lookEveryMs, signal);
-  }
-  throw new Error('it was not ready within --timeout');
+    return undefined;
+  });
 }
 
 async function look(host: HostRecord, goal: Goal, source: HostSource) {

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../api/api-error.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Image } from '../../api/generated/image.ts';
@@ -7,6 +6,7 @@ import { imageRemotes, images } from '../../api/generated/resources.ts';
 import { nameSource, permanentFailureNote } from '../../api/image/image-source.ts';
 import { nameRemoteImage, typeFor, type RemoteWord } from '../../api/image/remote-word.ts';
 import { readyCondition } from '../../api/report-condition.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { createObject } from '../create-object.ts';
 import { openProgressLine } from '../progress-line.ts';
@@ -15,8 +15,6 @@ import { requireExisting } from '../instances/require-existing.ts';
 import { getImage } from './image-access.ts';
 
 type Connection = Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>;
-
-const lookEveryMs = 500;
 
 /** Makes the cluster fetch a remote's image unless it already has it. Returns the name of the Image. */
 export async function requireRemoteImage(
@@ -51,11 +49,14 @@ export async function requireRemoteImage(
 }
 
 /** Waits until instances can be created from the image, and shows the progress. */
-export async function waitForImage({ clusterApi, signal }: Connection, image: Image): Promise<Image> {
-  const { name, namespace = '', uid } = image.metadata;
+export async function waitForImage(connection: Connection, image: Image): Promise<Image> {
+  if (isTrue(image.status, readyCondition)) return image;
+  const { name, uid } = image.metadata;
   const source = nameSource(image);
   using line = openProgressLine();
-  for (let seen: Image | undefined = image; seen !== undefined && seen.metadata.uid === uid;) {
+  return await watchUntil(connection, images, image.metadata, (seen) => {
+    if (seen === undefined || seen.metadata.uid !== uid)
+      throw new Error(`image "${name}" was deleted during the import`);
     if (isTrue(seen.status, readyCondition)) return seen;
     const { message = '', reason } = findCondition(seen.status, readyCondition) ?? {};
     if (isTrue(seen.status, 'Stalled')) {
@@ -64,8 +65,6 @@ export async function waitForImage({ clusterApi, signal }: Connection, image: Im
       throw new Error(`${source}: ${message}; ${advice}`);
     }
     if (reason === 'NotImported') line.show(message);
-    await sleep(lookEveryMs, undefined, { signal });
-    seen = await clusterApi.get(images, { name, namespace }, signal);
-  }
-  throw new Error(`image "${name}" was deleted during the import`);
+    return undefined;
+  });
 }

@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import { pollUntil } from '../../runtime/watch-until.ts';
 
 /** The result of one check of a starting member. */
 export interface StartupProbe {
@@ -26,20 +27,21 @@ export async function waitUntilOnline({ probe, clock, report }: StartupWait): Pr
   const seen = new Set<string>();
   let progressMs = startMs;
   let reportedMs = startMs;
-  for (;;) {
+  const { failure } = await pollUntil({ clock }, pollMs, async () => {
     const { problem, activity } = await probe();
-    if (problem === undefined) return undefined;
+    if (problem === undefined) return { failure: undefined };
     const nowMs = clock.monotonicMs();
     const state = `${problem}\n${activity}`;
     if (!seen.has(state)) progressMs = nowMs;
     seen.add(state);
     const seconds = Math.round((nowMs - startMs) / 1_000);
     if (nowMs - progressMs >= stalledMs || nowMs - startMs >= startupLimitMs)
-      return `did not come up within ${seconds} s: ${problem}`;
+      return { failure: `did not come up within ${seconds} s: ${problem}` };
     if (nowMs - reportedMs >= reportEveryMs) {
       reportedMs = nowMs;
       report(`Still waiting after ${seconds} s: ${problem}`);
     }
-    await clock.sleep(pollMs);
-  }
+    return undefined;
+  });
+  return failure;
 }

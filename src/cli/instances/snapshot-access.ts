@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
@@ -7,11 +6,10 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { selectSnapshots, shortNameOf } from '../../api/storage/snapshot-names.ts';
 import { nameSource } from '../../api/storage/snapshot-source.ts';
 import { formatTable } from '../../base/format-table.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { isWorthShowing, openProgressLine } from '../progress-line.ts';
 import { UsageError } from '../usage-error.ts';
-
-const lookEveryMs = 300;
 
 type Source = Pick<Instance | StorageVolume, 'kind' | 'metadata'>;
 
@@ -48,21 +46,20 @@ export async function getSnapshot(
 
 /** Waits until the snapshot is taken. */
 export async function waitForSnapshot(
-  { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
+  connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   created: Snapshot,
 ): Promise<Snapshot> {
-  const { name, namespace = '', uid } = created.metadata;
+  const { name, uid } = created.metadata;
   const startMs = performance.now();
   using line = openProgressLine();
-  for (;;) {
-    const seen = await clusterApi.get(snapshots, { namespace, name }, signal);
+  return await watchUntil(connection, snapshots, created.metadata, (seen) => {
     if (seen === undefined || seen.metadata.uid !== uid)
       throw new Error(`${name} was deleted while this command waited for it`);
     if (isTrue(seen.status, 'Ready')) return seen;
     if (isTrue(seen.status, 'Stalled')) throw new Error(`${name}: ${explainSnapshot(seen)}`);
     if (isWorthShowing(performance.now() - startMs)) line.show(`${name}: ${explainSnapshot(seen)}`);
-    await sleep(lookEveryMs, undefined, { signal });
-  }
+    return undefined;
+  });
 }
 
 export function explainSnapshot({ status }: Snapshot): string {

@@ -1,11 +1,10 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { isWorthShowing, openProgressLine } from '../progress-line.ts';
 import { findUnplaced, type Progress, type Waiting } from '../../api/instance/instance-progress.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
 
-const lookEveryMs = 300;
 const patienceMs = 120_000;
 /** Enough for a pool or network that was just created. Missing capacity does not appear by itself. */
 const placementPatienceMs = 10_000;
@@ -21,34 +20,20 @@ export interface Awaited {
 /** Waits for the requested state, and shows the cause of a delay. Returns undefined if the instance is deleted or recreated. */
 export async function waitForInstance(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
-  instance: Instance,
-  awaited: Awaited,
-): Promise<Instance | undefined> {
-  try {
-    return await lookUntilDone(connection, instance, awaited);
-  } catch (error) {
-    // The signal's reason is more informative than a generic abort error.
-    connection.signal.throwIfAborted();
-    throw error;
-  }
-}
-
-async function lookUntilDone(
-  { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
-  { metadata: { name, namespace = '', uid } }: Instance,
+  { metadata }: Instance,
   { evaluate, done }: Awaited,
 ): Promise<Instance | undefined> {
+  const { name, uid } = metadata;
   let endMs = performance.now() + patienceMs;
   using line = openProgressLine();
   let last = { message: '', sinceMs: performance.now() };
-  for (;;) {
-    const instance = await clusterApi.get(instances, { namespace, name }, signal);
-    if (instance === undefined || instance.metadata.uid !== uid) return undefined;
+  const { found } = await watchUntil(connection, instances, metadata, (instance) => {
+    if (instance === undefined || instance.metadata.uid !== uid) return { found: undefined };
     const progress = evaluate(instance);
     if (progress.kind === 'done') {
       line.clear();
       if (progress.lacks !== undefined) console.error(`${name} ${done}, but: ${progress.lacks}`);
-      return instance;
+      return { found: instance };
     }
     refuseToWait(instance, progress, done);
     const { message } = progress;
@@ -60,8 +45,9 @@ async function lookUntilDone(
     if (isNews && / %| received$/.test(message)) endMs = nowMs + patienceMs;
     if (nowMs > endMs) throw explainPatience(name, message);
     if (isWorthShowing(nowMs - last.sinceMs)) line.show(`${name}: ${message}`);
-    await sleep(lookEveryMs, undefined, { signal });
-  }
+    return undefined;
+  });
+  return found;
 }
 
 function refuseToWait(

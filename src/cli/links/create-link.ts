@@ -15,11 +15,11 @@ import { buildLinkSpec, type CreateFlags } from './link-spec.ts';
 import { readInput, type InputFlags } from '../forms/read-input.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { knownOf } from '../../base/json-object.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
 import { linkForm } from '../../lxd/forms/cluster-forms.ts';
 import { readStandardInput } from '../../documents/read-text.ts';
 
 const verdictMs = 45_000;
-const lookEveryMs = 150;
 
 /** Creates the ClusterLink, and waits for the cluster to set it up. On failure, deletes it again. */
 export async function createLink(
@@ -116,19 +116,19 @@ function isActive({ status }: ClusterLink): boolean {
 
 const failures = new Set(['FingerprintMismatch', 'TokenExpired', 'TokenRefused', 'Unreachable']);
 
-async function waitFor(
+function waitFor(
   connection: ClusterConnection,
   name: string,
   isThere: (link: ClusterLink) => boolean,
 ): Promise<ClusterLink> {
   const endMs = systemClock.monotonicMs() + verdictMs;
-  for (;;) {
-    const link = await getLink(connection, name);
+  return watchUntil(connection, clusterLinks, { name }, async (seen) => {
+    const link = seen ?? (await getLink(connection, name));
     if (isThere(link)) return link;
     const { reason = '', message = 'the cluster has not reconciled it' } =
       findCondition(link.status, 'Ready') ?? {};
     if (failures.has(reason) || systemClock.monotonicMs() > endMs)
       throw new Error(`link ${name} was not created: ${message}`);
-    await systemClock.sleep(lookEveryMs, connection.signal);
-  }
+    return undefined;
+  });
 }

@@ -1,5 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { ignoreReasons } from '../../../api/api-error.ts';
 import { secrets } from '../../../api/builtin.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { Member } from '../../../api/generated/member.ts';
@@ -18,6 +16,7 @@ import {
   withAuthorities,
   type TrustingKubeconfig,
 } from '../../../membership/client/kubeconfig-authorities.ts';
+import { watchListUntil } from '../../../runtime/watch-until.ts';
 import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
 import { findKubeconfigFiles } from '../../kubeconfig-files.ts';
 import { findOwnFile } from '../kubeconfig-refresh.ts';
@@ -27,7 +26,6 @@ import { UsageError } from '../../usage-error.ts';
 
 const condition = 'APICertificateValid';
 const shownMs = 30_000;
-const lookEveryMs = 200;
 
 /** Gives every member the certificate to serve to clients. Offline members get it when they return. */
 export async function updateCertificate(
@@ -81,23 +79,17 @@ async function trust(file: string, anchorPem: string | undefined): Promise<void>
 
 async function waitUntilShown(connection: ClusterConnection, fingerprint: string): Promise<void> {
   const endMs = performance.now() + shownMs;
-  for (;;) {
-    const all = await listMembers(connection);
+  await watchListUntil(connection, members, {}, (all) => {
     const awaited = all.filter((member) => isOnline(member) && !isShownBy(member, fingerprint));
     if (all.length > 0 && awaited.length === 0) {
       const away = all.filter((member) => !isOnline(member)).map(({ metadata }) => metadata.name);
       console.error(`All running members now serve the certificate (SHA-256 ${fingerprint}).`);
       if (away.length > 0) console.error(`${away.join(', ')}: will be updated when it is back`);
-      return;
+      return true;
     }
     if (performance.now() > endMs) throw new Error(describeAwaited(awaited));
-    await sleep(lookEveryMs);
-  }
-}
-
-/** Returns an empty list while the contacted member is unavailable, because it is switching its certificate. */
-async function listMembers({ clusterApi, signal }: ClusterConnection): Promise<readonly Member[]> {
-  return (await clusterApi.list(members, {}, signal).catch(ignoreReasons('ServiceUnavailable')))?.items ?? [];
+    return undefined;
+  });
 }
 
 function describeAwaited(awaited: readonly Member[]): string {

@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { isCordoned, readStay, type EvacuationMode } from '../../../api/placement/evacuation.ts';
 import type {
@@ -11,6 +10,7 @@ import { instances, maintenanceReviews, members } from '../../../api/generated/r
 import { readyCondition } from '../../../api/report-condition.ts';
 import { keyOf } from '../../../api/resource.ts';
 import { formatTable } from '../../../base/format-table.ts';
+import { watchUntil } from '../../../runtime/watch-until.ts';
 import { confirm } from '../../ask.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { getMember } from '../../members/member-access.ts';
@@ -18,7 +18,6 @@ import type { WaitFlags } from '../../program/flags.ts';
 import { openProgressLine } from '../../progress-line.ts';
 import { UsageError } from '../../usage-error.ts';
 import { waitUntilReady } from '../../wait-until-ready.ts';
-import { outlastElection } from '../../../runtime/outlast-election.ts';
 
 interface MaintenanceFlags<Action> extends WaitFlags {
   readonly action?: Action;
@@ -28,7 +27,6 @@ interface MaintenanceFlags<Action> extends WaitFlags {
   readonly yes?: boolean;
 }
 
-const lookEveryMs = 200;
 const answerMs = 60_000;
 
 export async function evacuateMember(
@@ -132,23 +130,22 @@ async function approve(
 async function follow(connection: ClusterConnection, { metadata: { name }, spec }: Member): Promise<void> {
   using line = openProgressLine();
   let total = 1;
-  for (;;) {
-    await sleep(lookEveryMs, undefined, { signal: connection.signal });
-    const { metadata, spec: wanted, status = {} } = await getPatiently(connection, name);
+  await watchUntil(connection, members, { name }, async (seen) => {
+    const {
+      metadata,
+      spec: wanted,
+      status = {},
+    } = seen ?? (await getMember(connection.clusterApi, name, connection.signal));
     if (wanted.evacuated !== spec.evacuated)
       throw new Error(`spec.evacuated of ${name} was changed by another client`);
-    if (status.observedGeneration !== metadata.generation) continue;
-    if (isTrue(status, readyCondition)) return;
+    if (status.observedGeneration !== metadata.generation) return undefined;
+    if (isTrue(status, readyCondition)) return true;
     if (!isTrue(status, 'Online') || isTrue(status, 'Stalled'))
       throw new Error(`member ${name} is offline or blocked; the operation continues when it is back`);
     total = Math.max(total, status.evacuation?.remaining ?? 0);
     line.show(describeProgress(status, total));
-  }
-}
-
-/** Retries through an election, because the evacuated member may be the leader. */
-function getPatiently({ clusterApi, signal }: ClusterConnection, name: string): Promise<Member> {
-  return outlastElection(() => getMember(clusterApi, name, signal));
+    return undefined;
+  });
 }
 
 function describeProgress({ evacuation, message = '' }: MemberStatus, total: number): string {

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../../api/api-error.ts';
 import { listImagesOnlyOn, listVolumesOnlyOn } from '../../../api/cluster/only-on-member.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
@@ -13,6 +12,7 @@ import {
 import { healableCondition } from '../../../api/healing/run-lease.ts';
 import { forceRemovalAnnotation } from '../../../api/names.ts';
 import { keyOf } from '../../../api/resource.ts';
+import { pollUntil } from '../../../runtime/watch-until.ts';
 import { confirm } from '../../ask.ts';
 import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
 import { getMember } from '../../members/member-access.ts';
@@ -121,7 +121,7 @@ function describe(what: string, names: readonly string[], advice = ''): string[]
 async function waitUntilGone({ kubeconfig }: GlobalFlags, name: string): Promise<void> {
   const endMs = performance.now() + patienceMs;
   const told = new Set<string>();
-  for (;;) {
+  await pollUntil({}, lookEveryMs, async () => {
     const member = await withCluster(kubeconfig, ({ clusterApi, signal }) =>
       clusterApi.get(members, { name }, signal),
     ).catch((error: unknown) => {
@@ -129,7 +129,7 @@ async function waitUntilGone({ kubeconfig }: GlobalFlags, name: string): Promise
       if (isApiError(error, 'ServiceUnavailable')) return 'unknown' as const;
       throw error;
     });
-    if (member === undefined) return;
+    if (member === undefined) return true;
     const message = member === 'unknown' ? undefined : findCondition(member.status, 'Removed')?.message;
     if (message !== undefined && !told.has(message)) console.error(`Waiting: ${message}`);
     if (message !== undefined) told.add(message);
@@ -138,6 +138,6 @@ async function waitUntilGone({ kubeconfig }: GlobalFlags, name: string): Promise
         `member ${name} was not removed after ${patienceMs / 1_000} s; "kubectl describe member ${name}" shows why`,
       );
     }
-    await sleep(lookEveryMs);
-  }
+    return undefined;
+  });
 }

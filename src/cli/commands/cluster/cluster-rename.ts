@@ -1,10 +1,10 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../../api/api-error.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { Member } from '../../../api/generated/member.ts';
 import { members } from '../../../api/generated/resources.ts';
 import { renameAnnotation } from '../../../api/names.ts';
 import { findNameProblem } from '../../../api/cluster/member-name.ts';
+import { pollUntil } from '../../../runtime/watch-until.ts';
 import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
 import { getMember } from '../../members/member-access.ts';
 import type { GlobalFlags } from '../../program/flags.ts';
@@ -43,10 +43,11 @@ async function waitUntilRenamed(
   { from, to }: { readonly from: string; readonly to: string },
 ): Promise<void> {
   const endMs = performance.now() + renamedMs;
-  for (let seen = 'it has not reported'; ;) {
+  let seen = 'it has not reported';
+  await pollUntil({}, lookEveryMs, async () => {
     try {
       const { before, after } = await look(connection, { from, to });
-      if (isBack(after)) return;
+      if (isBack(after)) return true;
       seen = after === undefined ? 'it has not applied the name yet' : 'it has not restarted yet';
       const refusal = findRefusal(before);
       if (refusal !== undefined) throw new Error(refusal);
@@ -58,8 +59,8 @@ async function waitUntilRenamed(
     if (performance.now() > endMs) {
       throw new Error(`member ${from} was not seen as ${to} within ${renamedMs / 1_000} s: ${seen}`);
     }
-    await sleep(lookEveryMs);
-  }
+    return undefined;
+  });
 }
 
 async function look(

@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   findUpgradeObstacle,
   findUpgradeRefusal,
@@ -14,6 +13,7 @@ import { clusterName } from '../../../api/names.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import { readUpgradeWorld } from '../../../runtime/read-upgrade-world.ts';
+import { pollUntil } from '../../../runtime/watch-until.ts';
 import { confirm } from '../../ask.ts';
 import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
 import type { GlobalFlags, WaitFlags } from '../../program/flags.ts';
@@ -117,22 +117,21 @@ async function cancel(
 /** Only watches, reconnecting to a reachable member for each poll. The cluster continues if this program or its host stops. */
 async function follow(request: string, { kubeconfig }: GlobalFlags): Promise<void> {
   let [shown, heardMs, isTakenUp] = ['', performance.now(), false];
-  for (;;) {
-    await sleep(lookEveryMs);
+  await pollUntil({}, lookEveryMs, async () => {
     const seen = await withCluster(kubeconfig, readUpgrade, answerMs).catch((error: unknown) => {
       if (performance.now() - heardMs < patienceMs) return 'silent' as const;
       throw new Error(`the cluster does not answer: ${describeError(error)}`);
     });
-    if (seen === 'silent') continue;
+    if (seen === 'silent') return undefined;
     heardMs = performance.now();
     if (seen?.request !== request) {
       if (isTakenUp) throw new Error('the upgrade was cancelled or replaced by another client');
-      continue;
+      return undefined;
     }
     isTakenUp = true;
     if (seen.state === 'Paused')
       throw new Error(`the upgrade is paused: ${seen.message}. Run the same command to resume it`);
     if (seen.message !== shown) console.error((shown = seen.message));
-    if (seen.state === 'Completed') return;
-  }
+    return seen.state === 'Completed' || undefined;
+  });
 }

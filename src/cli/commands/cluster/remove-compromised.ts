@@ -1,9 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { RotationView } from '../../../api/cluster/authority.ts';
 import { isApiError } from '../../../api/api-error.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { members } from '../../../api/generated/resources.ts';
 import { compromisedAnnotation } from '../../../api/names.ts';
+import { pollUntil } from '../../../runtime/watch-until.ts';
 import { withCluster, type ClusterConnection } from '../../cluster-connection.ts';
 import type { GlobalFlags } from '../../program/flags.ts';
 import { requestRotation, explainLogin, isUntrusted, waitUntilSettled } from './rotate-authority.ts';
@@ -43,7 +43,7 @@ export async function removeCompromised(
   console.error(`Member ${name} removed; rotating the cluster's keys`);
   const endMs = performance.now() + untrustedMs;
   // The kubeconfig's login may lag briefly behind the contacted member, so only a persistent refusal counts.
-  while (!(await isSettled(view, flags, endMs))) await sleep(lookEveryMs);
+  await pollUntil({}, lookEveryMs, async () => (await isSettled(view, flags, endMs)) || undefined);
   console.error(afterwards);
 }
 
@@ -58,7 +58,7 @@ async function isSettled(view: RotationView, flags: GlobalFlags, endMs: number):
 }
 
 /** Rereads the kubeconfig for each poll, because the rotation revokes its current login too. */
-async function waitForRotation(
+function waitForRotation(
   name: string,
   formerId: string | undefined,
   flags: GlobalFlags,
@@ -66,7 +66,7 @@ async function waitForRotation(
   const endMs = performance.now() + patienceMs;
   const told = new Set<string>();
   let strangeSinceMs: number | undefined;
-  for (;;) {
+  return pollUntil({}, lookEveryMs, async () => {
     try {
       const { view, message } = await withCluster(flags.kubeconfig, (connection) => look(connection, name));
       if (view !== undefined && view.id !== formerId) return view;
@@ -85,8 +85,8 @@ async function waitForRotation(
         `member ${name} was not removed after ${patienceMs / 1_000} s; "kubectl describe member ${name}" shows why`,
       );
     }
-    await sleep(lookEveryMs);
-  }
+    return undefined;
+  });
 }
 
 async function look(

@@ -1,5 +1,4 @@
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { isApiError } from '../../../api/api-error.ts';
@@ -25,6 +24,7 @@ import type { GlobalFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
 import { fetchAuthorities } from '../../../membership/client/fetch-authorities.ts';
 import { requestOnce } from '../../../runtime/request.ts';
+import { pollUntil } from '../../../runtime/watch-until.ts';
 
 export interface RotateFlags extends GlobalFlags {
   readonly endIn?: string;
@@ -145,14 +145,14 @@ export async function waitUntilSettled(
 ): Promise<void> {
   const endMs = performance.now() + patienceMs;
   const told = { message: '', problem: `step ${begun.step}` };
-  for (;;) {
+  await pollUntil({}, lookEveryMs, async () => {
     try {
       const seen = await withCluster(flags.kubeconfig, look, lookMs);
       told.problem = describeLook(seen);
       report(told, seen.message);
       if (isSettled(seen, isUrgent)) {
         console.error(describeEnd(seen));
-        return;
+        return true;
       }
     } catch (error) {
       // The contacted member may be restarting, or the rotation may have revoked this login.
@@ -167,8 +167,8 @@ export async function waitUntilSettled(
           'rotation continues, and "muster cluster show" shows its progress',
       );
     }
-    await sleep(lookEveryMs);
-  }
+    return undefined;
+  });
 }
 
 async function look(connection: ClusterConnection): Promise<Look> {

@@ -1,5 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { ignoreReasons, isApiError } from '../../../api/api-error.ts';
+import { ignoreReasons } from '../../../api/api-error.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances, members } from '../../../api/generated/resources.ts';
 import { isUnheard } from '../../../api/healing/is-unheard.ts';
@@ -8,6 +7,7 @@ import { discardAnnotation, restoreAnnotation } from '../../../api/names.ts';
 import { formatKey, type ObjectName } from '../../../api/resource.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import { retryOnConflict } from '../../../runtime/retry-on-conflict.ts';
+import { pollUntil, watchUntil } from '../../../runtime/watch-until.ts';
 import { confirm } from '../../ask.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { getMember } from '../../members/member-access.ts';
@@ -15,7 +15,7 @@ import type { GlobalFlags } from '../../program/flags.ts';
 import { UsageError } from '../../usage-error.ts';
 
 const titles = ['ID', 'NAMESPACE', 'NAME', 'MEMBER', 'STATE', 'REASON'];
-const lookEveryMs = 300;
+const adoptAgainMs = 30;
 
 export async function listStrays(connection: ClusterConnection): Promise<void> {
   const rows = (await readStrays(connection)).map(({ id, namespace, name, member, state, reason }) => [
@@ -73,16 +73,14 @@ async function adopt(connection: ClusterConnection, stray: FoundStray): Promise<
   const metadata = { ...lost.metadata, namespace, name, annotations };
   // The member may have been renamed since.
   const status = { ...lost.status, member };
-  // Loop, because continuously applied manifests may recreate an instance of this name at any time.
-  for (;;) {
-    try {
-      await clusterApi.create(instances, { ...lost, metadata, status }, signal);
-      break;
-    } catch (error) {
-      if (!isApiError(error, 'AlreadyExists')) throw error;
-      await makeWay(connection, { namespace, name });
-    }
-  }
+  // Retries, because continuously applied manifests may recreate an instance of this name at any time.
+  await pollUntil(connection, adoptAgainMs, async () => {
+    const created = await clusterApi
+      .create(instances, { ...lost, metadata, status }, signal)
+      .catch(ignoreReasons('AlreadyExists'));
+    if (created === undefined) await makeWay(connection, { namespace, name });
+    return created;
+  });
   console.error(`Instance ${what} adopted on ${member}`);
 }
 
@@ -99,7 +97,6 @@ async function makeWay({ clusterApi, signal }: ClusterConnection, name: ObjectNa
   }
   // On a conflict it may just have been placed, so the caller checks again.
   await clusterApi.delete(instances, name, { uid, resourceVersion }, signal).catch(ignoreReasons('Conflict'));
-  await sleep(lookEveryMs / 10, undefined, { signal });
 }
 
 export async function discardStrays(
@@ -130,18 +127,12 @@ export async function discardStrays(
 async function discard(connection: ClusterConnection, { id, member }: FoundStray): Promise<void> {
   const { clusterApi, signal } = connection;
   await requestDiscard(connection, member, id);
-  for (;;) {
-    const holder = await getMember(clusterApi, member, signal);
-    if (straysOf(holder).every((stray) => stray.id !== id)) {
-      console.error(`${id} removed from ${member}`);
-      return;
-    }
-    if (isUnheard(holder)) {
-      console.error(`${member} is offline: it removes ${id} when it is back`);
-      return;
-    }
-    await sleep(lookEveryMs, undefined, { signal });
-  }
+  const outcome = await watchUntil(connection, members, { name: member }, async (seen) => {
+    const holder = seen ?? (await getMember(clusterApi, member, signal));
+    if (straysOf(holder).every((stray) => stray.id !== id)) return `${id} removed from ${member}`;
+    return isUnheard(holder) ? `${member} is offline: it removes ${id} when it is back` : undefined;
+  });
+  console.error(outcome);
 }
 
 /** Retries on conflict, because the Member's host and the controllers write to it constantly. */

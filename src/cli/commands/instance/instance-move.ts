@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances, members } from '../../../api/generated/resources.ts';
 import { describeMove, buildCancelPatch, isHandedOver } from '../../../api/placement/move.ts';
@@ -7,6 +6,7 @@ import type { ClusterConnection } from '../../cluster-connection.ts';
 import { choosePlace, type PlaceFlags } from '../../instances/choose-place.ts';
 import { getInstance } from '../../instances/instance-access.ts';
 import { classifyProgress } from '../../../api/instance/instance-progress.ts';
+import { watchUntil } from '../../../runtime/watch-until.ts';
 import { listIfAllowed } from '../../instances/require-existing.ts';
 import { waitForInstance } from '../../instances/wait-for-instance.ts';
 import { openProgressLine } from '../../progress-line.ts';
@@ -24,8 +24,6 @@ interface MoveFlags
   extends PlaceFlags, Pick<TransferFlags, 'instanceOnly' | 'live' | 'targetProject' | 'wait'> {
   readonly cancel?: boolean;
 }
-
-const lookEveryMs = 200;
 
 /** Writes the member or group into the instance's spec, and the cluster moves it. As in LXD, a second name means a rename. */
 export async function moveInstance(
@@ -143,8 +141,8 @@ async function cancelMove(connection: ClusterConnection, instance: Instance): Pr
 /** Has no timeout, because the members themselves abort a move that makes no progress. */
 async function waitForHandOver(connection: ClusterConnection, name: string, target: string): Promise<string> {
   using line = openProgressLine();
-  for (;;) {
-    const instance = await getInstance(connection, name);
+  return await watchUntil(connection, instances, { namespace: connection.namespace, name }, async (seen) => {
+    const instance = seen ?? (await getInstance(connection, name));
     const { member = '', move } = instance.status ?? {};
     if (readDesiredTarget(instance) !== target) throw new Error(`the move of ${name} was cancelled`);
     if (isAtTarget(instance, target)) return member;
@@ -154,6 +152,6 @@ async function waitForHandOver(connection: ClusterConnection, name: string, targ
         `${name}: ${hindrance}; it moves once that is fixed, or cancel with "muster move ${name} --cancel"`,
       );
     if (move !== undefined) line.show(`${name}: ${describeMove(move)}`);
-    await sleep(lookEveryMs, undefined, { signal: connection.signal });
-  }
+    return undefined;
+  });
 }

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isApiError } from '../../../api/api-error.ts';
 import { namespaces } from '../../../api/builtin.ts';
 import { findCondition } from '../../../api/conditions.ts';
@@ -8,6 +7,8 @@ import { classifyProgress } from '../../../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../../../api/meta.ts';
 import type { Resource } from '../../../api/resource.ts';
 import { briefLine } from '../../../base/plain-line.ts';
+import type { ListOptions } from '../../../runtime/cluster-api.ts';
+import { watchListUntil } from '../../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../../cluster-connection.ts';
 import { UsageError } from '../../usage-error.ts';
 import type { HostRecord } from '../host-record.ts';
@@ -16,7 +17,6 @@ import { buildMachine, claimLabel, type MachineShape } from './build-machine.ts'
 import { readBootLog } from './read-boot-log.ts';
 
 const removalMs = 300_000;
-const lookEveryMs = 500;
 
 /** A source of VMs in the connection's namespace. Without `shape`, it can only observe and remove them. */
 export async function openMachineSource(
@@ -89,22 +89,29 @@ async function ensure<T extends KubernetesObject>(
   }
 }
 
+function claimedScope({ namespace }: ClusterConnection, { claim }: HostRecord): ListOptions {
+  return { namespace, labelSelector: `${claimLabel}=${claim}` };
+}
+
+/** Matches the name too, because a user's copy of the object may have the label. */
+function isClaimed({ metadata }: KubernetesObject, { name, claim }: HostRecord): boolean {
+  return (
+    metadata.labels?.[claimLabel] === claim &&
+    [metadata.name, metadata.name.replace(/-disk\d+$/, '')].includes(name)
+  );
+}
+
 async function listClaimed<T extends KubernetesObject>(
-  { clusterApi, namespace, signal }: ClusterConnection,
+  connection: ClusterConnection,
   resource: Resource<T>,
-  { name, claim }: HostRecord,
+  host: HostRecord,
 ): Promise<readonly T[]> {
-  const { items } = await clusterApi.list(
+  const { items } = await connection.clusterApi.list(
     resource,
-    { namespace, labelSelector: `${claimLabel}=${claim}` },
-    signal,
+    claimedScope(connection, host),
+    connection.signal,
   );
-  // Match the name too, because a user's copy of the object may have the label.
-  return items.filter(
-    ({ metadata }) =>
-      metadata.labels?.[claimLabel] === claim &&
-      [metadata.name, metadata.name.replace(/-disk\d+$/, '')].includes(name),
-  );
+  return items.filter((one) => isClaimed(one, host));
 }
 
 async function removeClaimed<T extends KubernetesObject>(
@@ -116,13 +123,13 @@ async function removeClaimed<T extends KubernetesObject>(
   for (const { metadata } of await listClaimed(connection, resource, host))
     await clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, signal);
   const endMs = performance.now() + removalMs;
-  for (;;) {
-    const [left] = await listClaimed(connection, resource, host);
-    if (left === undefined) return;
+  await watchListUntil(connection, resource, claimedScope(connection, host), (items) => {
+    const left = items.find((one) => isClaimed(one, host));
+    if (left === undefined) return true;
     if (performance.now() > endMs)
       throw new Error(
         `${resource.kind} ${left.metadata.name} was not deleted after ${removalMs / 1_000} s; "kubectl describe" shows why`,
       );
-    await sleep(lookEveryMs, undefined, { signal });
-  }
+    return undefined;
+  });
 }
