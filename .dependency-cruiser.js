@@ -33,12 +33,12 @@ const table = {
 };
 // Every mandatory package has one home, so that it can be replaced and its types do not spread.
 const homes = {
-  '@kubernetes/client-node': ['src/client/', 'src/cli/exec-credentials.ts'],
+  '@kubernetes/client-node': ['src/client/', 'src/cli/shared/exec-credentials.ts'],
   rxjs: ['src/client/', 'src/runtime/', 'src/hostagent/sensors/'],
   ajv: ['src/apiserver/'],
   'js-yaml': [
     'src/apiserver/',
-    'src/cli/yaml.ts',
+    'src/cli/shared/yaml.ts',
     'src/daemon/',
     'src/documents/',
     'src/manifests/sync-definitions.ts',

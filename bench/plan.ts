@@ -12,7 +12,7 @@ import { isTrue } from '../src/api/conditions.ts';
 import { images, instances } from '../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../src/api/meta.ts';
 import type { Plan } from '../src/api/plan.ts';
-import { formatYaml } from '../src/cli/yaml.ts';
+import { formatYaml } from '../src/cli/shared/yaml.ts';
 import { listKinds } from '../src/manifests/kinds.ts';
 import { eventually } from '../test/support/eventually.ts';
 import { buildObject } from '../test/support/plan.ts';

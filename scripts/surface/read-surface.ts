@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Command } from 'commander';
 
-import { instanceColumns } from '../../src/cli/instances/instance-columns.ts';
+import { instanceColumns } from '../../src/cli/instance/shared/instance-columns.ts';
 import { buildProgram as buildMuster } from '../../src/cli/program/build-program.ts';
 import { buildProgram as buildMusterd } from '../../src/daemon/build-program.ts';
 import { readKinds } from '../generate/build-modules.ts';

@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 import { CommanderError } from 'commander';
 import { buildProgram } from './program/build-program.ts';
-import { formatError } from './format-error.ts';
-import { UsageError } from './usage-error.ts';
+import { formatError } from './shared/format-error.ts';
+import { UsageError } from '../base/usage-error.ts';
 
 try {
   await buildProgram().parseAsync();

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { fillRootfs } from '../../scripts/build-image.ts';
 import { buildBusyboxMachine } from '../../scripts/build-machine-image.ts';
 import { instances, storageVolumes } from '../../src/api/generated/resources.ts';
-import { formatYaml } from '../../src/cli/yaml.ts';
+import { formatYaml } from '../../src/cli/shared/yaml.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { describeOddFiles, writeOddFiles } from '../support/disks/odd-files.ts';
 import { useImports } from '../support/workloads/imports.ts';

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isTrue } from '../../src/api/conditions.ts';
 import { images, instances, members, storagePools } from '../../src/api/generated/resources.ts';
-import { renameMember } from '../../src/cli/commands/cluster/cluster-rename.ts';
+import { renameMember } from '../../src/cli/cluster/rename.ts';
 import type { ClusterApi } from '../../src/runtime/cluster-api.ts';
 import { DaemonCluster } from '../support/members/daemon-cluster.ts';
 import { MemberProcesses } from '../support/members/member-processes.ts';

@@ -7,7 +7,7 @@ import type { LabMember } from '../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import type { Cluster } from '../../src/api/generated/cluster.ts';
-import { rotateAuthority } from '../../src/cli/commands/cluster/rotate-authority.ts';
+import { rotateAuthority } from '../../src/cli/cluster/rotate-authority.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { findLeader } from '../support/observers/member-roles.ts';

@@ -4,13 +4,13 @@ import { snapshots } from '../../api/generated/resources.ts';
 import { systemClock } from '../../base/clock.ts';
 import { CreatedObjects } from '../../export/created-objects.ts';
 import { stageDisk } from '../../export/stage-disk.ts';
-import { asClient } from '../export-routes.ts';
+import { asClient } from '../shared/export-routes.ts';
 import type { FittedSnapshot } from '../import/fit-snapshots.ts';
 import { openBackup } from '../import/open-backup.ts';
 import { readBackup } from '../import/read-backup.ts';
 import { openSpool } from '../import/scratch-file.ts';
-import { waitForSnapshot } from '../instances/snapshot-access.ts';
-import { waitUntil } from '../wait-until-ready.ts';
+import { waitForSnapshot } from '../instance/shared/snapshot-access.ts';
+import { waitUntil } from '../shared/wait-until-ready.ts';
 import { describeDisk } from './choose-groups.ts';
 import { download } from './download.ts';
 import { findAdopted, resourceOf } from './new-side.ts';
@@ -18,7 +18,7 @@ import { pathOf } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
 import { nameSnapshotOf, snapshotOf } from './snapshots.ts';
-import { waitAtMost } from '../wait-at-most.ts';
+import { waitAtMost } from '../shared/wait-at-most.ts';
 
 // The expiry, after which the daemon deletes the leftovers of a killed run.
 const keptMs = 24 * 3_600_000;

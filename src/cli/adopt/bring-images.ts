@@ -1,7 +1,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { images } from '../../api/generated/resources.ts';
-import { sendImage } from '../images/send-image.ts';
+import { sendImage } from '../image/send-image.ts';
 import { readRange, type Range } from '../../base/nameless-file.ts';
 import { download } from './download.ts';
 import type { Adoption } from './open-adoption.ts';

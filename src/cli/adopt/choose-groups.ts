@@ -1,4 +1,4 @@
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import type { Disk, Plan, PlannedInstance, PlannedVolume } from './plan.ts';
 import { defaultProject, type OldServer } from './read-inventory.ts';
 

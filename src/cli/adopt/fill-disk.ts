@@ -4,7 +4,7 @@ import { resourcePath } from '../../api/resource.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { Described } from '../../lxd/lxd-objects.ts';
-import { openProgressLine } from '../progress-line.ts';
+import { openProgressLine } from '../shared/progress-line.ts';
 import { chooseWay, locateOriginal, readIdBase } from './locate-original.ts';
 import { resourceOf } from './new-side.ts';
 import { pathOf, readOriginal } from './old-side.ts';

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readGivenFile } from '../read-given-file.ts';
-import { UsageError } from '../usage-error.ts';
+import { readGivenFile } from '../shared/read-given-file.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import type { LxdAddress } from './lxd-api.ts';
 
 export interface SourceFlags {

@@ -1,5 +1,5 @@
 import { plainLine } from '../../base/plain-line.ts';
-import { formatYaml } from '../yaml.ts';
+import { formatYaml } from '../shared/yaml.ts';
 import { formatOldName } from './names.ts';
 import { withNeeds } from './plan-adoption.ts';
 import { planHostAccess, planNetworkAccess } from './plan-host-access.ts';

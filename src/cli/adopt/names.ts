@@ -1,6 +1,6 @@
 import type { LxdVolume } from '../../lxd/lxd-objects.ts';
 import { mapName, mapNames, namedKinds, type NamedKind } from '../../lxd/map-name.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { defaultProject, type Inventory, type OldProject } from './read-inventory.ts';
 
 /** The name of an object in the source installation. */

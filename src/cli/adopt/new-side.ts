@@ -4,9 +4,9 @@ import { instances } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { classifyProgress, evaluateRunning } from '../../api/instance/instance-progress.ts';
 import type { Resource } from '../../api/resource.ts';
-import { waitForInstance } from '../instances/wait-for-instance.ts';
-import { UsageError } from '../usage-error.ts';
-import { waitForVolume } from '../volume-access.ts';
+import { waitForInstance } from '../instance/shared/wait-for-instance.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { waitForVolume } from '../volume/volume-access.ts';
 import { readKept } from './kept-config.ts';
 import { chooseWay, locateOriginal } from './locate-original.ts';
 import { oldIdAnnotation, oldNameAnnotation, sourceLabel, stageAnnotation, type Stage } from './marks.ts';
@@ -14,7 +14,7 @@ import { readCloudInitId } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk, type PlannedInstance } from './plan.ts';
 import { nameTaken } from './put-shared.ts';
-import { waitAtMost } from '../wait-at-most.ts';
+import { waitAtMost } from '../shared/wait-at-most.ts';
 
 export type Adopted = Instance | StorageVolume;
 

@@ -5,7 +5,7 @@ import type { LxdNetwork, Values } from '../../lxd/lxd-objects.ts';
 import { mapName } from '../../lxd/map-name.ts';
 import { translateAcl } from '../../lxd/translate-acl.ts';
 import { translateNetwork } from '../../lxd/translate-network.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { configAsItWas, readKept } from './kept-config.ts';
 import { planObject, type Planned, type PlannedBridge, type Planning } from './plan.ts';
 import { defaultProject, type OldProject } from './read-inventory.ts';

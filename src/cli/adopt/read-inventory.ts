@@ -10,7 +10,7 @@ import type {
   PerMember,
 } from '../../lxd/lxd-objects.ts';
 import { proxyKeys, translateProxyKeys, type ProxyChange } from '../../lxd/proxy-keys.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { LxdError, type LxdApi } from './lxd-api.ts';
 
 export interface OldServer {

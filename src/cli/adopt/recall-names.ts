@@ -11,9 +11,9 @@ import {
 } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import type { NamedKind } from '../../lxd/map-name.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { oldNameAnnotation, sourceLabel } from './marks.ts';
 import { createNames } from './names.ts';
 import { defaultProject, type Inventory } from './read-inventory.ts';

@@ -5,12 +5,12 @@ import { nameVolumeSnapshot } from '../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { fitSnapshots, type FittedSnapshot } from '../import/fit-snapshots.ts';
-import { waitForSnapshot } from '../instances/snapshot-access.ts';
+import { waitForSnapshot } from '../instance/shared/snapshot-access.ts';
 import type { LxdSnapshot } from '../../lxd/lxd-objects.ts';
 import { pathOf } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
-import { waitAtMost } from '../wait-at-most.ts';
+import { waitAtMost } from '../shared/wait-at-most.ts';
 
 export type MissingSnapshot = FittedSnapshot & { readonly original: LxdSnapshot };
 

@@ -3,7 +3,7 @@ import { rolesOfCluster, rolesOfNamespace } from '../../api/access/role-words.ts
 import type { RoleBinding } from '../../api/builtin.ts';
 import type { PolicyRule } from '../../api/builtin.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 
 const apiGroup = 'rbac.authorization.k8s.io';
 

@@ -1,6 +1,6 @@
 import type { Subject } from '../../api/access/permissions.ts';
 import type { RbacSubject } from '../../api/builtin.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 
 /** `NAME` or `user:NAME`, `group:NAME`, `serviceaccount:NAMESPACE/NAME`. */
 export function parseSubject(word: string): RbacSubject {

@@ -3,9 +3,9 @@ import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import type { WaitFlags } from '../program/flags.ts';
-import { openProgressLine } from '../progress-line.ts';
+import { openProgressLine } from '../shared/progress-line.ts';
 import { getSchedule, requireMemberOnline } from './schedules.ts';
 
 type LastDrill = NonNullable<NonNullable<NonNullable<BackupSchedule['status']>['drill']>['lastRun']>;

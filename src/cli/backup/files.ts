@@ -11,12 +11,12 @@ import { readDense, writeFile } from '../../backup/files/write-file.ts';
 import { makeDirectory } from '../../base/make-directory.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import { showName, type Entry } from '../../base/tar/entry.ts';
-import { parseRemotePath } from '../instances/remote-path.ts';
-import { savePulled } from '../instances/save-pulled.ts';
-import { formatObjects, type Column } from '../output.ts';
+import { parseRemotePath } from '../instance/shared/remote-path.ts';
+import { savePulled } from '../instance/shared/save-pulled.ts';
+import { formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
-import { deferSignals, endingSignals } from '../run-operation.ts';
-import { UsageError } from '../usage-error.ts';
+import { deferSignals, endingSignals } from '../shared/run-operation.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { openForReading, withDisk, type DiskFlags } from './with-disk.ts';
 
 interface PullFlags extends DiskFlags {

@@ -13,10 +13,10 @@ import type { OpenedBackup } from '../../backup/open-backup.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sendContent } from '../../runtime/send-content.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 
 const quietMs = 5_000;
 const results: Readonly<Record<string, string>> = {

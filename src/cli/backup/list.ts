@@ -5,8 +5,8 @@ import { backupSchedules } from '../../api/generated/resources.ts';
 import type { BackupLabel } from '../../backup/backup-index.ts';
 import { listBackups, splitBackupDirectory } from '../../backup/catalog.ts';
 import { openBackupStore, readBucketAccess } from '../../backup/open-backup-store.ts';
-import { withCluster } from '../cluster-connection.ts';
-import { formatObjects, type Column } from '../output.ts';
+import { withCluster } from '../shared/cluster-connection.ts';
+import { formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { listPoints } from './restore-points.ts';
 

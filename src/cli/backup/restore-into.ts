@@ -23,10 +23,10 @@ import {
 } from '../../backup/restore/read-contents.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
-import { instanceCommandMs, waitForInstance } from '../instances/wait-for-instance.ts';
-import { requireFeatureLevel } from '../members/require-feature-level.ts';
-import { UsageError } from '../usage-error.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { instanceCommandMs, waitForInstance } from '../instance/shared/wait-for-instance.ts';
+import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { requestRestore, uploadItem } from './follow-restore.ts';
 
 export interface RestoreIntoFlags extends BackupChoice {

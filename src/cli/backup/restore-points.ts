@@ -12,11 +12,11 @@ import { buildBackupOperation } from '../../api/operation.ts';
 import { nameSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import type { Target } from '../../operations/step.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
-import { formatObjects, type Column } from '../output.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
-import { followOperation } from '../run-operation.ts';
-import { UsageError } from '../usage-error.ts';
+import { followOperation } from '../shared/run-operation.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import type { RestoreIntoFlags } from './restore-into.ts';
 
 interface ItemFlags {

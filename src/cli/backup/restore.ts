@@ -1,8 +1,8 @@
 import { backupSchedules } from '../../api/generated/resources.ts';
 import { openBackup } from '../../backup/open-backup.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
-import { requireFeatureLevel } from '../members/require-feature-level.ts';
-import { UsageError } from '../usage-error.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { followRestore, requestRestore } from './follow-restore.ts';
 import { restoreInto, selectSubject, type RestoreIntoFlags } from './restore-into.ts';
 import { restoreFromPoint } from './restore-points.ts';

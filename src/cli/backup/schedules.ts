@@ -15,11 +15,11 @@ import { readTextFile } from '../../documents/read-text.ts';
 import { parseSelector } from '../../lxd/acl-rule.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
-import { getMember } from '../members/member-access.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { getMember } from '../cluster/shared/member-access.ts';
 import type { WaitFlags } from '../program/flags.ts';
-import { openProgressLine } from '../progress-line.ts';
-import { UsageError } from '../usage-error.ts';
+import { openProgressLine } from '../shared/progress-line.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { readSettings, type SettingFlags } from './schedule-settings.ts';
 
 interface CreateFlags extends Pick<BackupSchedule['spec'], 'member'>, SettingFlags {

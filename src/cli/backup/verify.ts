@@ -5,7 +5,7 @@ import type { Repository } from '../../backup/restic/repository.ts';
 import { whileMoving } from '../../backup/while-moving.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { openQuietProgress } from '../progress-line.ts';
+import { openQuietProgress } from '../shared/progress-line.ts';
 
 /** Verifies that a backup is unchanged since the cluster checked it. Continues after a damaged file. */
 export async function verifyBackup(place: string, choice: BackupChoice): Promise<void> {

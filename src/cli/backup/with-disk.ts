@@ -8,8 +8,8 @@ import { systemClock } from '../../base/clock.ts';
 import { valueAt } from '../../base/json-object.ts';
 import { openNamelessFile } from '../../base/nameless-file.ts';
 import { plainLine } from '../../base/plain-line.ts';
-import { openQuietProgress } from '../progress-line.ts';
-import { UsageError } from '../usage-error.ts';
+import { openQuietProgress } from '../shared/progress-line.ts';
+import { UsageError } from '../../base/usage-error.ts';
 
 export interface DiskFlags extends BackupChoice {
   readonly namespace?: string;

@@ -1,9 +1,9 @@
 import { describeWipe } from '../../api/cluster/host-resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { confirm } from '../ask.ts';
-import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
+import { confirm } from '../shared/ask.ts';
+import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import type { GlobalFlags } from '../program/flags.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { validateSetup } from './validate-setup.ts';
 import { formatPlan, planCloud, type Change } from './plan.ts';
 import { askMember, type Survey } from './survey.ts';

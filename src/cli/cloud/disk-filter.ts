@@ -1,6 +1,6 @@
 import type { HostDisk } from '../../api/cluster/host-resources.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 
 export type DiskFilter = (disk: HostDisk) => boolean;
 

@@ -3,8 +3,8 @@ import { findCondition, type Conditioned } from '../../api/conditions.ts';
 import { cloudNames } from '../../api/names.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { pollUntil } from '../../runtime/watch-until.ts';
-import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
-import { openProgressLine } from '../progress-line.ts';
+import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
+import { openProgressLine } from '../shared/progress-line.ts';
 import { findNamed, readObjects, type CloudObjects } from './survey.ts';
 
 /** One object that the command waits for. */

@@ -1,10 +1,10 @@
 import { isTrue } from '../../api/conditions.ts';
 import { cephClusters, cephDisks, storagePools } from '../../api/generated/resources.ts';
 import { cloudNames, forceRemovalAnnotation } from '../../api/names.ts';
-import { confirm } from '../ask.ts';
-import { withCluster, type ClusterConnection } from '../cluster-connection.ts';
-import { requireFeatureLevel } from '../members/require-feature-level.ts';
-import { UsageError } from '../usage-error.ts';
+import { confirm } from '../shared/ask.ts';
+import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
+import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import type { PlanFlags } from './carry-out.ts';
 import { follow } from './follow.ts';
 import { findNamed, readObjects, takeSurvey, type Survey } from './survey.ts';

@@ -1,7 +1,7 @@
 import { findNameProblem } from '../../api/cluster/member-name.ts';
 import { Fields } from '../../documents/fields.ts';
 import { parseDocument } from '../../documents/parse-yaml.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { parseDiskFilter, type DiskFilter } from './disk-filter.ts';
 import { localDrivers, type CephSetup, type DiskSetup, type LocalDriver, type OvnSetup } from './setup.ts';
 import { parseRange } from '../../base/net/address-ranges.ts';

@@ -1,5 +1,5 @@
 import { lacksParent } from '../../api/network/parent-network.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import type { CloudPreseed, PreseedFilter, PreseedSystem } from './preseed.ts';
 import { findDisk, findNamed, type CloudHost, type Survey } from './survey.ts';
 import { localDrivers, type CloudSetup, type DiskSetup, type OvnSetup } from './setup.ts';

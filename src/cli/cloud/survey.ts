@@ -19,7 +19,7 @@ import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { cephName } from '../../api/storage/ceph.ts';
 import { requestOnce } from '../../runtime/request.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { isApiError } from '../../api/api-error.ts';
 import { pollUntil } from '../../runtime/watch-until.ts';
 

@@ -3,7 +3,7 @@ import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import { DocumentError } from '../../documents/document-error.ts';
 import { Fields } from '../../documents/fields.ts';
 import { readAsKubectl } from '../../documents/scalars.ts';
-import { nameMount, toName } from '../instances/docker-words.ts';
+import { nameMount, toName } from '../instance/shared/docker-words.ts';
 import {
   listItems,
   listOtherKeys,

@@ -1,5 +1,5 @@
 import type { Fields } from '../../documents/fields.ts';
-import { toName } from '../instances/docker-words.ts';
+import { toName } from '../instance/shared/docker-words.ts';
 import { quote } from './setting.ts';
 import type { Scope } from './substitute.ts';
 

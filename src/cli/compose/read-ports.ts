@@ -1,5 +1,5 @@
 import { Fields } from '../../documents/fields.ts';
-import { publishForm, readPublish } from '../instances/docker-words.ts';
+import { publishForm, readPublish } from '../instance/shared/docker-words.ts';
 import { listItems, listOtherKeys, quote, readText, type Setting } from './setting.ts';
 
 interface Port {

@@ -18,7 +18,7 @@ import { nameRemoteImage } from '../../api/image/remote-word.ts';
 import { DocumentError } from '../../documents/document-error.ts';
 import { Fields } from '../../documents/fields.ts';
 import { childOf, type YamlNode } from '../../documents/node.ts';
-import { toName } from '../instances/docker-words.ts';
+import { toName } from '../instance/shared/docker-words.ts';
 import { checkKeys } from './check-keys.ts';
 import { buildInternalAcl, internalLabels, isInternal } from './internal-networks.ts';
 import { interpolate } from './interpolate.ts';

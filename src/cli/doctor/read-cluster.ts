@@ -18,7 +18,7 @@ import type { Member } from '../../api/generated/member.ts';
 import { clusterName } from '../../api/names.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import type { ClusterReading } from './evaluate-cluster.ts';
 
 const askMs = 3_000;

@@ -9,11 +9,11 @@ import { resourcePath } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { measureDisk } from '../import/backup.ts';
 import { upload } from '../import/upload.ts';
-import { getInstance } from '../instances/instance-access.ts';
-import { openProgressLine } from '../progress-line.ts';
+import { getInstance } from '../instance/shared/instance-access.ts';
+import { openProgressLine } from '../shared/progress-line.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { buildTestDisk, marks } from './test-guest.ts';
 

@@ -3,7 +3,7 @@ import type { Profile } from '../../api/generated/profile.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import type { LxdDevices, LxdInstance } from '../../lxd/lxd-objects.ts';
 import { translateInstance, isApplication } from '../../lxd/translate-instance.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { readKeyValues } from '../../lxd/words/key-values.ts';
 import { showText } from '../../base/tar/entry.ts';
 import { unnamedPool } from './backup.ts';

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { detectDisk } from '../../api/image/disk-format.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import type { Backup } from './backup.ts';
 import { lxdIndexEntry, openLxdBackup } from './lxd/open-lxd-backup.ts';
 import { maxYamlBytes } from './lxd/parse-index.ts';

@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { readTool } from './read-tool.ts';
 import { readRange } from '../../base/nameless-file.ts';
 import { createByteReader, type ByteReader } from '../../base/tar/byte-reader.ts';

@@ -13,7 +13,7 @@ import {
 import { readRange, type Range } from '../../base/nameless-file.ts';
 import { tarBlockBytes } from '../../base/tar/header.ts';
 import { locateFiles } from '../../base/tar/plain-files.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import type { LocalDisk, LocalDisks } from './upload.ts';
 
 /** Reads the headers and the index of a Muster export, and fails if the file is incomplete. */

@@ -1,5 +1,5 @@
-import { openQuietProgress } from '../progress-line.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
+import { openQuietProgress } from '../shared/progress-line.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { measureDisk, readDisk, type Backup, type Disk } from './backup.ts';
 import type { Spool } from './scratch-file.ts';
 import { showText } from '../../base/tar/entry.ts';

@@ -16,9 +16,9 @@ import { importArchive } from '../../export/import-archive.ts';
 import { formatIndex } from '../../export/index-entry.ts';
 import { withQuery } from '../../runtime/request.ts';
 import { sendContent } from '../../runtime/send-content.ts';
-import type { ClusterConnection } from '../cluster-connection.ts';
-import { asClient, findSubresource, throwAsUsage } from '../export-routes.ts';
-import { openQuietProgress } from '../progress-line.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { asClient, findSubresource, throwAsUsage } from '../shared/export-routes.ts';
+import { openQuietProgress } from '../shared/progress-line.ts';
 
 export interface LocalDisk {
   readonly described: ExportedDisk;

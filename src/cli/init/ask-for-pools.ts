@@ -1,5 +1,5 @@
 import { gibibyte } from '../../base/sizes.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import type { Asker } from './asker.ts';
 import type { PreseedPool } from './preseed.ts';
 import type { HostSurvey } from './survey-host.ts';

@@ -9,17 +9,17 @@ import { keyOf } from '../../api/resource.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { fetchToken } from '../../membership/client/fetch-token.ts';
-import { withCluster } from '../cluster-connection.ts';
-import { maasMachineAnnotation, storeMaasServer } from '../hosts/maas/maas-server.ts';
-import { storeTrustPassword } from '../members/store-trust-password.ts';
+import { withCluster } from '../shared/cluster-connection.ts';
+import { maasMachineAnnotation, storeMaasServer } from '../host/maas/maas-server.ts';
+import { storeTrustPassword } from '../cluster/shared/store-trust-password.ts';
 import { findListeningProblem } from './find-listening-problem.ts';
 import { putObject } from './put-object.ts';
 import { readHeldMember } from './read-held-member.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import type { Daemon } from './daemon.ts';
 import type { BootstrapPlan, InitPlan, JoinPlan } from './plan.ts';
 import { waitUntilOnline, type StartupProbe } from './wait-until-online.ts';
-import { addHostGrants } from '../members/add-host-grants.ts';
+import { addHostGrants } from '../cluster/shared/add-host-grants.ts';
 
 export interface CarryOutDeps {
   readonly daemon: Daemon;

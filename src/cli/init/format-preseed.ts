@@ -1,4 +1,4 @@
-import { formatYaml } from '../yaml.ts';
+import { formatYaml } from '../shared/yaml.ts';
 import type { Preseed } from './preseed.ts';
 
 /** Formats the answers as a file for `muster init --preseed`. It contains the join token, if there is one. */

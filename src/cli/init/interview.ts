@@ -1,7 +1,7 @@
 import { findNameProblem } from '../../api/cluster/member-name.ts';
 import { findPasswordProblem } from '../../membership/client/trust-password.ts';
-import { findMaasKeyProblem, findMaasUrlProblem } from '../hosts/maas/maas-server.ts';
-import { UsageError } from '../usage-error.ts';
+import { findMaasKeyProblem, findMaasUrlProblem } from '../host/maas/maas-server.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { checkAddress, withPort, type HostDefaults } from './addresses.ts';
 import { askForNetwork } from './ask-for-network.ts';
 import { askForPools } from './ask-for-pools.ts';

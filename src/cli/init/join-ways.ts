@@ -2,7 +2,7 @@ import { decodeJoinToken, JoinTokenError } from '../../api/formats/join-token.ts
 import { describeError } from '../../base/describe-error.ts';
 import type { FetchTokenOptions } from '../../membership/client/fetch-token.ts';
 import { findNameProblem } from '../../api/cluster/member-name.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { checkAddress, withPort, type HostDefaults } from './addresses.ts';
 import type { Asker } from './asker.ts';
 

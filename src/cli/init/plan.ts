@@ -6,8 +6,8 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
 import type { FetchTokenOptions } from '../../membership/client/fetch-token.ts';
 import { findPasswordProblem } from '../../membership/client/trust-password.ts';
-import { findMaasKeyProblem, findMaasUrlProblem, type MaasServer } from '../hosts/maas/maas-server.ts';
-import { UsageError } from '../usage-error.ts';
+import { findMaasKeyProblem, findMaasUrlProblem, type MaasServer } from '../host/maas/maas-server.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import type { Preseed, PreseedCluster, PreseedMemberConfig } from './preseed.ts';
 import { readAddresses, readClientAddresses, withPort, type HostDefaults } from './addresses.ts';
 import { replaceFanKeys } from './fan-keys.ts';
@@ -15,7 +15,7 @@ import { planGrants } from './plan-grants.ts';
 import { requireResources, type NewHost } from './require-resources.ts';
 import { withDefaults, withoutDefaults } from './network-defaults.ts';
 import { atKey, inDocument, KeyError } from '../../lxd/key-error.ts';
-import { describeCause } from '../format-error.ts';
+import { describeCause } from '../shared/format-error.ts';
 import { translatePreseed, trustPasswordKey, type Translated } from './translate.ts';
 
 /** What `muster init` will do to this host. */

@@ -1,7 +1,7 @@
 import { createInterface, type Interface } from 'node:readline/promises';
 import { readSecret } from '../../base/read-secret.ts';
 import type { Asker, TextOptions } from './asker.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 
 /** Prompts like LXD: the question shows the default, and an invalid answer is explained and asked again. */
 export function openTerminalAsker(): Asker & Disposable {

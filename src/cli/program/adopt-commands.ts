@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { does, doesInCluster, listOption, longestMs, noSizeOption } from './flags.ts';
 
-const load = () => import('../commands/adopt.ts');
-const loadAccess = () => import('../commands/adopt-access.ts');
+const load = () => import('../adopt/adopt.ts');
+const loadAccess = () => import('../adopt/access.ts');
 const lossesText = 'continue without the settings that Muster does not support';
 
 /** `muster adopt …`: from a running LXD or Incus. */

@@ -22,5 +22,5 @@ export function addAuditCommand(program: Command): void {
         .default('table'),
     )
     .addHelpText('after', '\nExit code 3: the log of a member is missing.')
-    .action(doesInCluster(async () => (await import('../commands/auth/audit.ts')).printAudit, longestMs));
+    .action(doesInCluster(async () => (await import('../audit/audit.ts')).printAudit, longestMs));
 }

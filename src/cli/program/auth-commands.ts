@@ -3,7 +3,7 @@ import { addList, addNamespaced, does, doesInCluster, listOption } from './flags
 
 /** `muster auth …`: logins for users and programs, and their permissions, as shorthand for RBAC objects. */
 export function addAuthCommands(program: Command): void {
-  const load = () => import('../commands/auth/auth.ts');
+  const load = () => import('../auth/auth.ts');
   const auth = program.command('auth').description('manage logins and roles');
   auth
     .command('add <name>')
@@ -30,7 +30,7 @@ manager    also changes, deletes it   also grants, reads the audit     also name
 admin                                                                  everything`;
 
 function addGrantCommands(auth: Command): void {
-  const load = () => import('../commands/auth/auth-grants.ts');
+  const load = () => import('../auth/grants.ts');
   const placed = (command: Command): Command =>
     command
       .option('-n, --namespace <namespace>', 'in this namespace')
@@ -47,7 +47,7 @@ function addGrantCommands(auth: Command): void {
 }
 
 function addGroupCommands(auth: Command): void {
-  const load = () => import('../commands/auth/auth-groups.ts');
+  const load = () => import('../auth/groups.ts');
   const group = auth
     .command('group')
     .description('manage user groups; a group exists as soon as something refers to it');
@@ -74,7 +74,7 @@ function addGroupCommands(auth: Command): void {
 }
 
 function addQuestions(auth: Command): void {
-  const load = () => import('../commands/auth/auth-questions.ts');
+  const load = () => import('../auth/questions.ts');
   const output = (...forms: readonly string[]): Option =>
     new Option('-o, --output <form>', 'output format')
       .choices(['table', ...forms, 'json', 'yaml'])

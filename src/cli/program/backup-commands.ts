@@ -67,7 +67,7 @@ export function addBackupCommands(program: Command): void {
     )
     .action(
       does(async () => {
-        const { takeBackup, takeImpliedBackup } = await import('../commands/backup.ts');
+        const { takeBackup, takeImpliedBackup } = await import('../backup/store-backup.ts');
         return backup.args[0] === 'store' ? takeBackup : takeImpliedBackup;
       }),
     );

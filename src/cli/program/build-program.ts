@@ -96,7 +96,7 @@ function addKubeconfigCommands(program: Command): void {
     .description('manage the kubeconfig')
     .command('refresh')
     .description("update the members' addresses in the kubeconfig")
-    .action(does(async () => (await import('../commands/kubeconfig-refresh.ts')).refreshKubeconfig));
+    .action(does(async () => (await import('../kubeconfig.ts')).refreshKubeconfig));
 }
 
 function addExplainCommands(program: Command): void {
@@ -106,9 +106,7 @@ function addExplainCommands(program: Command): void {
     .command('placement <instance>')
     .description('list each member with the reason why it was or was not chosen')
     .addOption(namespaceOption())
-    .action(
-      doesInCluster(async () => (await import('../commands/instance/explain-placement.ts')).explainPlacement),
-    );
+    .action(doesInCluster(async () => (await import('../explain.ts')).explainPlacement));
 }
 
 function addDoctorCommand(program: Command): void {
@@ -121,7 +119,7 @@ function addDoctorCommand(program: Command): void {
     )
     .option('--vm', 'also boot a tiny VM on this host, move it live to another member, and delete it')
     .addHelpText('after', '\nExit code: 0 no problems, 1 errors, 3 warnings only.')
-    .action(does(async () => (await import('../commands/doctor.ts')).examine));
+    .action(does(async () => (await import('../doctor/doctor.ts')).examine));
 }
 
 function addSupportCommand(program: Command): void {
@@ -131,5 +129,5 @@ function addSupportCommand(program: Command): void {
       "write a tar file for troubleshooting, without secrets: versions, findings, objects, events, metrics and this host's log",
     )
     .addOption(dataDirOption())
-    .action(does(async () => (await import('../commands/support-bundle.ts')).writeSupportBundle));
+    .action(does(async () => (await import('../support-bundle/support-bundle.ts')).writeSupportBundle));
 }

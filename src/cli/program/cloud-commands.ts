@@ -2,8 +2,8 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { does, doesInCluster } from './flags.ts';
 import { dataDirOption } from './joining-commands.ts';
 
-const growing = () => import('../commands/cloud/cloud-init.ts');
-const disks = () => import('../commands/cloud/cloud-disks.ts');
+const growing = () => import('../cloud/init.ts');
+const disks = () => import('../cloud/disks.ts');
 const preseedHelp = 'answers in MicroCloud\'s YAML format, the same for all hosts; "-" is standard input';
 const elsewhere =
   '\n' +
@@ -36,12 +36,12 @@ export function addCloudCommands(program: Command): void {
     .description("move a member's instances and Ceph data to the others, and remove it")
     .option('-f, --force', 'for a lost member: discard the instances and volumes that only it has')
     .option('-y, --yes', 'do not ask for confirmation')
-    .action(does(async () => (await import('../commands/cloud/cloud-remove.ts')).removeFromCloud));
+    .action(does(async () => (await import('../cloud/remove.ts')).removeFromCloud));
   cloud
     .command('status')
     .description('show the services of each member, and any problems')
     .addHelpText('after', '\nExit code: 0 no problems, 1 errors, 3 warnings only.')
-    .action(doesInCluster(async () => (await import('../commands/cloud/cloud-status.ts')).printCloud));
+    .action(doesInCluster(async () => (await import('../cloud/status.ts')).printCloud));
   addDiskCommands(cloud.command('disk').description("manage the members' disks and Ceph's disks"));
 }
 

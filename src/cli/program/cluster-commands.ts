@@ -11,13 +11,13 @@ export function addClusterCommands(program: Command): void {
     .command('cluster')
     .description('manage members, cluster settings and links to other clusters');
   addList(cluster, 'list the members, their roles and states').action(
-    doesInCluster(async () => (await import('../commands/cluster/cluster-list.ts')).listMembers),
+    doesInCluster(async () => (await import('../cluster/list.ts')).listMembers),
   );
   cluster
     .command('show [member]')
     .description('show the details of a member, or of the cluster')
     .addOption(outputOption('yaml'))
-    .action(doesInCluster(async () => (await import('../commands/cluster/cluster-list.ts')).showMember));
+    .action(doesInCluster(async () => (await import('../cluster/list.ts')).showMember));
   addJoinCommands(cluster);
   addMaintenanceCommands(cluster);
   addLeaveCommands(cluster);
@@ -34,17 +34,17 @@ function addJoinCommands(cluster: Command): void {
     .command('add <member>')
     .description('print a single-use token with which a host can join under this name')
     .option('-q, --quiet', 'print only the token')
-    .action(doesInCluster(async () => (await import('../commands/cluster/cluster-tokens.ts')).addMember));
+    .action(doesInCluster(async () => (await import('../cluster/tokens.ts')).addMember));
   cluster
     .command('list-tokens')
     .description('list the unused join tokens')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await import('../commands/cluster/cluster-tokens.ts')).listTokens));
+    .action(doesInCluster(async () => (await import('../cluster/tokens.ts')).listTokens));
   cluster
     .command('revoke-token <member>')
     .description('revoke the join token for this name')
-    .action(doesInCluster(async () => (await import('../commands/cluster/cluster-tokens.ts')).revokeToken));
+    .action(doesInCluster(async () => (await import('../cluster/tokens.ts')).revokeToken));
 }
 
 function addLeaveCommands(cluster: Command): void {
@@ -52,7 +52,7 @@ function addLeaveCommands(cluster: Command): void {
     .command('fenced <member>')
     .description("confirm that an offline member's host is off, so that its instances are healed")
     .option('-y, --yes', 'do not ask for confirmation')
-    .action(does(async () => (await import('../commands/cluster/cluster-fenced.ts')).declareFenced));
+    .action(does(async () => (await import('../cluster/fenced.ts')).declareFenced));
   cluster
     .command('remove <member>')
     .alias('rm')
@@ -63,7 +63,7 @@ function addLeaveCommands(cluster: Command): void {
       "the member's disk may be stolen: implies --force, and immediately rotates the cluster's keys",
     )
     .option('-y, --yes', 'do not ask for confirmation')
-    .action(does(async () => (await import('../commands/cluster/cluster-remove.ts')).removeMember));
+    .action(does(async () => (await import('../cluster/remove.ts')).removeMember));
 }
 
 function addRenameCommand(cluster: Command): void {
@@ -71,11 +71,11 @@ function addRenameCommand(cluster: Command): void {
     .command('rename <member> <new-name>')
     .alias('mv')
     .description('rename a member; its instances keep running')
-    .action(does(async () => (await import('../commands/cluster/cluster-rename.ts')).renameMember));
+    .action(does(async () => (await import('../cluster/rename.ts')).renameMember));
 }
 
 function addCertificateCommand(cluster: Command): void {
-  const load = () => import('../commands/cluster/cluster-certificate.ts');
+  const load = () => import('../cluster/certificate.ts');
   cluster
     .command('update-certificate <certificate> <key>')
     .alias('update-cert')
@@ -95,12 +95,12 @@ function addCertificateCommand(cluster: Command): void {
     .option('--cancel', 'roll back to the old CA, while it is still trusted')
     .option('--again', 'rotate even if the CA was rotated within the last day')
     .option('-y, --yes', 'with --now: do not ask, even if the rotation invalidates this kubeconfig')
-    .action(does(async () => (await import('../commands/cluster/rotate-authority.ts')).rotateAuthority));
+    .action(does(async () => (await import('../cluster/rotate-authority.ts')).rotateAuthority));
 }
 
 /** `muster cluster virtual-address …`: one more address for the API, that moves with a healthy member. */
 function addVirtualAddressCommands(cluster: Command): void {
-  const load = () => import('../commands/cluster/cluster-virtual-address.ts');
+  const load = () => import('../cluster/virtual-address.ts');
   const virtual = cluster
     .command('virtual-address')
     .description('manage a virtual IP address for the API, which moves to a ready member');

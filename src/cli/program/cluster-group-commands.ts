@@ -4,7 +4,7 @@ import { takesInput } from './input-hooks.ts';
 
 /** `muster cluster group …`. */
 export function addClusterGroupCommands(cluster: Command): void {
-  const load = () => import('../commands/cluster/cluster-groups.ts');
+  const load = () => import('../cluster/groups.ts');
   const group = cluster
     .command('group')
     .description('manage cluster groups: named sets of members for placement');

@@ -43,7 +43,7 @@ export function addCompletionCommands(program: Command): void {
     });
   program.command('__complete [words...]', { hidden: true }).action(
     does(async () => {
-      const { printCandidates } = await import('../commands/complete.ts');
+      const { printCandidates } = await import('../completion/complete.ts');
       return (words: readonly string[], flags: GlobalFlags) => printCandidates(program, words, flags);
     }),
   );

@@ -12,7 +12,7 @@ A cluster key in place of the instance sets that key, like "muster cluster set".
 
 /** `muster config …`: like `lxc config`, for an instance or, if none is named, the cluster. */
 export function addConfigCommands(program: Command): void {
-  const load = () => import('../commands/instance/instance-config.ts');
+  const load = () => import('../instance/config.ts');
   const config = program.command('config').description("manage instance settings, with LXD's keys");
   config
     .command('show [instance]')
@@ -42,7 +42,9 @@ export function addConfigCommands(program: Command): void {
     config,
     'edit [instance]',
     'edit an instance, or the cluster, in an editor or from standard input',
-  ).action(doesInCluster(async () => (await import('../commands/edit-settings.ts')).editInstance, longestMs));
+  ).action(
+    doesInCluster(async () => (await import('../shared/forms/edit-settings.ts')).editInstance, longestMs),
+  );
   addDeviceCommands(config, 'instance');
   addDeviceCommands(program, 'instance');
 }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { ConfiguredKind } from '../instances/configured.ts';
+import type { ConfiguredKind } from '../instance/shared/configured.ts';
 import { addNamespaced, doesInCluster, doesWithConfigured } from './flags.ts';
 
 const examples = `
@@ -11,7 +11,7 @@ Host resources need a grant in spec.hostAccess of the Cluster.`;
 
 /** `muster config device …` and `muster profile device …`: devices that can be added and removed while instances run. */
 export function addDeviceCommands(parent: Command, kind: ConfiguredKind): void {
-  const load = () => import('../commands/instance/instance-devices.ts');
+  const load = () => import('../instance/devices.ts');
   const device = parent
     .command('device')
     .description(`manage the devices of ${kind}s; they are added and removed without a restart`);

@@ -6,7 +6,7 @@ A file in an instance is written INSTANCE/PATH: web/etc/hosts. A container does 
 
 /** `muster file …`: what `lxc file` does. */
 export function addFileCommands(program: Command): void {
-  const load = () => import('../commands/instance/file.ts');
+  const load = () => import('../instance/file.ts');
   const file = program.command('file').description('manage files in instances').addHelpText('after', help);
   file
     .command('push <files...>')

@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import type { ClusterConnection } from '../cluster-connection.ts';
-import type { Configured, ConfiguredKind } from '../instances/configured.ts';
-import type { OutputForm } from '../output.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import type { Configured, ConfiguredKind } from '../instance/shared/configured.ts';
+import type { OutputForm } from '../shared/output.ts';
 
 const outputForms: readonly OutputForm[] = ['table', 'wide', 'name', 'csv', 'json', 'yaml'];
 
@@ -44,7 +44,7 @@ export function does(find: () => Promise<Act>) {
 /** Like `does`, for a command that needs a cluster. The function first gets the connection, with the selected namespace. */
 export function doesInCluster(find: () => Promise<ActInCluster>, limitMs?: number) {
   return does(async () => {
-    const [act, { withCluster }] = await Promise.all([find(), import('../cluster-connection.ts')]);
+    const [act, { withCluster }] = await Promise.all([find(), import('../shared/cluster-connection.ts')]);
     return async (...given: readonly unknown[]) => {
       const flags = given.at(-1) as GlobalFlags & { readonly namespace?: string };
       await withCluster(
@@ -63,7 +63,7 @@ export function doesWithConfigured(
   find: () => Promise<(owner: Configured, ...given: never[]) => Promise<void> | void>,
 ) {
   return doesInCluster(async () => {
-    const [act, { openConfigured }] = await Promise.all([find(), import('../instances/configured.ts')]);
+    const [act, { openConfigured }] = await Promise.all([find(), import('../instance/shared/configured.ts')]);
     return async (connection, name: string, ...given: never[]) => {
       await act(await openConfigured(connection, kind, name), ...given);
     };

@@ -8,7 +8,7 @@ import {
   outputOption,
 } from './flags.ts';
 
-const load = () => import('../commands/git.ts');
+const load = () => import('../git.ts');
 // Each step of a fetch may take a minute.
 const syncMs = 600_000;
 

@@ -6,7 +6,7 @@ export function addHostCommands(program: Command): void {
   const host = program.command('host').description('provision hosts for a cluster, as VMs or from MAAS');
   addCreateCommand(host);
   addList(host, 'list the hosts that were provisioned for this cluster').action(
-    doesInCluster(async () => (await import('../commands/host/hosts.ts')).listHosts),
+    doesInCluster(async () => (await import('../host/hosts.ts')).listHosts),
   );
   addPlaceOptions(host.command('delete <name...>'))
     .description("remove the hosts' members, and delete the VMs or release the MAAS machines")
@@ -16,16 +16,16 @@ export function addHostCommands(program: Command): void {
     )
     .option('--force', 'delete even if instances, volumes or the whole cluster are lost')
     .option('-y, --yes', 'do not ask for confirmation')
-    .action(does(async () => (await import('../commands/host/host-delete.ts')).deleteHosts));
+    .action(does(async () => (await import('../host/delete.ts')).deleteHosts));
   host
     .command('connect-maas <url>')
     .description('add a MAAS server; the API key is prompted for, or read from standard input')
-    .action(does(async () => (await import('../commands/host/hosts.ts')).connectMaas));
+    .action(does(async () => (await import('../host/hosts.ts')).connectMaas));
   host
     .command('hand-over', { hidden: true })
     .description("serve this host's kubeconfig once, to a client with the key given on standard input")
     .addOption(dataDirOption())
-    .action(does(async () => (await import('../commands/host/hosts.ts')).handOver));
+    .action(does(async () => (await import('../host/hosts.ts')).handOver));
 }
 
 function addCreateCommand(host: Command): void {
@@ -64,7 +64,7 @@ function addCreateCommand(host: Command): void {
     .addOption(listOption('--tag <tag>', 'maas: only machines with this tag'))
     .option('--zone <zone>', 'maas: only machines in this zone')
     .option('--pool <pool>', 'maas: only machines in this resource pool')
-    .action(does(async () => (await import('../commands/host/host-create.ts')).createHosts));
+    .action(does(async () => (await import('../host/create.ts')).createHosts));
 }
 
 function addPlaceOptions(command: Command): Command {

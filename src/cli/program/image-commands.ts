@@ -14,7 +14,7 @@ import {
 const help = `
 Refer to an image by its name or a prefix of its fingerprint; images:debian/13 is an image of the remote "images".`;
 
-const load = () => import('../commands/image/images.ts');
+const load = () => import('../image/images.ts');
 
 const forceHelp =
   'also if it is in use: it is deleted after its last instance, and new instances cannot use it';
@@ -40,12 +40,7 @@ export function addImageCommands(program: Command): void {
     .addOption(new Option('--alias <name>', 'name of the image; default: derived from the file name'))
     .option('--vm', 'import a VM image; a plain qcow2 or raw disk is enough')
     .addOption(namespaceOption())
-    .action(
-      doesInCluster(
-        async () => (await import('../commands/image/image-import.ts')).importOneImage,
-        longestMs,
-      ),
-    );
+    .action(doesInCluster(async () => (await import('../image/import.ts')).importOneImage, longestMs));
   image
     .command('copy <image> [name]')
     .description('copy an image from a remote, or under another name')
@@ -54,7 +49,7 @@ export function addImageCommands(program: Command): void {
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).copyOneImage, longestMs));
   addNamespaced(image, 'refresh <image>', "update an image to its remote's newest version").action(
-    doesInCluster(async () => (await import('../commands/image/image-refresh.ts')).refreshImage, longestMs),
+    doesInCluster(async () => (await import('../image/refresh.ts')).refreshImage, longestMs),
   );
   image
     .command('build <system> [file]')
@@ -62,7 +57,7 @@ export function addImageCommands(program: Command): void {
     .addOption(listOption('--package <name>', 'an additional package to install'))
     .option('--vm', 'build a VM image: a qcow2 disk with kernel, signed boot loader and cloud-init')
     .option('--mirror <url>', 'the Debian mirror')
-    .action(does(async () => (await import('../commands/image/image-build.ts')).buildImage));
+    .action(does(async () => (await import('../image/build.ts')).buildImage));
   image
     .command('delete <images...>')
     .alias('rm')
@@ -80,9 +75,7 @@ function addExportCommand(image: Command): void {
     image,
     'export <image> [file]',
     'export an image to FILE for "muster image import"; separate metadata goes to FILE.meta',
-  ).action(
-    doesInCluster(async () => (await import('../commands/image/image-export.ts')).exportImage, longestMs),
-  );
+  ).action(doesInCluster(async () => (await import('../image/export.ts')).exportImage, longestMs));
 }
 
 function addAliasCommands(image: Command): void {
@@ -102,7 +95,7 @@ function addAliasCommands(image: Command): void {
 }
 
 function addRemoteCommands(program: Command): void {
-  const loadRemotes = () => import('../commands/image/remotes.ts');
+  const loadRemotes = () => import('../remote.ts');
   const remote = program.command('remote').description('manage image servers');
   addList(remote, 'list them').action(doesInCluster(async () => (await loadRemotes()).listRemotes));
   remote

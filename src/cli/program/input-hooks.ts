@@ -7,7 +7,7 @@ export function takesInput(kind: string, command: Command, help = inputHelp): Co
   return command.addHelpText('after', `\n${help}`).hook('preAction', async () => {
     // A link's token can come from standard input instead.
     if (command.getOptionValue('token') === '-') return;
-    const { readOfferedInput } = await import('../forms/read-offered-input.ts');
+    const { readOfferedInput } = await import('../shared/forms/read-offered-input.ts');
     command.setOptionValue('input', await readOfferedInput(kind));
   });
 }
@@ -19,7 +19,7 @@ export function addDashValues(program: Command): void {
     if (command.name() !== 'set' || !Array.isArray(given.at(-1))) return;
     const words = given.flat();
     if (!words.some((word) => word.endsWith('-')) || process.stdin.isTTY) return;
-    const { readDashValue } = await import('../forms/read-dash-value.ts');
+    const { readDashValue } = await import('../shared/forms/read-dash-value.ts');
     const read = await readDashValue(words);
     command.processedArgs = [...read.slice(0, given.length - 1), read.slice(given.length - 1)];
   });

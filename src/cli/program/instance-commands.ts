@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander';
-import { columnsHelp } from '../instances/instance-columns.ts';
+import { columnsHelp } from '../instance/shared/instance-columns.ts';
 import {
   addNamespaced,
   does,
@@ -11,7 +11,7 @@ import {
   noWaitOption,
   outputOption,
 } from './flags.ts';
-import { instanceCommandMs } from '../instances/wait-for-instance.ts';
+import { instanceCommandMs } from '../instance/shared/wait-for-instance.ts';
 import { takesInput } from './input-hooks.ts';
 import { spellOutEphemeral } from './lxc-words.ts';
 
@@ -45,13 +45,13 @@ export function addInstanceCommands(program: Command): void {
       '--target <member>',
       'the member that has its mounted paths, or @GROUP for any member of a cluster group',
     )
-    .action(does(async () => (await import('../commands/compose.ts')).printCompose));
+    .action(does(async () => (await import('../compose/compose.ts')).printCompose));
   program
     .command('info <instance>')
     .description("show an instance's state, and what it is waiting for")
     .addOption(outputOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../commands/instance/instance-info.ts')).printInstance));
+    .action(doesInCluster(async () => (await import('../instance/info.ts')).printInstance));
   addNamespaced(
     program,
     'top [instance]',
@@ -60,7 +60,7 @@ export function addInstanceCommands(program: Command): void {
     .option('-A, --all-namespaces', 'include all namespaces')
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await import('../commands/instance/top.ts')).printUsage));
+    .action(doesInCluster(async () => (await import('../instance/top.ts')).printUsage));
   addStateCommands(program);
   addDeleteCommand(program);
 }
@@ -78,7 +78,7 @@ function addListCommand(program: Command): void {
     .option('-c, --columns <letters>', `columns to show: ${columnsHelp}`)
     .addOption(outputOption())
     .addOption(formatOption())
-    .action(doesInCluster(async () => (await import('../commands/instance/list.ts')).listInstances));
+    .action(doesInCluster(async () => (await import('../instance/list.ts')).listInstances));
 }
 
 function addLaunchCommand(program: Command, name: string, description: string): Command {
@@ -122,7 +122,7 @@ function addLaunchCommand(program: Command, name: string, description: string): 
     })
     .action(
       doesInCluster(
-        async () => (await import('../commands/instance/instance-launch.ts')).launchWithWords,
+        async () => (await import('../instance/launch.ts')).launchWithWords,
         longestMs, // the image may have to be downloaded first
       ),
     );
@@ -132,7 +132,7 @@ function addLaunchCommand(program: Command, name: string, description: string): 
 }
 
 function addStateCommands(program: Command): void {
-  const load = () => import('../commands/instance/instance-state.ts');
+  const load = () => import('../instance/state.ts');
   program
     .command('start [instances...]')
     .description('start instances, and wait until they run')
@@ -184,9 +184,6 @@ function addDeleteCommand(program: Command): void {
     .addOption(namespaceOption())
     .addOption(noWaitOption())
     .action(
-      doesInCluster(
-        async () => (await import('../commands/instance/instance-state.ts')).deleteInstances,
-        instanceCommandMs,
-      ),
+      doesInCluster(async () => (await import('../instance/state.ts')).deleteInstances, instanceCommandMs),
     );
 }

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
-import { linkVariable } from '../link-variable.ts';
-import { UsageError } from '../usage-error.ts';
+import { linkVariable } from '../shared/link-variable.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import { addList, doesInCluster, listOption, longestMs, outputOption } from './flags.ts';
 import { takesInput } from './input-hooks.ts';
 
@@ -39,7 +39,7 @@ export function addClusterOption(program: Command): void {
 
 /** `muster cluster link …`. */
 export function addLinkCommands(cluster: Command): void {
-  const load = () => import('../links/link-words.ts');
+  const load = () => import('../cluster/link/link-words.ts');
   const link = cluster.command('link').description('manage links to other clusters');
   addCreateCommand(link);
   addList(link, 'list the links and their states').action(
@@ -57,7 +57,9 @@ export function addLinkCommands(cluster: Command): void {
   link
     .command('edit <link>')
     .description("edit a link's groups, addresses and description, in an editor or from standard input")
-    .action(doesInCluster(async () => (await import('../commands/edit-settings.ts')).editLink, longestMs));
+    .action(
+      doesInCluster(async () => (await import('../shared/forms/edit-settings.ts')).editLink, longestMs),
+    );
   link
     .command('get <link> <key>')
     .description('print a user.* key')
@@ -106,5 +108,7 @@ function addCreateCommand(link: Command): void {
       "with --public: fingerprint of the other cluster's CA, instead of a prompt",
     )
     .option('-q, --quiet', 'print only the token')
-    .action(doesInCluster(async () => (await import('../links/create-link.ts')).createLink, longestMs));
+    .action(
+      doesInCluster(async () => (await import('../cluster/link/create-link.ts')).createLink, longestMs),
+    );
 }

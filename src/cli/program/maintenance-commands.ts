@@ -3,7 +3,7 @@ import { doesInCluster, longestMs, noWaitOption } from './flags.ts';
 
 /** `muster cluster evacuate`, `restore`, `upgrade` and `balance`. */
 export function addMaintenanceCommands(cluster: Command): void {
-  const load = () => import('../commands/cluster/cluster-maintenance.ts');
+  const load = () => import('../cluster/maintenance.ts');
   addSharedFlags(cluster.command('evacuate <member>'))
     .description('evacuate a member: move its instances away or stop them')
     .option(
@@ -25,12 +25,7 @@ export function addMaintenanceCommands(cluster: Command): void {
     .addOption(new Option('--cancel', 'cancel an upgrade').conflicts('dryRun'))
     .option('-y, --yes', 'do not ask for confirmation')
     .addOption(noWaitOption())
-    .action(
-      doesInCluster(
-        async () => (await import('../commands/cluster/cluster-upgrade.ts')).upgradeCluster,
-        longestMs,
-      ),
-    );
+    .action(doesInCluster(async () => (await import('../cluster/upgrade.ts')).upgradeCluster, longestMs));
   cluster
     .command('balance')
     .description('show what the next round of rebalancing would move')

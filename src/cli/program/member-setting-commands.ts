@@ -17,7 +17,7 @@ Set to true: tpm, hugePages, nesting, privileged, rawLxc; for a network, rawDnsm
 // The user may spend a long time in the editor. Each request has its own deadline.
 const editingMs = 24 * 3_600_000;
 
-const load = () => import('../commands/settings.ts');
+const load = () => import('../cluster/settings.ts');
 
 /** `muster cluster get|set|unset|role|failure-domain`: the settings of a member or of the cluster. */
 export function addMemberSettingCommands(cluster: Command): void {
@@ -25,7 +25,7 @@ export function addMemberSettingCommands(cluster: Command): void {
     .command('edit [member]')
     .description("edit a member's settings in an editor; without a name, the cluster's")
     .action(
-      doesInCluster(async () => (await import('../commands/edit-settings.ts')).editSettings, editingMs),
+      doesInCluster(async () => (await import('../shared/forms/edit-settings.ts')).editSettings, editingMs),
     );
   cluster
     .command('get <member> [key]')
@@ -57,13 +57,11 @@ function addGrantCommand(cluster: Command): void {
     )
     .option('--network', 'the target is a network, or * for all')
     .addHelpText('after', grantHelp)
-    .action(
-      doesInCluster(async () => (await import('../commands/cluster/grant-host-access.ts')).grantHostAccess),
-    );
+    .action(doesInCluster(async () => (await import('../cluster/grant-host-access.ts')).grantHostAccess));
 }
 
 function addRoleCommands(cluster: Command): void {
-  const load = () => import('../commands/cluster/member-roles.ts');
+  const load = () => import('../cluster/member-roles.ts');
   const role = cluster.command('role').description('manage manually assigned member roles');
   role
     .command('add <member> <roles>')

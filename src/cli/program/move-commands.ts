@@ -10,7 +10,7 @@ import {
 
 /** `lxc copy`, `move`, `rename` and `rebuild`. */
 export function addMoveCommands(program: Command): void {
-  const load = () => import('../commands/instance/instance-copy.ts');
+  const load = () => import('../instance/copy.ts');
   program
     .command('copy <source> <name>')
     .alias('cp')
@@ -47,12 +47,7 @@ export function addMoveCommands(program: Command): void {
     .addOption(targetProjectOption())
     .addOption(noWaitOption())
     .addOption(namespaceOption())
-    .action(
-      doesInCluster(
-        async () => (await import('../commands/instance/instance-move.ts')).moveInstance,
-        longestMs,
-      ),
-    );
+    .action(doesInCluster(async () => (await import('../instance/move.ts')).moveInstance, longestMs));
   program
     .command('rename <instance> <name>')
     .description('rename an instance; a running one is restarted')

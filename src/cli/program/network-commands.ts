@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { instanceCommandMs } from '../instances/wait-for-instance.ts';
+import { instanceCommandMs } from '../instance/shared/wait-for-instance.ts';
 import { addList, addNamespaced, doesInCluster, longestMs } from './flags.ts';
 import { addPolicyCommands } from './network-policy-commands.ts';
 import { takesInput } from './input-hooks.ts';
@@ -11,8 +11,8 @@ const examples = `
 
 /** `lxc network …`. */
 export function addNetworkCommands(program: Command): void {
-  const load = () => import('../commands/network/networks.ts');
-  const loadState = () => import('../commands/network/network-state.ts');
+  const load = () => import('../network/networks.ts');
+  const loadState = () => import('../network/state.ts');
   const network = program
     .command('network')
     .description('manage networks and network policies')

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { addNamespaced, doesInCluster, formatOption, listOption, longestMs, outputOption } from './flags.ts';
 import { takesInput } from './input-hooks.ts';
 
-const load = () => import('../commands/network/network-policies.ts');
+const load = () => import('../network/policies.ts');
 
 const ruleHelp = `
 Keys: action (allow, drop, reject), source for ingress or destination for egress, protocol (tcp, udp, icmp4, icmp6),
@@ -49,7 +49,7 @@ export function addPolicyCommands(network: Command): void {
       'after',
       '\n  muster network trace web db 5432\n  muster network trace shop/web 192.0.2.53 53/udp',
     )
-    .action(doesInCluster(async () => (await import('../commands/network/network-trace.ts')).traceNetwork));
+    .action(doesInCluster(async () => (await import('../network/trace.ts')).traceNetwork));
 }
 
 function addAclCommands(acl: Command): void {

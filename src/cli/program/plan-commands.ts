@@ -30,5 +30,5 @@ export function addPlanCommand(program: Command): void {
       new Option('-o, --output <form>', 'output format').choices(['table', 'json', 'yaml']).default('table'),
     )
     .addHelpText('after', exitCodes)
-    .action(doesInCluster(async () => (await import('../commands/plan.ts')).printPlan, planMs));
+    .action(doesInCluster(async () => (await import('../plan.ts')).printPlan, planMs));
 }

@@ -10,7 +10,7 @@ import {
 } from './flags.ts';
 import { takesInput } from './input-hooks.ts';
 
-const load = () => import('../commands/profile/profiles.ts');
+const load = () => import('../profile/profiles.ts');
 
 /** `lxc profile …`. */
 export function addProfileCommands(program: Command): void {
@@ -34,13 +34,13 @@ export function addProfileCommands(program: Command): void {
     doesInCluster(async () => (await load()).copyProfile),
   );
   add('rename <profile> <name>', 'rename a profile, and update the instances that use it').action(
-    doesInCluster(async () => (await import('../commands/profile/profile-rename.ts')).renameProfile),
+    doesInCluster(async () => (await import('../profile/rename.ts')).renameProfile),
   );
   add('delete <profile>', 'delete an unused profile')
     .alias('rm')
     .action(doesInCluster(async () => (await load()).deleteProfile));
   add('edit <profile>', 'edit a profile in an editor, or from standard input').action(
-    doesInCluster(async () => (await import('../commands/edit-settings.ts')).editProfile, longestMs),
+    doesInCluster(async () => (await import('../shared/forms/edit-settings.ts')).editProfile, longestMs),
   );
   add('get <profile> <key>', 'print a setting').action(
     doesWithConfigured('profile', async () => (await load()).printProfileKey),

@@ -1,12 +1,12 @@
 import { type Command, Option } from 'commander';
-import { instanceCommandMs } from '../instances/wait-for-instance.ts';
+import { instanceCommandMs } from '../instance/shared/wait-for-instance.ts';
 import { addList, doesInCluster, noWaitOption } from './flags.ts';
 import { addReplicaModeCommands } from './replication-commands.ts';
 import { takesInput } from './input-hooks.ts';
 
 /** `lxc project …`. A project is a namespace. */
 export function addProjectCommands(program: Command): void {
-  const load = () => import('../commands/projects.ts');
+  const load = () => import('../project.ts');
   const project = program.command('project').description('manage namespaces, which LXD calls projects');
   addList(project, 'list the namespaces').action(doesInCluster(async () => (await load()).listProjects));
   takesInput(

@@ -11,7 +11,7 @@ import { takesInput } from './input-hooks.ts';
 
 /** `lxc replicator …`. */
 export function addReplicatorCommands(program: Command): void {
-  const load = () => import('../replication/replicators.ts');
+  const load = () => import('../replicator/replicators.ts');
   const replicator = program.command('replicator').description('replicate a namespace to a linked cluster');
   const add = (usage: string, description: string): Command => addNamespaced(replicator, usage, description);
   takesInput(
@@ -35,7 +35,7 @@ export function addReplicatorCommands(program: Command): void {
     doesInCluster(async () => (await load()).printReplicatorInfo),
   );
   add('edit <replicator>', 'edit it in an editor, or from standard input').action(
-    doesInCluster(async () => (await import('../commands/edit-settings.ts')).editReplicator, longestMs),
+    doesInCluster(async () => (await import('../shared/forms/edit-settings.ts')).editReplicator, longestMs),
   );
   add('get <replicator> <key>', 'print a key').action(
     doesInCluster(async () => (await load()).getReplicatorKey),
@@ -57,7 +57,7 @@ export function addReplicatorCommands(program: Command): void {
 
 /** `lxc project promote-replica` and related commands. */
 export function addReplicaModeCommands(project: Command): void {
-  const load = () => import('../replication/replica-modes.ts');
+  const load = () => import('../replicator/replica-modes.ts');
   project
     .command('promote-replica <namespace>')
     .description('promote a namespace to leader, which starts its instances')

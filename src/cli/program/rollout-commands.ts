@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander';
 import { addNamespaced, doesInCluster, longestMs, readNumber } from './flags.ts';
 
-const load = () => import('../commands/rollout.ts');
+const load = () => import('../rollout.ts');
 
 /** `muster rollout …`: the updates of an InstanceSet. */
 export function addRolloutCommands(program: Command): void {

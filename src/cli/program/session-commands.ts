@@ -3,7 +3,7 @@ import { does, doesInCluster, listOption, longestMs, namespaceOption } from './f
 
 /** Commands that run programs inside instances, on any member. */
 export function addSessionCommands(program: Command): void {
-  const load = () => import('../commands/instance/exec.ts');
+  const load = () => import('../instance/exec.ts');
   addExecFlags(program.command('exec <instance> <command...>'))
     .description('run a command in an instance')
     .addHelpText('after', '\nWrite -- before a command that has flags of its own: muster exec web -- ls -l')
@@ -18,7 +18,7 @@ export function addSessionCommands(program: Command): void {
     .option('-f, --follow', 'follow new output')
     .option('--lines <count>', 'print at most this many of the last lines')
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../commands/instance/log.ts')).printLog, longestMs));
+    .action(doesInCluster(async () => (await import('../instance/log.ts')).printLog, longestMs));
   program
     .command('console <instance>')
     .description("attach to an instance's console; Ctrl-A q detaches")

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { instanceCommandMs } from '../instances/wait-for-instance.ts';
+import { instanceCommandMs } from '../instance/shared/wait-for-instance.ts';
 import {
   addNamespaced,
   doesInCluster,
@@ -11,7 +11,7 @@ import {
 
 /** `lxc snapshot`, `restore` and the commands built on them. As in LXD, a snapshot is named INSTANCE/NAME. */
 export function addSnapshotCommands(program: Command): void {
-  const load = () => import('../commands/instance/instance-snapshots.ts');
+  const load = () => import('../instance/snapshots.ts');
   program
     .command('snapshot <instance> [name]')
     .description('create a snapshot of an instance, even while it runs')
@@ -38,7 +38,7 @@ export function addSnapshotCommands(program: Command): void {
     .description('export an instance with its snapshots to a file, even while it runs')
     .option('--instance-only', 'omit its snapshots')
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../commands/export.ts')).exportInstance, longestMs));
+    .action(doesInCluster(async () => (await import('../export.ts')).exportInstance, longestMs));
   program
     .command('import <file> [name]')
     .description(
@@ -54,7 +54,5 @@ export function addSnapshotCommands(program: Command): void {
     .option('--dry-run', 'print the instance as YAML, and create nothing')
     .addOption(noSizeOption())
     .addOption(namespaceOption())
-    .action(
-      doesInCluster(async () => (await import('../commands/backup-import.ts')).importAnyInstance, longestMs),
-    );
+    .action(doesInCluster(async () => (await import('../import/import.ts')).importAnyInstance, longestMs));
 }

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
-import { instanceCommandMs } from '../instances/wait-for-instance.ts';
-import { UsageError } from '../usage-error.ts';
+import { instanceCommandMs } from '../instance/shared/wait-for-instance.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import {
   addList,
   addNamespaced,
@@ -24,7 +24,7 @@ const examples = `
 
 /** `lxc storage …`. `muster volume` is short for `muster storage volume`. */
 export function addStorageCommands(program: Command): void {
-  const load = () => import('../commands/storage/storage-pools.ts');
+  const load = () => import('../storage.ts');
   const storage = program
     .command('storage')
     .description('manage storage pools and volumes')
@@ -68,7 +68,7 @@ export function addStorageCommands(program: Command): void {
 }
 
 function addVolumeCommands(parent: Command): void {
-  const load = () => import('../commands/storage/storage-volumes.ts');
+  const load = () => import('../volume/volumes.ts');
   const volume = parent
     .command('volume')
     .description('manage custom volumes, which outlive the instances that use them');
@@ -128,7 +128,7 @@ function addVolumeCommands(parent: Command): void {
 }
 
 function addVolumeFormCommands(volume: Command): void {
-  const load = () => import('../commands/storage/storage-volumes.ts');
+  const load = () => import('../volume/volumes.ts');
   addNamespaced(volume, 'show <pool> <volume>', 'print a volume as YAML')
     .addOption(whoseOption())
     .action(doesInCluster(async () => (await load()).showVolume));
@@ -138,7 +138,7 @@ function addVolumeFormCommands(volume: Command): void {
 }
 
 function addVolumeSnapshotCommands(volume: Command): void {
-  const load = () => import('../commands/storage/storage-volumes.ts');
+  const load = () => import('../volume/volumes.ts');
   volume
     .command('snapshot <pool> <volume> [name]')
     .description('create a snapshot of a volume, even while it is in use')
@@ -155,7 +155,7 @@ function addVolumeSnapshotCommands(volume: Command): void {
 }
 
 function addVolumeCopyCommands(volume: Command): void {
-  const load = () => import('../commands/storage/volume-copies.ts');
+  const load = () => import('../volume/copies.ts');
   volume
     .command('copy <source> <target>')
     .alias('cp')
@@ -179,16 +179,14 @@ function addVolumeCopyCommands(volume: Command): void {
     .addOption(whoseOption())
     .addOption(targetProjectOption())
     .addOption(namespaceOption())
-    .action(
-      doesInCluster(async () => (await import('../commands/storage/volume-move.ts')).moveVolume, longestMs),
-    );
+    .action(doesInCluster(async () => (await import('../volume/move.ts')).moveVolume, longestMs));
   volume
     .command('export <pool> <volume> [file]')
     .description('export a volume with its snapshots to a file, even while it is in use')
     .option('--volume-only', 'omit its snapshots')
     .addOption(whoseOption())
     .addOption(namespaceOption())
-    .action(doesInCluster(async () => (await import('../commands/export.ts')).exportVolume, longestMs));
+    .action(doesInCluster(async () => (await import('../export.ts')).exportVolume, longestMs));
   volume
     .command('import <pool> <file> [name]')
     .description('import a volume from a Muster, LXD or Incus export, a tarball or an ISO image')
@@ -202,9 +200,7 @@ function addVolumeCopyCommands(volume: Command): void {
     .option('--dry-run', 'print the volume as YAML, and create nothing')
     .addOption(noSizeOption())
     .addOption(namespaceOption())
-    .action(
-      doesInCluster(async () => (await import('../commands/backup-import.ts')).importAnyVolume, longestMs),
-    );
+    .action(doesInCluster(async () => (await import('../import/import.ts')).importAnyVolume, longestMs));
 }
 
 function whoseOption(): Option {

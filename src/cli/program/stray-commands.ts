@@ -6,7 +6,7 @@ export function addStrayCommands(program: Command): void {
   const stray = program
     .command('stray')
     .description('manage strays: orphaned instances and volumes on hosts, for example after a recovery');
-  const load = () => import('../commands/cluster/strays.ts');
+  const load = () => import('../stray.ts');
   stray
     .command('list')
     .alias('ls')

@@ -14,5 +14,5 @@ export function addUiCommand(program: Command): void {
         'ip',
       ]),
     )
-    .action(does(async () => (await import('../commands/ui.ts')).openUi));
+    .action(does(async () => (await import('../ui/ui.ts')).openUi));
 }

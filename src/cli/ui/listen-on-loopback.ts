@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, ServerResponse, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { systemCodeOf } from '../../base/system-code-of.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../../base/usage-error.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse, head?: Buffer) => Promise<void>;
 

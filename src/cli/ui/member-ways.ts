@@ -7,7 +7,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { openApiConnection, type ApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
 import { pause } from '../../runtime/backoff.ts';
 import { requestOnce } from '../../runtime/request.ts';
-import { chooseEndpoint } from '../choose-endpoint.ts';
+import { chooseEndpoint } from '../shared/choose-endpoint.ts';
 
 export interface Way {
   readonly endpoint: ApiEndpoint;

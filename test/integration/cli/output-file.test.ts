@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { lstatSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { takeBackup } from '../../../src/cli/commands/backup.ts';
-import { resolveOutputFile } from '../../../src/cli/output-file.ts';
+import { takeBackup } from '../../../src/cli/backup/store-backup.ts';
+import { resolveOutputFile } from '../../../src/cli/shared/output-file.ts';
 
 describe('cli/output-file', () => {
   let directory = '';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtempDisposableSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { replaceKubeconfig } from '../../../src/cli/replace-kubeconfig.ts';
+import { replaceKubeconfig } from '../../../src/cli/shared/replace-kubeconfig.ts';
 import { writeFileAtomically } from '../../../src/membership/files/write-file.ts';
 
 describe('cli/replace-kubeconfig', () => {

@@ -4,9 +4,9 @@ import { mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { savePulled } from '../../../src/cli/instances/save-pulled.ts';
+import { savePulled } from '../../../src/cli/instance/shared/save-pulled.ts';
 
-describe('cli/instances/save-pulled', () => {
+describe('cli/instance/save-pulled', () => {
   let directory: string;
   const at = (name: string): string => join(directory, name);
   const save = (name: string) => savePulled(Readable.from(['new']), at(name), 0o4700);

@@ -11,7 +11,7 @@ import { tryCommand, type CommandResult } from '../../../scripts/lab/run-command
 import { clusterRoleBindings, clusterRoles, namespaces, roleBindings } from '../../../src/api/builtin.ts';
 import { clusters, identities } from '../../../src/api/generated/resources.ts';
 import { clusterName } from '../../../src/api/names.ts';
-import { takeSocket } from '../../../src/cli/commands/adopt-access.ts';
+import { takeSocket } from '../../../src/cli/adopt/access.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { signOwnCertificate } from '../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../../src/membership/pki/keys.ts';

@@ -8,11 +8,8 @@ import { secrets } from '../../../src/api/builtin.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { members } from '../../../src/api/generated/resources.ts';
 import { memberServerName } from '../../../src/api/names.ts';
-import {
-  removeCertificate,
-  updateCertificate,
-} from '../../../src/cli/commands/cluster/cluster-certificate.ts';
-import { refreshKubeconfig } from '../../../src/cli/commands/kubeconfig-refresh.ts';
+import { removeCertificate, updateCertificate } from '../../../src/cli/cluster/certificate.ts';
+import { refreshKubeconfig } from '../../../src/cli/kubeconfig.ts';
 import { requireConfig } from '../../../src/membership/files/config.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import {

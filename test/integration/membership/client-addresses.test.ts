@@ -6,7 +6,7 @@ import { connect } from 'node:tls';
 import { members } from '../../../src/api/generated/resources.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { peerProtocol } from '../../../src/consensus/link/pinned-tls.ts';
-import { chooseEndpoint } from '../../../src/cli/choose-endpoint.ts';
+import { chooseEndpoint } from '../../../src/cli/shared/choose-endpoint.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { readKubeconfig, readKubeconfigAccess } from '../../../src/membership/client/read-kubeconfig.ts';
 import { DaemonCluster, runMusterd } from '../../support/members/daemon-cluster.ts';

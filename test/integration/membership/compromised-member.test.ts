@@ -9,7 +9,7 @@ import {
   createServiceAccountTokens,
 } from '../../../src/apiserver/authn/service-account-tokens.ts';
 import { systemClock } from '../../../src/base/clock.ts';
-import { removeMember } from '../../../src/cli/commands/cluster/cluster-remove.ts';
+import { removeMember } from '../../../src/cli/cluster/remove.ts';
 import { peerProtocol } from '../../../src/consensus/link/pinned-tls.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
 import { joinPath } from '../../../src/membership/client/join-protocol.ts';

@@ -24,7 +24,7 @@ export function provideDebianMachine(): Promise<string> {
 async function provide(release: number, ending: string, options: readonly string[]): Promise<string> {
   const hash = createHash('sha256').update(options.join());
   for (const name of ['build-debian.ts', 'debian-machine.ts'])
-    hash.update(await readFile(path.join(root, 'src/cli/images', name)));
+    hash.update(await readFile(path.join(root, 'src/cli/image', name)));
   const file = path.join(
     root,
     'build',

@@ -1,5 +1,5 @@
-import { askForToken, findInitiator } from '../../../src/cli/discovery/find-initiator.ts';
-import { runTrustSession } from '../../../src/cli/discovery/trust-session.ts';
+import { askForToken, findInitiator } from '../../../src/cli/shared/discovery/find-initiator.ts';
+import { runTrustSession } from '../../../src/cli/shared/discovery/trust-session.ts';
 
 /** One end of a trust session, run in a network namespace of its own; prints what comes out of it. */
 const [role, host = '', passphrase = '', name = ''] = process.argv.slice(2);

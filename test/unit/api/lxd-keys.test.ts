@@ -15,7 +15,7 @@ import { parseRawIdmap } from '../../../src/api/instance/raw-idmap.ts';
 import { findRawDnsmasqProblem, findRawLxcProblem } from '../../../src/api/instance/raw-lines.ts';
 import { demandOf } from '../../../src/api/placement/demand.ts';
 import { splitWords } from '../../../src/base/split-words.ts';
-import { parseGrant } from '../../../src/cli/commands/cluster/grant-host-access.ts';
+import { parseGrant } from '../../../src/cli/cluster/grant-host-access.ts';
 import { spellOutEphemeral } from '../../../src/cli/program/lxc-words.ts';
 import { configChangeFor, readConfigKey } from '../../../src/lxd/instance-settings.ts';
 

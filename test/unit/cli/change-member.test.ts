@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { apiError } from '../../../src/api/api-error.ts';
-import { changeMember } from '../../../src/cli/members/member-access.ts';
+import { changeMember } from '../../../src/cli/cluster/shared/member-access.ts';
 
 /** Changes a member that others write to so many times in between; answers the versions that it decided on. */
 async function changeAgainst(otherWrites: number): Promise<readonly unknown[]> {

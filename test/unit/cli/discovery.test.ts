@@ -6,9 +6,9 @@ import {
   isQuestion,
   longestDatagram,
   parseAnnouncement,
-} from '../../../src/cli/discovery/discovery-protocol.ts';
-import { createPassphrase, readPassphrase } from '../../../src/cli/discovery/passphrase.ts';
-import { createSeal } from '../../../src/cli/discovery/seal.ts';
+} from '../../../src/cli/shared/discovery/discovery-protocol.ts';
+import { createPassphrase, readPassphrase } from '../../../src/cli/shared/discovery/passphrase.ts';
+import { createSeal } from '../../../src/cli/shared/discovery/seal.ts';
 
 describe('cli/discovery', () => {
   it('makes passphrases of four words, and reads them as people type them', () => {

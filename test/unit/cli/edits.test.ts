@@ -3,7 +3,7 @@ import { clusterChangeFor, readClusterSetting } from '../../../src/lxd/cluster-s
 import { readKeyValues } from '../../../src/lxd/words/key-values.ts';
 import { changeFor, changeForAll, readSetting, readSettings } from '../../../src/lxd/member-settings.ts';
 import { splitList } from '../../../src/lxd/words/split-list.ts';
-import { withoutRoles, withRoles } from '../../../src/cli/commands/cluster/member-roles.ts';
+import { withoutRoles, withRoles } from '../../../src/cli/cluster/member-roles.ts';
 import { buildMember } from '../../support/build-objects.ts';
 
 describe('cli: edits of a member', () => {

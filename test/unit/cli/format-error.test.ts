@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { statSync } from 'node:fs';
 import { apiError } from '../../../src/api/api-error.ts';
-import { formatError } from '../../../src/cli/format-error.ts';
+import { formatError } from '../../../src/cli/shared/format-error.ts';
 
 function invalid(...causes: readonly (readonly [field: string, message: string])[]): Error {
   const details = {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { findKubeconfigFiles } from '../../../src/cli/kubeconfig-files.ts';
+import { findKubeconfigFiles } from '../../../src/cli/shared/kubeconfig-files.ts';
 
 describe('cli/kubeconfig-files', () => {
   let home = '';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { InstanceDevice } from '../../../src/api/generated/instance.ts';
-import { buildLaunchSpec, type LaunchOptions } from '../../../src/cli/instances/launch-spec.ts';
+import { buildLaunchSpec, type LaunchOptions } from '../../../src/cli/instance/shared/launch-spec.ts';
 import { configChangeFor, readConfigKey } from '../../../src/lxd/instance-settings.ts';
 import { classifyProgress } from '../../../src/api/instance/instance-progress.ts';
 import { buildCondition, buildInstance } from '../../support/build-objects.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../src/api/generated/instance.ts';
-import { memberColumns } from '../../../src/cli/commands/cluster/cluster-list.ts';
-import { instanceColumns } from '../../../src/cli/instances/instance-columns.ts';
-import { formatObjects, type OutputForm } from '../../../src/cli/output.ts';
+import { memberColumns } from '../../../src/cli/cluster/list.ts';
+import { instanceColumns } from '../../../src/cli/instance/shared/instance-columns.ts';
+import { formatObjects, type OutputForm } from '../../../src/cli/shared/output.ts';
 
 describe('cli/output', () => {
   it('shows a member that nobody has heard of yet', () => {

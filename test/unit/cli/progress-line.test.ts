@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { openProgressLine } from '../../../src/cli/progress-line.ts';
+import { openProgressLine } from '../../../src/cli/shared/progress-line.ts';
 
 function show(isTTY: boolean, messages: readonly string[]): readonly string[] {
   const written: string[] = [];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { rotateAuthority, type RotateFlags } from '../../../src/cli/commands/cluster/rotate-authority.ts';
-import { UsageError } from '../../../src/cli/usage-error.ts';
+import { rotateAuthority, type RotateFlags } from '../../../src/cli/cluster/rotate-authority.ts';
+import { UsageError } from '../../../src/base/usage-error.ts';
 
 describe('cli: muster cluster rotate-authority', () => {
   const wrong: readonly (readonly [RotateFlags, RegExp])[] = [

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Operation } from '../../../src/api/generated/operation.ts';
 import { operations } from '../../../src/api/generated/resources.ts';
-import { followOperation } from '../../../src/cli/run-operation.ts';
+import { followOperation } from '../../../src/cli/shared/run-operation.ts';
 import { buildCondition, neverAborted } from '../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 

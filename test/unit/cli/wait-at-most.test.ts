@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { waitAtMost } from '../../../src/cli/wait-at-most.ts';
+import { waitAtMost } from '../../../src/cli/shared/wait-at-most.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
 describe('cli: a wait of adopt', () => {

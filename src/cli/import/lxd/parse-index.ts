@@ -1,6 +1,6 @@
 import { isJsonObject } from '../../../base/json-object.ts';
 import type { LxdDevices, LxdInstance, LxdSnapshot, LxdVolume, Values } from '../../../lxd/lxd-objects.ts';
-import { parseYaml } from '../../yaml.ts';
+import { parseYaml } from '../../shared/yaml.ts';
 import { showText } from '../../../base/tar/entry.ts';
 import type { IdRange } from '../owners.ts';
 

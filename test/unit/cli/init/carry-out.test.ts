@@ -5,8 +5,8 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { encodeJoinToken } from '../../../../src/api/formats/join-token.ts';
-import { initHost, planHeldMember } from '../../../../src/cli/commands/init.ts';
-import { joinHost } from '../../../../src/cli/commands/join.ts';
+import { initHost, planHeldMember } from '../../../../src/cli/init/init.ts';
+import { joinHost } from '../../../../src/cli/join.ts';
 import { carryOut } from '../../../../src/cli/init/carry-out.ts';
 import { initMember } from '../../../../src/daemon/commands/init.ts';
 

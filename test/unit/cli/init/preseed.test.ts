@@ -5,7 +5,7 @@ import { createPrivateKeyPem } from '../../../../src/membership/pki/keys.ts';
 import { parsePreseed } from '../../../../src/cli/init/parse-preseed.ts';
 import { planInit } from '../../../../src/cli/init/plan.ts';
 import { translatePreseed } from '../../../../src/cli/init/translate.ts';
-import { UsageError } from '../../../../src/cli/usage-error.ts';
+import { UsageError } from '../../../../src/base/usage-error.ts';
 
 const host = { name: 'here', address: '192.0.2.9' };
 

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describeError } from '../../../../src/base/describe-error.ts';
-import { findOwnFile } from '../../../../src/cli/commands/kubeconfig-refresh.ts';
+import { findOwnFile } from '../../../../src/cli/kubeconfig.ts';
 import { readKubeconfigAccess } from '../../../../src/membership/client/read-kubeconfig.ts';
 
 const encode = (text: string): string => Buffer.from(text).toString('base64');

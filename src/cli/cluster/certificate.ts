@@ -1,0 +1,119 @@
+import { secrets } from '../../api/builtin.ts';
+import { findCondition } from '../../api/conditions.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { members } from '../../api/generated/resources.ts';
+import { systemClock } from '../../base/clock.ts';
+import {
+  apiCertificatePlace,
+  buildApiCertificateSecret,
+  type CertificateFiles,
+} from '../../membership/client/api-certificate-secret.ts';
+import { readCertificateChain, type CertificateChain } from '../../membership/client/certificate-chain.ts';
+import { readTextFile } from '../../documents/read-text.ts';
+import { readKubeconfigDocument } from '../../membership/client/read-kubeconfig-document.ts';
+import { formatYaml } from '../shared/yaml.ts';
+import { withAuthorities, type TrustingKubeconfig } from '../../membership/client/kubeconfig-authorities.ts';
+import { watchListUntil } from '../../runtime/watch-until.ts';
+import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
+import { findKubeconfigFiles } from '../shared/kubeconfig-files.ts';
+import { findOwnFile } from '../kubeconfig.ts';
+import type { GlobalFlags } from '../program/flags.ts';
+import { replaceKubeconfig } from '../shared/replace-kubeconfig.ts';
+import { UsageError } from '../../base/usage-error.ts';
+
+const condition = 'APICertificateValid';
+const shownMs = 30_000;
+
+/** Gives every member the certificate to serve to clients. Offline members get it when they return. */
+export async function updateCertificate(
+  certFile: string,
+  keyFile: string,
+  flags: GlobalFlags,
+): Promise<void> {
+  const files = { certPem: await readTextFile(certFile), keyPem: await readTextFile(keyFile) };
+  const chain = readCertificateChain(files.certPem, files.keyPem, systemClock.now());
+  if ('problem' in chain) throw new UsageError(`${certFile}: ${chain.problem}`);
+  const file = findOwnFile(findKubeconfigFiles(flags.kubeconfig, process.env));
+  await withCluster(file, async (connection) => {
+    const { items } = await connection.clusterApi.list(members, {}, connection.signal);
+    await store(connection, files);
+    // Trust it at once, because the next request may already be served with it.
+    await trust(file, chain.anchorPem);
+    await waitUntilShown(connection, chain.fingerprint);
+    warnOfHosts(items, chain);
+  });
+}
+
+/** Makes the members serve their own certificates again. */
+export async function removeCertificate(flags: GlobalFlags): Promise<void> {
+  const file = findOwnFile(findKubeconfigFiles(flags.kubeconfig, process.env));
+  await withCluster(file, async ({ clusterApi, signal }) => {
+    if ((await clusterApi.get(secrets, apiCertificatePlace, signal)) === undefined) {
+      throw new UsageError('no custom certificate is set');
+    }
+    await clusterApi.delete(secrets, apiCertificatePlace, {}, signal);
+    await trust(file, undefined);
+    console.error('The members serve their own certificates again.');
+  });
+}
+
+async function store({ clusterApi, signal }: ClusterConnection, files: CertificateFiles): Promise<void> {
+  const secret = buildApiCertificateSecret(files);
+  if ((await clusterApi.get(secrets, apiCertificatePlace, signal)) === undefined) {
+    await clusterApi.create(secrets, secret, signal);
+    return;
+  }
+  const { type, data } = secret;
+  await clusterApi.mergePatch(secrets, apiCertificatePlace, { type, data }, {}, signal);
+}
+
+async function trust(file: string, anchorPem: string | undefined): Promise<void> {
+  const config = readKubeconfigDocument(file) as TrustingKubeconfig; // the connection was opened with this file
+  const changed = withAuthorities(config, anchorPem === undefined ? {} : { anchorPem });
+  if (changed === undefined) return;
+  await replaceKubeconfig(file, formatYaml(changed));
+}
+
+async function waitUntilShown(connection: ClusterConnection, fingerprint: string): Promise<void> {
+  const endMs = performance.now() + shownMs;
+  await watchListUntil(connection, members, {}, (all) => {
+    const awaited = all.filter((member) => isOnline(member) && !isShownBy(member, fingerprint));
+    if (all.length > 0 && awaited.length === 0) {
+      const away = all.filter((member) => !isOnline(member)).map(({ metadata }) => metadata.name);
+      console.error(`All running members now serve the certificate (SHA-256 ${fingerprint}).`);
+      if (away.length > 0) console.error(`${away.join(', ')}: will be updated when it is back`);
+      return true;
+    }
+    if (performance.now() > endMs) throw new Error(describeAwaited(awaited));
+    return undefined;
+  });
+}
+
+function describeAwaited(awaited: readonly Member[]): string {
+  const told = awaited.map(({ metadata, status }) => {
+    const said = findCondition(status, condition);
+    return `${metadata.name} (${said?.status === 'False' ? said.message : 'it has not answered'})`;
+  });
+  return `not every member serves the certificate after ${shownMs / 1_000} s: ${told.join(', ')}`;
+}
+
+function isOnline({ status }: Member): boolean {
+  return status?.state === 'Online';
+}
+
+function isShownBy({ status }: Member, fingerprint: string): boolean {
+  return findCondition(status, condition)?.message.includes(fingerprint) === true;
+}
+
+/** Warns of uncovered addresses: the certificate is served only for the names that it covers, which users may not expect. */
+function warnOfHosts(all: readonly Member[], { certificates: [first] }: CertificateChain): void {
+  const missing = all.flatMap(({ spec }) => {
+    const { hostname } = new URL(`https://${spec.address}`);
+    const host = hostname.replace(/^\[|\]$/g, '');
+    return first.checkHost(host) === undefined && first.checkIP(host) === undefined ? [host] : [];
+  });
+  if (missing.length === 0) return;
+  console.error(
+    `The certificate does not cover ${missing.join(', ')}: clients that connect there still get the member's own certificate.`,
+  );
+}

@@ -1,0 +1,155 @@
+import { randomBytes } from 'node:crypto';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import { isCordoned, readStay, type EvacuationMode } from '../../api/placement/evacuation.ts';
+import type {
+  MaintenanceReviewSpec,
+  MaintenanceReviewStatus,
+} from '../../api/generated/maintenance-review.ts';
+import type { Member, MemberStatus } from '../../api/generated/member.ts';
+import { instances, maintenanceReviews, members } from '../../api/generated/resources.ts';
+import { readyCondition } from '../../api/report-condition.ts';
+import { keyOf } from '../../api/resource.ts';
+import { formatTable } from '../../base/format-table.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
+import { confirm } from '../shared/ask.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { getMember } from './shared/member-access.ts';
+import type { WaitFlags } from '../program/flags.ts';
+import { openProgressLine } from '../shared/progress-line.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { waitUntilReady } from '../shared/wait-until-ready.ts';
+
+interface MaintenanceFlags<Action> extends WaitFlags {
+  readonly action?: Action;
+  readonly dryRun?: boolean;
+  readonly force?: boolean;
+  readonly ignoreBudgets?: boolean;
+  readonly yes?: boolean;
+}
+
+const answerMs = 60_000;
+
+export async function evacuateMember(
+  connection: ClusterConnection,
+  name: string,
+  flags: MaintenanceFlags<EvacuationMode>,
+): Promise<void> {
+  const { clusterApi, signal } = connection;
+  const { action: mode = null, force: ignoreQuorum = null, ignoreBudgets = null } = flags;
+  await getMember(clusterApi, name, signal);
+  const plan = await review(connection, { action: 'Evacuate', member: name, mode: flags.action });
+  if (plan.quorumProblem !== undefined && ignoreQuorum !== true)
+    throw new UsageError(`${plan.quorumProblem}; pass --force to evacuate it anyway`);
+  if (!(await approve(plan, `Evacuate ${name}?`, flags))) return;
+  const spec = { evacuated: true, evacuation: { mode, ignoreQuorum, ignoreBudgets, skipReturn: null } };
+  const changed = await clusterApi.mergePatch(members, { name }, { spec }, {}, signal);
+  if (flags.wait === false) return;
+  await follow(connection, changed);
+  const { items } = await clusterApi.list(instances, { fieldSelector: `status.member=${name}` }, signal);
+  for (const left of items)
+    console.error(
+      `${keyOf(left)} remains on the member, stopped: ${readStay(left).message ?? 'it is being deleted'}`,
+    );
+  console.error(`${name} is evacuated; "muster cluster restore ${name}" puts it back into service`);
+}
+
+export async function restoreMember(
+  connection: ClusterConnection,
+  name: string,
+  flags: MaintenanceFlags<'skip'>,
+): Promise<void> {
+  const { clusterApi, signal } = connection;
+  const skipReturn = flags.action === 'skip' || null;
+  await getMember(clusterApi, name, signal);
+  const ask = async (): Promise<MaintenanceReviewStatus> =>
+    skipReturn ? {} : review(connection, { action: 'Restore', member: name });
+  if (!(await approve(await ask(), `Restore ${name}?`, flags))) return;
+  const evacuation = {
+    mode: null,
+    ignoreQuorum: null,
+    ignoreBudgets: flags.ignoreBudgets ?? null,
+    skipReturn,
+    remove: null,
+  };
+  const changed = await clusterApi.mergePatch(
+    members,
+    { name },
+    { spec: { evacuated: null, evacuation } },
+    {},
+    signal,
+  );
+  if (flags.wait === false) return;
+  await follow(connection, changed);
+  for (const away of (await ask()).instances ?? [])
+    console.error(`${away.name} has not returned: ${away.message ?? 'it is still moving'}`);
+  console.error(
+    isCordoned(changed)
+      ? `${name} is not evacuated, but still cordoned; "kubectl uncordon ${name}" uncordons it and undoes a drain`
+      : `${name} is in service`,
+  );
+}
+
+export async function printBalance(connection: ClusterConnection): Promise<void> {
+  const plan = await review(connection, { action: 'Rebalance' });
+  printPlan(plan);
+  console.error(findCondition(plan, readyCondition)?.message);
+}
+
+async function review(
+  { clusterApi }: ClusterConnection,
+  spec: MaintenanceReviewSpec,
+): Promise<MaintenanceReviewStatus> {
+  const signal = AbortSignal.timeout(answerMs);
+  const { apiVersion, kind } = maintenanceReviews;
+  const metadata = { name: `${spec.action.toLowerCase()}-${randomBytes(4).toString('hex')}` };
+  const asked = await clusterApi.create(maintenanceReviews, { apiVersion, kind, metadata, spec }, signal);
+  const { status = {} } = await waitUntilReady({ clusterApi, signal }, maintenanceReviews, asked);
+  await clusterApi.delete(maintenanceReviews, metadata, {}, signal);
+  return status;
+}
+
+function printPlan({ instances: entries = [] }: MaintenanceReviewStatus): void {
+  const rows = entries.map(({ name, action, to = '', message = '' }) => [name, action, to, message]);
+  if (rows.length === 0) console.error('No instance needs to move.');
+  else console.log(formatTable(['INSTANCE', 'ACTION', 'TO', 'NOTE'], rows));
+}
+
+async function approve(
+  plan: MaintenanceReviewStatus,
+  question: string,
+  { dryRun, yes }: MaintenanceFlags<unknown>,
+): Promise<boolean> {
+  printPlan(plan);
+  if (dryRun === true) return false;
+  if (yes === true || (plan.instances ?? []).length === 0 || (await confirm(question, '--yes'))) return true;
+  // Fail, so that a script does not continue and power off the host.
+  throw new UsageError('nothing was changed');
+}
+
+/** Only watches: the cluster continues if this program exits. */
+async function follow(connection: ClusterConnection, { metadata: { name }, spec }: Member): Promise<void> {
+  using line = openProgressLine();
+  let total = 1;
+  await watchUntil(connection, members, { name }, async (seen) => {
+    const {
+      metadata,
+      spec: wanted,
+      status = {},
+    } = seen ?? (await getMember(connection.clusterApi, name, connection.signal));
+    if (wanted.evacuated !== spec.evacuated)
+      throw new Error(`spec.evacuated of ${name} was changed by another client`);
+    if (status.observedGeneration !== metadata.generation) return undefined;
+    if (isTrue(status, readyCondition)) return true;
+    if (!isTrue(status, 'Online') || isTrue(status, 'Stalled'))
+      throw new Error(`member ${name} is offline or blocked; the operation continues when it is back`);
+    total = Math.max(total, status.evacuation?.remaining ?? 0);
+    line.show(describeProgress(status, total));
+    return undefined;
+  });
+}
+
+function describeProgress({ evacuation, message = '' }: MemberStatus, total: number): string {
+  const { remaining = 0, instances: [first] = [] } = evacuation ?? {};
+  if (first === undefined) return message;
+  return `${Math.floor((100 * (total - remaining)) / total)} %, ${remaining} left; ${first.name}: ${first.message ?? 'starting'}`;
+}

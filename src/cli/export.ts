@@ -1,0 +1,79 @@
+import { open, rename, rm } from 'node:fs/promises';
+import type { SnapshotOf } from '../api/generated/snapshot.ts';
+import { systemCodeOf } from '../base/system-code-of.ts';
+import { exportArchive } from '../export/export-archive.ts';
+import { sendContent } from '../runtime/send-content.ts';
+import type { ClusterConnection } from './shared/cluster-connection.ts';
+import { asClient, findSubresource, throwAsUsage } from './shared/export-routes.ts';
+import { openExport } from './import/open-export.ts';
+import { findScratchDirectory } from './import/scratch-file.ts';
+import { reportVolumes } from './instance/shared/attached-volumes.ts';
+import { getInstance } from './instance/shared/instance-access.ts';
+import { resolveOutputFile } from './shared/output-file.ts';
+import { openQuietProgress } from './shared/progress-line.ts';
+import { getVolume, type TargetFlags } from './volume/volume-access.ts';
+
+export async function exportInstance(
+  connection: ClusterConnection,
+  name: string,
+  target = `${name}.tar`,
+  { instanceOnly = false }: { readonly instanceOnly?: boolean },
+): Promise<void> {
+  const file = await resolveOutputFile(target);
+  const instance = await getInstance(connection, name);
+  await reportVolumes(connection, instance, 'is not included; use "muster volume export" for it');
+  await download(connection, { kind: 'Instance', name }, !instanceOnly, file).catch(throwAsUsage);
+}
+
+export async function exportVolume(
+  connection: ClusterConnection,
+  pool: string,
+  name: string,
+  target = `${name}.tar`,
+  { volumeOnly = false, ...flags }: TargetFlags & { readonly volumeOnly?: boolean },
+): Promise<void> {
+  const { metadata } = await getVolume(connection, pool, name, flags);
+  const of = { kind: 'StorageVolume', name: metadata.name } as const;
+  await download(connection, of, !volumeOnly, await resolveOutputFile(target)).catch(throwAsUsage);
+}
+
+/** The file appears only when it is complete. */
+async function download(
+  connection: ClusterConnection,
+  of: SnapshotOf,
+  withSnapshots: boolean,
+  target: string,
+): Promise<void> {
+  const { endpoint, signal } = connection;
+  const draft = `${target}.part`;
+  try {
+    await using file = await open(draft, 'w', 0o600);
+    using progress = openQuietProgress();
+    const path = await findSubresource(connection, of, 'export');
+    const content: AsyncIterable<Buffer> =
+      path === undefined
+        ? exportArchive(asClient(connection), { of, withSnapshots, spoolDirectory: findScratchDirectory() })
+        : await sendContent(
+            endpoint,
+            { method: 'GET', path: `${path}?snapshots=${String(withSnapshots)}` },
+            signal,
+          );
+    let sizeBytes = 0;
+    for await (const chunk of content) {
+      await file.appendFile(chunk);
+      progress.show(`Downloading: ${Math.floor((sizeBytes += chunk.length) / 1024 ** 2)} MiB`);
+    }
+    await file.sync();
+    await rename(draft, target);
+  } catch (cause) {
+    await rm(draft, { force: true });
+    throw systemCodeOf(cause) === 'ECONNRESET'
+      ? new Error(`the export of ${of.name} was interrupted; the member's log shows why`)
+      : cause;
+  }
+  await using written = await openExport(target);
+  const { instance, volume, snapshots } = written.index;
+  console.error(
+    `Wrote ${target} with ${(instance ?? volume)?.name ?? ''} and ${snapshots.length} of its snapshots`,
+  );
+}

@@ -1,0 +1,59 @@
+import { configMaps, type ConfigMap } from '../../api/builtin.ts';
+import { nameHostRecord, systemNamespace } from '../../api/names.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
+
+export const sourceKinds = ['vm', 'maas'] as const;
+export type SourceKind = (typeof sourceKinds)[number];
+
+/** The request for a host. It is written first, so that everything created for it can be found. */
+export interface HostRecord {
+  readonly name: string;
+  readonly source: SourceKind;
+  /** A random value that marks everything created for the host. Nothing without it is deleted. */
+  readonly claim: string;
+  /** Identifies the `HostSource`. Finding nothing in another source proves nothing. */
+  readonly placeId: string;
+  readonly place: string;
+  /** Set for a VM. */
+  readonly namespace?: string;
+}
+
+type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
+
+const recordLabel = 'muster.dev/made-host';
+
+export async function listRecords({ clusterApi, signal }: Connection): Promise<readonly HostRecord[]> {
+  const scope = { namespace: systemNamespace, labelSelector: recordLabel };
+  return (await clusterApi.list(configMaps, scope, signal)).items.map(parseRecord);
+}
+
+/** Fails if a record of that name exists, so that two concurrent commands do not both create the host. */
+export async function createRecord({ clusterApi, signal }: Connection, record: HostRecord): Promise<void> {
+  const metadata = { ...nameHostRecord(record.name), labels: { [recordLabel]: 'true' } };
+  await clusterApi.create(
+    configMaps,
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { ...record } },
+    signal,
+  );
+}
+
+export async function deleteRecord({ clusterApi, signal }: Connection, record: HostRecord): Promise<void> {
+  await clusterApi.delete(configMaps, nameHostRecord(record.name), {}, signal);
+}
+
+function parseRecord({ metadata, data = {} }: ConfigMap): HostRecord {
+  const record = readRecord(data);
+  if (record !== undefined) return record;
+  throw new Error(
+    `the ConfigMap ${systemNamespace}/${metadata.name} is not a valid host record; fix or delete it`,
+  );
+}
+
+/** Returns undefined for an incomplete record: an empty claim would match resources that have none. */
+export function readRecord(fields: Readonly<Record<string, unknown>>): HostRecord | undefined {
+  const { name, claim, placeId, place, namespace } = fields;
+  const source = sourceKinds.find((kind) => kind === fields['source']);
+  if (typeof name !== 'string' || typeof placeId !== 'string' || typeof place !== 'string') return undefined;
+  if (source === undefined || typeof claim !== 'string' || !/^[0-9a-f-]{36}$/.test(claim)) return undefined;
+  return { name, source, claim, placeId, place, ...(typeof namespace === 'string' && { namespace }) };
+}

@@ -1,0 +1,140 @@
+import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { decodeJoinToken } from '../../api/formats/join-token.ts';
+import { systemClock } from '../../base/clock.ts';
+import { findUserProblem } from '../../base/find-user-problem.ts';
+import { lookUpQuestions } from '../../membership/client/approach-cluster.ts';
+import { fetchToken } from '../../membership/client/fetch-token.ts';
+import { fetchFingerprint } from '../../membership/client/inspect-member.ts';
+import { interfaceAddressOf } from '../shared/discovery/interface-address.ts';
+import { carryOut, nameOf } from './carry-out.ts';
+import { findDaemon, validateOffline } from './daemon.ts';
+import type { Asker } from './asker.ts';
+import { detectHost, detectResources } from './detect-host.ts';
+import { findListeningProblem } from './find-listening-problem.ts';
+import { formatPreseed } from './format-preseed.ts';
+import { interview } from './interview.ts';
+import type { JoinWays } from './join-ways.ts';
+import { parsePreseed } from './parse-preseed.ts';
+import { planInit, type BootstrapPlan } from './plan.ts';
+import type { Preseed } from './preseed.ts';
+import { readHeldMember } from './read-held-member.ts';
+import { surveyHost } from './survey-host.ts';
+import { openTerminalAsker } from './terminal-asker.ts';
+import { readStandardInput, readTextFile, standardInput } from '../../documents/read-text.ts';
+import { printNote } from '../shared/forms/read-input.ts';
+import { readGivenFile } from '../shared/read-given-file.ts';
+import { UsageError } from '../../base/usage-error.ts';
+
+export interface InitFlags {
+  readonly dataDir: string;
+  /** A file, or "-" for standard input. */
+  readonly preseed?: string;
+  readonly discover?: true;
+  /** The number of hosts to wait for. */
+  readonly expect?: number;
+  /** Admit hosts that know the passphrase without asking. */
+  readonly yes?: true;
+  readonly sessionTimeout: number;
+}
+
+/** Makes this host a member of a new or an existing cluster. */
+export async function initHost(flags: InitFlags): Promise<void> {
+  const userProblem = findUserProblem('muster init');
+  if (userProblem !== undefined) throw new UsageError(userProblem);
+  const { dataDir } = flags;
+  const daemon = findDaemon();
+  const host = detectHost();
+  const report: (line: string) => void = console.error;
+  const notes = new Set<string>();
+  const note = (text: string): void => void notes.add(text);
+  const isNew = flags.preseed !== undefined && readHeldMember(dataDir) === undefined;
+  const options = { validate: validateOffline, note, newHost: isNew ? detectResources() : undefined };
+  const plan = planHeldMember(flags) ?? planInit(await readPreseed(flags), host, options);
+  if (flags.discover === true && flags.yes !== true && !process.stdin.isTTY) {
+    throw new UsageError('stdin is not a terminal, so joining hosts cannot be confirmed: pass --yes');
+  }
+  for (const text of notes) printNote(text);
+  await carryOut(plan, { daemon, dataDir, report });
+  if (flags.discover !== true) return;
+  const { openSession } = await import('../shared/discovery/open-session.ts');
+  await openSession({
+    kubeconfig: path.join(dataDir, 'admin.kubeconfig'),
+    name: nameOf(plan),
+    host: interfaceAddressOf(plan.address),
+    timeoutSeconds: flags.sessionTimeout,
+    expected: flags.expect,
+    isUnasked: flags.yes === true,
+    report,
+  });
+}
+
+/** A host that is already a member is asked no questions, because its answers would be ignored. */
+export function planHeldMember({
+  dataDir,
+  preseed,
+}: Pick<InitFlags, 'dataDir' | 'preseed'>): BootstrapPlan | undefined {
+  const held = preseed === undefined ? readHeldMember(dataDir) : undefined;
+  if (held === undefined) return undefined;
+  const { name, address } = held;
+  return { kind: 'bootstrap', name, address, clientAddresses: [], objects: [] };
+}
+
+async function readPreseed({ dataDir, preseed }: InitFlags): Promise<Preseed> {
+  if (preseed === '-') return withCertificate(parsePreseed(await readStandardInput(), standardInput));
+  if (preseed !== undefined) return withCertificate(parsePreseed(await readTextFile(preseed), preseed));
+  if (!process.stdin.isTTY) {
+    throw new UsageError('stdin is not a terminal: pass --preseed FILE, or "--preseed -" for standard input');
+  }
+  using asker = openTerminalAsker();
+  const answers = await interview({
+    survey: await surveyHost(dataDir),
+    asker,
+    host: detectHost(),
+    findListeningProblem,
+    ways: describeWays(asker),
+    lookUpQuestions: (token, address) =>
+      lookUpQuestions(
+        { token: decodeJoinToken(token), address, keyPem: readMemberKey(dataDir), report: console.error },
+        systemClock,
+      ),
+  });
+  if (await asker.yesNo('Would you like a YAML preseed with these answers to be printed?', false)) {
+    process.stdout.write(formatPreseed(answers));
+  }
+  return answers;
+}
+
+/** Returns undefined if this host has not tried to join yet. */
+function readMemberKey(dataDir: string): string | undefined {
+  const file = path.join(dataDir, 'member.key');
+  return existsSync(file) ? readFileSync(file, 'utf8') : undefined;
+}
+
+const discovery = { lookupTimeout: 60, sessionTimeout: 3_600 };
+
+function describeWays(asker: Asker): JoinWays {
+  return {
+    fetchFingerprint: (addressOfMember) => fetchFingerprint(addressOfMember, systemClock),
+    fetchToken: (request) => fetchToken(request, systemClock),
+    async discoverToken(name, address) {
+      const { discoverToken } = await import('../shared/discovery/discover-token.ts');
+      const askPassphrase = (question: string): Promise<string> => asker.secret(question);
+      return discoverToken({
+        ...discovery,
+        name,
+        address,
+        askPassphrase,
+        report: (line) => asker.report(line),
+      });
+    },
+  };
+}
+
+async function withCertificate(preseed: Preseed): Promise<Preseed> {
+  const { cluster } = preseed;
+  const file = cluster?.clusterCertificatePath;
+  if (cluster === undefined || file === undefined || cluster.clusterCertificate !== undefined) return preseed;
+  const problem = `preseed: cannot read cluster.cluster_certificate_path ${file}`;
+  return { ...preseed, cluster: { ...cluster, clusterCertificate: await readGivenFile(file, problem) } };
+}

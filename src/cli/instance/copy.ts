@@ -1,0 +1,148 @@
+import { images, instances } from '../../api/generated/resources.ts';
+import { buildRenamed } from '../../api/instance/build-renamed.ts';
+import { parseRemoteWord } from '../../api/image/remote-word.ts';
+import { parseSnapshotWord } from '../../api/storage/snapshot-names.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { requireRemoteImage } from '../image/fetch-image.ts';
+import { choosePlace, type PlaceFlags } from './shared/choose-place.ts';
+import { reportVolumes } from './shared/attached-volumes.ts';
+import { findNameReferences } from './shared/find-name-references.ts';
+import { getInstance } from './shared/instance-access.ts';
+import { classifyProgress } from '../../api/instance/instance-progress.ts';
+import { requireExisting } from './shared/require-existing.ts';
+import { waitForInstance } from './shared/wait-for-instance.ts';
+import { withoutIdentity } from '../../api/instance/without-history.ts';
+import type { WaitFlags } from '../program/flags.ts';
+import { namesLink, transferInstance, transferToNamespace, type TransferFlags } from './transfer.ts';
+import { warnOfGit } from './shared/warn-of-git.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { chooseSnapshot } from './snapshots.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { applyOverrides, hasOverrides, type OverrideFlags } from './shared/override-spec.ts';
+import { buildCopyTarget } from '../../operations/plan-copy.ts';
+import { runOperation } from '../shared/run-operation.ts';
+
+const { apiVersion, kind } = instances;
+
+/** As in LXD, the copy is not started: the user may not want two identical instances to run at once. */
+export async function copyInstance(
+  connection: ClusterConnection,
+  source: string,
+  name: string,
+  flags: OverrideFlags & PlaceFlags & TransferFlags,
+): Promise<void> {
+  if ([source, name].some((one) => /^[./]|:\//.test(one)))
+    throw new UsageError(
+      'this command copies instances; for files, use "muster file push FILE INSTANCE/PATH" and "muster file pull"',
+    );
+  const { targetProject = connection.namespace } = flags;
+  const isElsewhere = targetProject !== connection.namespace;
+  if ((isElsewhere || namesLink(source, name)) && hasOverrides(flags))
+    throw new UsageError(
+      '--config, --device, --profile and --network are supported only within a namespace; the copy is stopped, so change it afterwards',
+    );
+  if (isElsewhere)
+    return transferToNamespace(connection, 'Copy', [source, name], { ...flags, targetProject });
+  if (namesLink(source, name)) return transferInstance(connection, 'Copy', [source, name], flags);
+  if (flags.refresh === true) throw new UsageError('--refresh is supported only between clusters');
+  await copyBeside(connection, source, name, flags);
+}
+
+async function copyBeside(
+  connection: ClusterConnection,
+  source: string,
+  name: string,
+  flags: OverrideFlags & PlaceFlags & WaitFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const word = parseSnapshotWord(source);
+  const instance = await getInstance(connection, word?.instance ?? source);
+  if ((await clusterApi.get(instances, { namespace, name }, signal)) !== undefined)
+    throw new UsageError(`instance "${name}" already exists`);
+  const changed = await applyOverrides(connection, withoutIdentity(instance.spec), flags);
+  const place = await choosePlace(connection, { ...instance, spec: changed }, flags);
+  await reportVolumes(connection, instance, `is not copied: ${name} uses the same one`);
+  const snapshot = await chooseSnapshot(connection, instance, word?.snapshot);
+  const spec = { ...changed, ...place, running: false };
+  // The API's refusal names the field and the rule, which the message of a failed Operation cannot.
+  const trial = { ...spec, from: { kind: 'Snapshot', name: 'any' } } as const;
+  await clusterApi.create(
+    instances,
+    { apiVersion, kind, metadata: { namespace, name }, spec: trial },
+    signal,
+    { isDryRun: true },
+  );
+  const to = buildCopyTarget(instance, name, spec);
+  await runOperation(connection, instance, { action: 'Copy', snapshot, to }, flags);
+  if (flags.wait === false) return;
+  console.error(`Instance ${name} copied from ${source}; "muster start ${name}" starts it`);
+}
+
+/** Needs only one write. The cluster completes the rename even if this program exits. */
+export async function renameInstance(
+  connection: ClusterConnection,
+  from: string,
+  name: string,
+  { wait }: WaitFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  if (parseSnapshotWord(from) !== undefined) throw new UsageError('a snapshot cannot be renamed');
+  const former = await getInstance(connection, from);
+  const wanted = buildRenamed(former, name);
+  warnOfGit(former, 'gone');
+  const references = await findNameReferences(connection, from, name);
+  const created = await clusterApi.create(instances, wanted, signal);
+  for (const line of references) console.error(line);
+  if (wait === false) return;
+  const renamed = await waitForInstance(connection, created, {
+    evaluate: classifyProgress,
+    done: 'has its name',
+  }).catch((error: unknown) => cancelRename(connection, from, created, error));
+  if (renamed === undefined) throw new Error(`${name} was deleted while this command waited for it`);
+  const left = await waitForInstance(connection, former, { evaluate: classifyProgress, done: 'is deleted' });
+  // Clear `renamedFrom`. An instance with that field is not healed, and its saved manifest would take over the next instance
+  // that has the old name.
+  if (left === undefined)
+    await clusterApi.mergePatch(instances, { namespace, name }, { spec: { renamedFrom: null } }, {}, signal);
+  console.error(`Instance ${from} renamed to ${name}`);
+}
+
+/** Deletes the new instance, unless the disk is already being handed to it: then the cluster completes the rename when it can. */
+async function cancelRename(
+  connection: ClusterConnection,
+  from: string,
+  created: Instance,
+  error: unknown,
+): Promise<never> {
+  const { clusterApi, namespace, signal } = connection;
+  const { uid = '' } = created.metadata;
+  const former = await clusterApi.get(instances, { namespace, name: from }, signal);
+  if (former === undefined || former.status?.renamedTo?.uid === uid) throw error;
+  await clusterApi.delete(instances, created.metadata, { uid }, signal);
+  await waitForInstance(connection, created, { evaluate: classifyProgress, done: 'is deleted' });
+  throw new Error(`${describeError(error).replace(/; it continues\b.*$/s, '')}; ${from} was not renamed`);
+}
+
+/** `[IMAGE] INSTANCE`. As with deletion, a running instance requires `--force`. */
+export async function rebuildInstance(
+  connection: ClusterConnection,
+  first: string,
+  second: string | undefined,
+  flags: WaitFlags & { readonly force?: boolean },
+): Promise<void> {
+  const name = second ?? first;
+  const instance = await getInstance(connection, name);
+  const { spec, status } = instance;
+  if (status?.pid !== undefined && flags.force !== true)
+    throw new UsageError(`${name} is running; stop it first, or pass --force`);
+  const word = second === undefined ? spec.image : first;
+  if (word === undefined)
+    throw new UsageError(`${name} was created without an image; specify an image before the instance name`);
+  const remote = parseRemoteWord(word);
+  const image = remote === undefined ? word : await requireRemoteImage(connection, remote);
+  await requireExisting(connection, connection.namespace, [['image', images, [image]]]);
+  await runOperation(connection, instance, { action: 'Rebuild', image }, flags);
+  if (flags.wait === false) return;
+  console.error(`Instance ${name} rebuilt from image ${image}`);
+}

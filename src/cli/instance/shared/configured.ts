@@ -1,0 +1,66 @@
+import type { Profile, ProfileSpec } from '../../../api/generated/profile.ts';
+import { instances, profiles } from '../../../api/generated/resources.ts';
+import type { ClusterConnection } from '../../shared/cluster-connection.ts';
+import { UsageError } from '../../../base/usage-error.ts';
+import { nameKnown } from '../../../base/name-known.ts';
+import { reportHindrance } from './find-hindrance.ts';
+import { getInstance } from './instance-access.ts';
+import { warnOfGit } from './warn-of-git.ts';
+
+/** Instances and profiles have the same settings and devices, so the same commands serve both. */
+export interface Configured {
+  readonly connection: ClusterConnection;
+  readonly name: string;
+  /** The command prefix, for hints. */
+  readonly command: string;
+  readonly spec: ProfileSpec;
+  /** Takes a merge patch of the spec. */
+  readonly change: (spec: object) => Promise<void>;
+}
+
+export type ConfiguredKind = 'instance' | 'profile';
+
+export async function openConfigured(
+  connection: ClusterConnection,
+  kind: ConfiguredKind,
+  name: string,
+): Promise<Configured> {
+  const { clusterApi, namespace, signal } = connection;
+  if (kind === 'profile') {
+    const change = async (spec: object): Promise<void> => {
+      warnOfGit(await clusterApi.mergePatch(profiles, { namespace, name }, { spec }, {}, signal), 'changed');
+    };
+    return {
+      connection,
+      name,
+      command: 'muster profile',
+      spec: (await getProfile(connection, name)).spec,
+      change,
+    };
+  }
+  const change = async (spec: object): Promise<void> => {
+    const changed = await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
+    warnOfGit(changed, 'changed');
+    await reportHindrance(connection, changed);
+  };
+  return {
+    connection,
+    name,
+    command: 'muster config',
+    spec: (await getInstance(connection, name)).spec,
+    change,
+  };
+}
+
+export async function getProfile(
+  { clusterApi, namespace, signal }: ClusterConnection,
+  name: string,
+): Promise<Profile> {
+  const found = await clusterApi.get(profiles, { namespace, name }, signal);
+  if (found !== undefined) return found;
+  const names = (await clusterApi.list(profiles, { namespace }, signal)).items.map(
+    ({ metadata }) => metadata.name,
+  );
+  const known = names.length === 0 ? 'create one with "muster profile create"' : nameKnown(name, names);
+  throw new UsageError(`profile "${name}" does not exist in namespace ${namespace}; ${known}`);
+}

@@ -1,0 +1,59 @@
+import { findCondition } from '../../../api/conditions.ts';
+import { instanceProfiles, instanceType } from '../../../api/defaults.ts';
+import { humanizeBytes } from '../../../api/formats/quantity.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
+import { describeHealed } from '../../../api/healing/describe-healed.ts';
+import type { ExpandedInstance } from '../../../api/instance/expand-instance.ts';
+import { findDeferred, classifyProgress } from '../../../api/instance/instance-progress.ts';
+import type { DiskSpace } from '../../../api/storage/disk-space.ts';
+import { plainLine } from '../../../base/plain-line.ts';
+import { describeVolumes } from './attached-volumes.ts';
+import { findDueRequests } from '../../../api/storage/disk-requests.ts';
+
+/** Shows the fields of `lxc info` in the same order, and what the instance is waiting for, if anything. */
+export function describeInstance(instance: Instance, expanded: ExpandedInstance, space?: DiskSpace): string {
+  const { metadata, spec, status } = instance;
+  const progress = classifyProgress(instance);
+  const lines: readonly (readonly [string, string | undefined])[] = [
+    ['Name', metadata.name],
+    ['Namespace', metadata.namespace],
+    ['State', status?.state ?? 'Pending'],
+    ['Waiting', progress.kind === 'waiting' ? progress.message : undefined],
+    ['Type', instanceType(spec)],
+    ['Image', spec.image],
+    ['Profiles', instanceProfiles(spec).join(', ') || 'none'],
+    ['Member', status?.member],
+    ['PID', status?.pid?.toString()],
+    ['Created', metadata.creationTimestamp],
+    ['Started', status?.startedAt],
+    ...(status?.addresses ?? []).map((one) => ['Address', `${one.address} (${one.interface})`] as const),
+    ...Object.entries(expanded.resources).map(([name, value]) => ['Limit', `${name} ${value}`] as const),
+    ['Disk', space && `${humanizeBytes(space.usedBytes)} of ${humanizeBytes(space.sizeBytes)} used`],
+    ...describeVolumes(expanded).map((volume) => ['Volume', volume] as const),
+    ...Object.keys(findDueRequests(instance)).map(
+      (desired) =>
+        [
+          'Due',
+          `a ${desired} will replace its disk, unless spec.${desired} is removed before it begins`,
+        ] as const,
+    ),
+    ['Operation', status?.operation?.name],
+    ['Changed', findDeferred(instance)],
+    ...describeHealing(instance),
+    ['Description', spec.description],
+  ];
+  return lines
+    .map(([title, value]) => (value === undefined ? '' : `${title}: ${plainLine(value)}\n`))
+    .join('');
+}
+
+function describeHealing({ status }: Instance): readonly (readonly [string, string | undefined])[] {
+  const healable = findCondition(status, 'Healable');
+  const healed = status?.healed;
+  const fresh = findCondition(status, 'StandbyFresh');
+  return [
+    ['Standby', fresh?.message],
+    ['Healable', healable && `${healable.status === 'True' ? 'yes' : 'no'}, ${healable.message}`],
+    ['Healed', healed && `${healed.at}, ${describeHealed(healed)}`],
+  ];
+}

@@ -1,0 +1,27 @@
+import { addDuration } from '../../../api/formats/duration.ts';
+import { formatTimestamp } from '../../../api/formats/timestamp.ts';
+import { snapshots } from '../../../api/generated/resources.ts';
+import type { Snapshot, SnapshotOf } from '../../../api/generated/snapshot.ts';
+import { systemClock } from '../../../base/clock.ts';
+import type { ClusterConnection } from '../../shared/cluster-connection.ts';
+import { createObject } from '../../shared/create-object.ts';
+import { waitForSnapshot } from './snapshot-access.ts';
+
+export interface SnapshotOrder {
+  readonly of: SnapshotOf;
+  /** The name of the Snapshot object. */
+  readonly name: string;
+  /** How long to keep the snapshot. The default is forever. */
+  readonly expiry?: string | undefined;
+  readonly stateful?: boolean | undefined;
+}
+
+/** Resolves when it is taken. */
+export async function takeSnapshotOf(
+  connection: Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>,
+  { of, name, expiry, stateful }: SnapshotOrder,
+): Promise<Snapshot> {
+  const endMs = expiry === undefined ? undefined : addDuration(systemClock.now(), expiry);
+  const spec = { of, stateful, ...(endMs === undefined ? {} : { expiresAt: formatTimestamp(endMs) }) };
+  return waitForSnapshot(connection, await createObject(connection, snapshots, name, { spec }));
+}

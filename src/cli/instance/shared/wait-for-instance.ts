@@ -1,0 +1,83 @@
+import type { Instance } from '../../../api/generated/instance.ts';
+import { instances } from '../../../api/generated/resources.ts';
+import type { ClusterConnection } from '../../shared/cluster-connection.ts';
+import { isWorthShowing, openProgressLine } from '../../shared/progress-line.ts';
+import { findUnplaced, type Progress, type Waiting } from '../../../api/instance/instance-progress.ts';
+import { watchUntil } from '../../../runtime/watch-until.ts';
+
+const patienceMs = 120_000;
+/** Enough for a pool or network that was just created. Missing capacity does not appear by itself. */
+const placementPatienceMs = 10_000;
+/** The limit for the whole command. It exceeds the waits, so that the command can report what it was waiting for. */
+export const instanceCommandMs = 2 * patienceMs + 30_000;
+
+export interface Awaited {
+  readonly evaluate: (instance: Instance) => Progress;
+  /** The awaited state, for messages, such as "is stopped". */
+  readonly done: string;
+}
+
+/** Waits for the requested state, and shows the cause of a delay. Returns undefined if the instance is deleted or recreated. */
+export async function waitForInstance(
+  connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
+  { metadata }: Instance,
+  { evaluate, done }: Awaited,
+): Promise<Instance | undefined> {
+  const { name, uid } = metadata;
+  let endMs = performance.now() + patienceMs;
+  using line = openProgressLine();
+  let last = { message: '', sinceMs: performance.now() };
+  const { found } = await watchUntil(connection, instances, metadata, (instance) => {
+    if (instance === undefined || instance.metadata.uid !== uid) return { found: undefined };
+    const progress = evaluate(instance);
+    if (progress.kind === 'done') {
+      line.clear();
+      if (progress.lacks !== undefined) console.error(`${name} ${done}, but: ${progress.lacks}`);
+      return { found: instance };
+    }
+    refuseToWait(instance, progress, done);
+    const { message } = progress;
+    const nowMs = performance.now();
+    const isNews = message !== last.message;
+    if (isNews) last = { message, sinceMs: nowMs };
+    if (nowMs - last.sinceMs > placementPatienceMs) refuseUnplaced(instance);
+    // Work that reports its progress may take any time, as long as it advances.
+    if (isNews && / %| received$/.test(message)) endMs = nowMs + patienceMs;
+    if (nowMs > endMs) throw explainPatience(name, message);
+    if (isWorthShowing(nowMs - last.sinceMs)) line.show(`${name}: ${message}`);
+    return undefined;
+  });
+  return found;
+}
+
+function refuseToWait(
+  { metadata: { name }, spec, status }: Instance,
+  { isMemberOffline, isStalled, message }: Waiting,
+  done: string,
+): void {
+  if (isMemberOffline) {
+    const member = status?.member ?? spec.placement?.member ?? '';
+    throw new Error(`member ${member} is offline; ${name} ${done} when it is back`);
+  }
+  if (isStalled) {
+    const hasData = status?.imageDigest !== undefined || spec.renamedFrom !== undefined;
+    const wayOut = hasData ? '' : `, or cancel with "muster delete ${name}"`;
+    throw new Error(`${name}: ${message}; it continues once that is fixed${wayOut}`);
+  }
+}
+
+function refuseUnplaced(instance: Instance): void {
+  const { name } = instance.metadata;
+  const message = findUnplaced(instance);
+  if (message === undefined) return;
+  throw new Error(
+    `${name}: ${message}; it continues once a suitable member is available, or cancel with "muster delete ${name}"`,
+  );
+}
+
+function explainPatience(name: string, message: string): Error {
+  const seconds = patienceMs / 1_000;
+  return new Error(
+    `${name} after ${seconds} s: ${message}; it continues in the background, and "muster info ${name}" shows its progress`,
+  );
+}

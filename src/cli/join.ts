@@ -1,0 +1,44 @@
+import { decodeJoinToken } from '../api/formats/join-token.ts';
+import { findUserProblem } from '../base/find-user-problem.ts';
+import { readSecret } from '../base/read-secret.ts';
+import { discoverToken } from './shared/discovery/discover-token.ts';
+import { withPort } from './init/addresses.ts';
+import { carryOut } from './init/carry-out.ts';
+import { findDaemon } from './init/daemon.ts';
+import { detectHost } from './init/detect-host.ts';
+import { UsageError } from '../base/usage-error.ts';
+
+export interface JoinFlags {
+  readonly dataDir: string;
+  readonly discover?: true;
+  readonly token?: string;
+  readonly name?: string;
+  readonly address?: string;
+  readonly initiatorAddress?: string;
+  readonly lookupTimeout: number;
+  readonly sessionTimeout: number;
+}
+
+/** Joins this host to a cluster, with a token or with the passphrase that "muster init --discover" shows. */
+export async function joinHost(flags: JoinFlags): Promise<void> {
+  const userProblem = findUserProblem('muster join');
+  if (userProblem !== undefined) throw new UsageError(userProblem);
+  const { dataDir, discover = false, token } = flags;
+  if (discover === (token !== undefined)) throw new UsageError('pass either --discover or --token TOKEN');
+  if (token !== undefined) refuseOtherName(decodeJoinToken(token).serverName, flags.name);
+  const detected = detectHost();
+  const address = withPort(flags.address ?? detected.address, '--address');
+  const name = flags.name ?? detected.name;
+  const report: (line: string) => void = console.error;
+  const by = {
+    token: token ?? (await discoverToken({ ...flags, name, address, report, askPassphrase: readSecret })),
+  };
+  await carryOut({ kind: 'join', by, address, memberConfig: [] }, { daemon: findDaemon(), dataDir, report });
+}
+
+function refuseOtherName(granted: string, wanted = granted): void {
+  if (wanted === granted) return;
+  throw new UsageError(
+    `this token is for member ${granted}, not ${wanted}; omit --name, or create a token with "muster cluster add ${wanted}" on a member`,
+  );
+}

@@ -1,0 +1,219 @@
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import type { NetworkACL } from '../../api/generated/network-acl.ts';
+import type { NetworkAddressSet } from '../../api/generated/network-address-set.ts';
+import type { NetworkForward } from '../../api/generated/network-forward.ts';
+import { networkACLs, networkAddressSets, networkForwards } from '../../api/generated/resources.ts';
+import { acceptedCondition } from '../../api/policy/forwards.ts';
+import type { Resource } from '../../api/resource.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { createObject } from '../shared/create-object.ts';
+import { formatObject, formatObjects, type Column } from '../shared/output.ts';
+import type { OutputFlags } from '../program/flags.ts';
+import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { waitUntil, waitUntilReady } from '../shared/wait-until-ready.ts';
+import { nameKnown } from '../../base/name-known.ts';
+import { parseForwardPort, parseTarget } from './policy-words.ts';
+import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
+import { editObject } from '../shared/forms/edit-object.ts';
+import { patchSpec } from '../../lxd/translate-config.ts';
+import { knownOf } from '../../base/json-object.ts';
+import { parseAction, parseDirection, parseSelector, readAclRule } from '../../lxd/acl-rule.ts';
+import type { LxdForm } from '../../lxd/forms/lxd-form.ts';
+import { aclForm, addressSetForm } from '../../lxd/forms/network-forms.ts';
+import { readKeyValues } from '../../lxd/words/key-values.ts';
+
+type Policy = NetworkACL | NetworkAddressSet | NetworkForward;
+
+/** Returns the commands that the three policy kinds share. */
+function openKind<T extends Policy>(
+  resource: Resource<T>,
+  own: readonly Column<T>[],
+  form?: LxdForm<T['spec']>,
+) {
+  const columns: readonly Column<T>[] = [
+    { title: 'NAME', cell: ({ metadata }) => metadata.name },
+    ...own,
+    { title: 'READY', cell: ({ status }) => findCondition(status, 'Ready')?.status },
+    { title: 'MESSAGE', cell: ({ status }) => findCondition(status, 'Ready')?.message },
+  ];
+  const listAll = async ({ clusterApi, namespace, signal }: ClusterConnection) =>
+    (await clusterApi.list(resource, { namespace }, signal)).items;
+  const get = async (connection: ClusterConnection, name: string): Promise<T> => {
+    const all = await listAll(connection);
+    const found = all.find(({ metadata }) => metadata.name === name);
+    if (found !== undefined) return found;
+    const known =
+      all.length === 0
+        ? 'there is none'
+        : nameKnown(
+            name,
+            all.map(({ metadata }) => metadata.name),
+          );
+    throw new UsageError(
+      `${resource.kind} "${name}" does not exist in namespace ${connection.namespace}; ${known}`,
+    );
+  };
+  return {
+    list: async (connection: ClusterConnection, { output }: OutputFlags): Promise<void> => {
+      process.stdout.write(formatObjects(await listAll(connection), columns, output));
+    },
+    show: async (connection: ClusterConnection, name: string): Promise<void> => {
+      process.stdout.write(formatObject(await get(connection, name), columns, 'yaml'));
+    },
+    edit: async (connection: ClusterConnection, name: string): Promise<void> => {
+      await editObject<T['spec']>(connection, resource, await get(connection, name), { form });
+    },
+    delete: async (connection: ClusterConnection, name: string): Promise<void> => {
+      const { metadata } = await get(connection, name);
+      await connection.clusterApi.delete(resource, metadata, {}, connection.signal);
+    },
+    /** Lists are replaced whole, so the write is conditional on the version that was read. */
+    async change(
+      connection: ClusterConnection,
+      name: string,
+      edit: (spec: T['spec']) => object,
+    ): Promise<void> {
+      const { clusterApi, signal } = connection;
+      await retryOnConflict(async () => {
+        const { metadata, spec } = await get(connection, name);
+        const patch = { metadata: { resourceVersion: metadata.resourceVersion }, spec: edit(spec) };
+        await waitUntilReady(
+          connection,
+          resource,
+          await clusterApi.mergePatch(resource, metadata, patch, {}, signal),
+        );
+      });
+    },
+  };
+}
+
+export const kinds = {
+  acl: openKind(networkACLs, [{ title: 'PRIORITY', cell: ({ spec }) => spec.priority?.toString() }], aclForm),
+  'address-set': openKind(networkAddressSets, [], addressSetForm),
+  forward: openKind(networkForwards, [
+    { title: 'NETWORK', cell: ({ spec }) => spec.network },
+    { title: 'LISTEN ADDRESS', cell: ({ spec }) => spec.listenAddress },
+  ]),
+};
+
+interface AclFlags extends InputFlags {
+  readonly selector?: string;
+  readonly ingress?: string;
+  readonly egress?: string;
+}
+
+export async function createAcl(connection: ClusterConnection, name: string, flags: AclFlags): Promise<void> {
+  const [ingress, egress] = [flags.ingress, flags.egress].map((word) =>
+    word === undefined ? undefined : { defaultAction: parseAction(word) },
+  );
+  const instanceSelector = flags.selector === undefined ? undefined : parseSelector(flags.selector);
+  const {
+    spec: given,
+    metadata,
+    write,
+  } = await readInput(connection, networkACLs, { input: flags.input, form: aclForm, stored: {} });
+  const spec = {
+    ...patchSpec(given, knownOf({ ingress, egress })),
+    ...(instanceSelector && { instanceSelector }),
+  };
+  await write(() => createObject(connection, networkACLs, name, { metadata, spec }));
+}
+
+export function addRule(
+  connection: ClusterConnection,
+  name: string,
+  word: string,
+  settings: readonly string[],
+  { position }: { readonly position?: string },
+): Promise<void> {
+  const direction = parseDirection(word);
+  const rule = readAclRule(direction, readKeyValues(settings));
+  return kinds.acl.change(connection, name, (spec) => {
+    const rules: readonly object[] = spec[direction]?.rules ?? [];
+    const index = position === undefined ? rules.length : parsePosition(position, rules.length + 1);
+    return { [direction]: { rules: rules.toSpliced(index, 0, rule) } };
+  });
+}
+
+export function removeRule(
+  connection: ClusterConnection,
+  name: string,
+  word: string,
+  position: string,
+): Promise<void> {
+  const direction = parseDirection(word);
+  return kinds.acl.change(connection, name, (spec) => {
+    const rules: readonly object[] = spec[direction]?.rules ?? [];
+    return { [direction]: { rules: rules.toSpliced(parsePosition(position, rules.length), 1) } };
+  });
+}
+
+export async function createAddressSet(
+  connection: ClusterConnection,
+  name: string,
+  addresses: string[],
+  { input }: InputFlags,
+): Promise<void> {
+  const {
+    spec: given,
+    metadata,
+    write,
+  } = await readInput(connection, networkAddressSets, { input, form: addressSetForm, stored: {} });
+  const spec = { ...given, addresses: [...(given.addresses ?? []), ...addresses] };
+  const created = await write(() => createObject(connection, networkAddressSets, name, { metadata, spec }));
+  await waitUntilReady(connection, networkAddressSets, created);
+}
+
+export function addAddresses(
+  connection: ClusterConnection,
+  name: string,
+  added: readonly string[],
+): Promise<void> {
+  return kinds['address-set'].change(connection, name, ({ addresses = [] }) => ({
+    addresses: [...new Set([...addresses, ...added])],
+  }));
+}
+
+export function removeAddresses(
+  connection: ClusterConnection,
+  name: string,
+  removed: readonly string[],
+): Promise<void> {
+  return kinds['address-set'].change(connection, name, ({ addresses = [] }) => {
+    const stranger = removed.find((one) => !addresses.includes(one));
+    if (stranger !== undefined) throw new UsageError(`address set ${name} has no entry ${stranger}`);
+    return { addresses: addresses.filter((one) => !removed.includes(one)) };
+  });
+}
+
+export async function createForward(
+  connection: ClusterConnection,
+  ...[name, network, listenAddress, words, { input, port = [] }]: [
+    string,
+    string,
+    string,
+    readonly string[],
+    InputFlags & { readonly port?: readonly string[] },
+  ]
+): Promise<void> {
+  const ports = port.length === 0 ? undefined : port.map(parseForwardPort);
+  const {
+    spec: given,
+    metadata,
+    write,
+  } = await readInput(connection, networkForwards, { input, stored: {} });
+  const spec = { ...given, network, listenAddress, ...(ports && { ports }), targets: words.map(parseTarget) };
+  const created = await write(() => createObject(connection, networkForwards, name, { metadata, spec }));
+  const { status } = await waitUntil(connection, networkForwards, created, (seen) =>
+    isTrue(seen.status, acceptedCondition),
+  );
+  console.error(`Forward ${name} has ${listenAddress}: ${findCondition(status, 'Ready')?.message ?? ''}`);
+}
+
+function parsePosition(text: string, most: number): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= most) return Number(text) - 1;
+  throw new UsageError(
+    most === 0 ? 'it has no rule in that direction' : `the position must be 1 to ${most}, not "${text}"`,
+  );
+}

@@ -1,0 +1,133 @@
+import { instanceProfiles } from '../../api/defaults.ts';
+import type { Profile, ProfileSpec } from '../../api/generated/profile.ts';
+import { instances, profiles } from '../../api/generated/resources.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { createObject } from '../shared/create-object.ts';
+import { getProfile, openConfigured, type Configured } from '../instance/shared/configured.ts';
+import { getInstance } from '../instance/shared/instance-access.ts';
+import { configPatchFor, readConfigKey, profileRules } from '../../lxd/instance-settings.ts';
+import { requireExisting } from '../instance/shared/require-existing.ts';
+import { createListCommand } from '../shared/list-command.ts';
+import type { Column } from '../shared/output.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { readKeyValues } from '../../lxd/words/key-values.ts';
+import { formatYaml } from '../shared/yaml.ts';
+import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
+import { patchSpec } from '../../lxd/translate-config.ts';
+import { profileForm } from '../../lxd/forms/instance-forms.ts';
+
+const columns: readonly Column<Profile>[] = [
+  { title: 'NAME', cell: ({ metadata }) => metadata.name },
+  { title: 'USED BY', cell: ({ status }) => `${status?.usedByCount ?? 0}` },
+  { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
+];
+
+export const listProfiles = createListCommand(profiles, columns);
+
+export function showProfile({ spec }: Configured): void {
+  process.stdout.write(formatYaml(spec));
+}
+
+export async function createProfile(
+  connection: ClusterConnection,
+  name: string,
+  settings: readonly string[],
+  { input }: InputFlags,
+): Promise<void> {
+  const patch = configPatchFor(readKeyValues(settings), profileRules);
+  const { spec, metadata, write } = await readInput(connection, profiles, {
+    input,
+    form: profileForm,
+    stored: {},
+  });
+  await write(() => create(connection, name, patchSpec(spec, patch), metadata));
+}
+
+export async function copyProfile(
+  connection: ClusterConnection,
+  source: string,
+  name: string,
+): Promise<void> {
+  await create(connection, name, (await getProfile(connection, source)).spec);
+}
+
+/** Refuses a profile in use, and names its users. The API would accept the deletion and defer it. */
+export async function deleteProfile(connection: ClusterConnection, name: string): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  await getProfile(connection, name);
+  const { items } = await clusterApi.list(instances, { namespace }, signal);
+  const users = items.filter(({ spec }) => instanceProfiles(spec).includes(name));
+  if (users.length > 0) {
+    const names = users.map(({ metadata }) => metadata.name).join(', ');
+    throw new UsageError(
+      `profile "${name}" is used by ${names}; "muster profile remove" removes it from an instance`,
+    );
+  }
+  await clusterApi.delete(profiles, { namespace, name }, {}, signal);
+}
+
+export function printProfileKey({ spec }: Configured, key: string): void {
+  console.log(readConfigKey(spec, key));
+}
+
+export async function setProfileKeys({ change }: Configured, settings: readonly string[]): Promise<void> {
+  await change(configPatchFor(readKeyValues(settings), profileRules));
+}
+
+export async function unsetProfileKey({ change }: Configured, key: string): Promise<void> {
+  await change(configPatchFor(new Map([[key, undefined]]), profileRules));
+}
+
+export async function addProfile(
+  connection: ClusterConnection,
+  name: string,
+  profile: string,
+): Promise<void> {
+  const current = instanceProfiles((await getInstance(connection, name)).spec);
+  await assign(connection, name, [...current.filter((other) => other !== profile), profile]);
+}
+
+export async function removeProfile(
+  connection: ClusterConnection,
+  name: string,
+  profile: string,
+): Promise<void> {
+  const current = instanceProfiles((await getInstance(connection, name)).spec);
+  if (!current.includes(profile))
+    throw new UsageError(
+      `${name} does not use profile "${profile}"; it has: ${current.join(', ') || 'none'}`,
+    );
+  await assign(
+    connection,
+    name,
+    current.filter((other) => other !== profile),
+  );
+}
+
+export async function assignProfiles(
+  connection: ClusterConnection,
+  name: string,
+  list: string,
+): Promise<void> {
+  await assign(
+    connection,
+    name,
+    list.split(',').filter((profile) => profile !== ''),
+  );
+}
+
+async function assign(connection: ClusterConnection, name: string, wanted: readonly string[]): Promise<void> {
+  await requireExisting(connection, connection.namespace, [['profile', profiles, wanted]]);
+  const instance = await openConfigured(connection, 'instance', name);
+  await instance.change({ profiles: wanted });
+}
+
+async function create(
+  connection: ClusterConnection,
+  name: string,
+  spec: ProfileSpec,
+  metadata = {},
+): Promise<void> {
+  await createObject(connection, profiles, name, { metadata, spec });
+  console.error(`Profile ${name} created.`);
+}

@@ -1,0 +1,83 @@
+import { isApiError } from '../../../api/api-error.ts';
+import { networks, profiles, storagePools } from '../../../api/generated/resources.ts';
+import type { KubernetesObject, ObjectMeta } from '../../../api/meta.ts';
+import type { Resource } from '../../../api/resource.ts';
+import { plainLine } from '../../../base/plain-line.ts';
+import { formatRemark } from '../../../documents/document-error.ts';
+import type { YamlNode } from '../../../documents/node.ts';
+import type { LxdForm, Site } from '../../../lxd/forms/lxd-form.ts';
+import { readDocument } from '../../../lxd/forms/read-document.ts';
+import type { ClusterConnection } from '../cluster-connection.ts';
+import { listIfAllowed } from '../../instance/shared/require-existing.ts';
+import { readSchema } from '../read-schema.ts';
+
+export interface InputFlags {
+  /** The document on standard input. */
+  readonly input?: YamlNode | undefined;
+}
+
+export interface InputOptions<Spec> extends InputFlags {
+  readonly form?: LxdForm<Spec> | undefined;
+  /** The spec that LXD's form is applied to. It is the result if there is no input. */
+  readonly stored: Spec;
+  readonly site?: Omit<Site, 'note'> | undefined;
+  readonly whenBoth?: 'lxd' | 'spec';
+}
+
+export interface Input<Spec> {
+  readonly spec: Spec;
+  /** The metadata, if the input is a whole object. */
+  readonly given: Partial<ObjectMeta>;
+  /** The part of `given` that a user can set. */
+  readonly metadata: Pick<ObjectMeta, 'annotations' | 'labels'>;
+  /** Runs the write, and names the line of a field that the API refuses. */
+  readonly write: <T>(send: () => Promise<T>) => Promise<T>;
+}
+
+/** Reads a document in any of the forms that `edit` and `create` take, and prints the notes of its translation. */
+export async function readInput<Spec extends object>(
+  connection: ClusterConnection,
+  resource: Resource<KubernetesObject>,
+  { input, form, stored, site, whenBoth = 'lxd' }: InputOptions<Spec>,
+): Promise<Input<Spec>> {
+  if (input === undefined) return { spec: stored, given: {}, metadata: {}, write: (send) => send() };
+  const [schema, known] = await Promise.all([
+    readSchema(connection, resource),
+    form?.fields.includes('devices') === true ? readSite(connection) : {},
+  ]);
+  const notes = new Set<string>();
+  const options = { stored, whenBoth, site: { ...known, ...site, note: (text: string) => notes.add(text) } };
+  const { spec, metadata = {}, locate } = readDocument(input, { ...resource, schema, form }, options);
+  for (const note of notes) printNote(note);
+  const given = metadata as Partial<ObjectMeta>; // the API validates it
+  const { labels, annotations } = given;
+  return {
+    spec,
+    given,
+    metadata: { ...(labels && { labels }), ...(annotations && { annotations }) },
+    write: (send) =>
+      send().catch((cause: unknown) => {
+        const field = isApiError(cause, 'Invalid') ? cause.status.details?.causes?.[0]?.field : undefined;
+        if (field?.startsWith('spec') !== true) throw cause;
+        throw new Error(formatRemark({ ...locate(field), problem: 'refused' }), { cause });
+      }),
+  };
+}
+
+/** Lists what devices and instances can refer to. */
+export async function readSite(connection: ClusterConnection): Promise<Omit<Site, 'note'>> {
+  const [lans, pools, shared] = await Promise.all([
+    listIfAllowed(connection, networks, ''),
+    listIfAllowed(connection, storagePools, ''),
+    listIfAllowed(connection, profiles, connection.namespace),
+  ]);
+  return {
+    networks: lans && new Map(lans.map(({ metadata, spec }) => [metadata.name, spec])),
+    pools: pools?.map(({ metadata }) => metadata.name),
+    profiles: shared?.map(({ metadata }) => metadata.name),
+  };
+}
+
+export function printNote(text: string): void {
+  console.error(`note: ${plainLine(text)}`);
+}

@@ -1,0 +1,61 @@
+import type { KubernetesObject } from '../../api/meta.ts';
+import { withoutOwners } from '../../api/without-owners.ts';
+import { formatCsv } from './format-csv.ts';
+import { formatYaml } from './yaml.ts';
+import { formatTable } from '../../base/format-table.ts';
+import { plainLines } from '../../base/plain-line.ts';
+
+export type OutputForm = 'csv' | 'json' | 'name' | 'table' | 'wide' | 'yaml';
+
+export interface Column<T> {
+  readonly title: string;
+  readonly cell: (object: T) => string | undefined;
+  /** Shown only in wide output. */
+  readonly isWide?: boolean;
+}
+
+/** Formats one object. As a table, it is a list with one row. */
+export function formatObject<T extends KubernetesObject>(
+  object: T,
+  columns: readonly Column<T>[],
+  form: OutputForm,
+): string {
+  if (form !== 'json' && form !== 'yaml') return formatObjects([object], columns, form);
+  return formatWhole(withoutOwners(object), form);
+}
+
+/** Formats a list in the requested output format. */
+export function formatObjects<T extends KubernetesObject>(
+  objects: readonly T[],
+  columns: readonly Column<T>[],
+  form: OutputForm,
+): string {
+  const rowsOf = (shown: readonly Column<T>[]) =>
+    objects.map((object) => shown.map(({ cell }) => cell(object) ?? ''));
+  switch (form) {
+    case 'json':
+    case 'yaml':
+      return formatWhole({ apiVersion: 'v1', kind: 'List', items: objects.map(withoutOwners) }, form);
+    case 'name':
+      return objects.map((object) => `${nameOf(object)}\n`).join('');
+    case 'csv':
+      return formatCsv(rowsOf(columns.filter(({ isWide = false }) => !isWide)));
+    case 'table':
+    case 'wide': {
+      const shown = columns.filter(({ isWide = false }) => form === 'wide' || !isWide);
+      const titles = shown.map(({ title }) => title);
+      return `${formatTable(titles, rowsOf(shown))}\n`;
+    }
+  }
+}
+
+export function formatWhole(content: object, form: 'json' | 'yaml'): string {
+  return form === 'json' ? plainLines(`${JSON.stringify(content, undefined, 2)}\n`) : formatYaml(content);
+}
+
+/** The form that kubectl prints and accepts: `instance.muster.dev/web`. */
+function nameOf({ apiVersion, kind, metadata }: KubernetesObject): string {
+  const [group, version] = apiVersion.split('/');
+  const suffix = version === undefined ? '' : `.${group}`;
+  return `${kind.toLowerCase()}${suffix}/${metadata.name}`;
+}

@@ -1,0 +1,69 @@
+import { plainLine } from '../../base/plain-line.ts';
+
+/** Shows progress: as one redrawn line on a terminal, and otherwise as one line per change. */
+export interface ProgressLine extends Disposable {
+  /** A percentage in the message, such as "40 %", is also drawn as a bar. */
+  show(message: string): void;
+  /** Clears the line for other output. */
+  clear(): void;
+}
+
+interface Output {
+  readonly isTTY?: boolean;
+  readonly columns?: number;
+  write(text: string): unknown;
+}
+
+/** Work that finishes within this time prints no progress. */
+const quietMs = 3_000;
+const quietLogMs = 10_000;
+const barWidth = 20;
+const eraseLine = '\r\u001b[K';
+
+export function openProgressLine(output: Output = process.stderr): ProgressLine {
+  let shown = '';
+  const clear = (): void => {
+    if (output.isTTY !== true || shown === '') return;
+    output.write(eraseLine);
+    shown = '';
+  };
+  return {
+    show(text) {
+      const message = plainLine(text);
+      if (message === shown) return;
+      shown = message;
+      // A line that wraps cannot be redrawn.
+      const line = `${drawBar(message)}${message}`.slice(0, (output.columns || 80) - 1);
+      output.write(output.isTTY === true ? `${eraseLine}${line}` : `${message}\n`);
+    },
+    clear,
+    [Symbol.dispose]: clear,
+  };
+}
+
+/** For frequent progress updates: a log gets an occasional line, not one for each percent. */
+export function openQuietProgress(): Omit<ProgressLine, 'clear'> {
+  const line = openProgressLine();
+  const startMs = performance.now();
+  let shownMs = -Infinity;
+  return {
+    show(message) {
+      const nowMs = performance.now();
+      if (!isWorthShowing(nowMs - startMs) || (!process.stderr.isTTY && nowMs - shownMs < quietLogMs)) return;
+      shownMs = nowMs;
+      line.show(message);
+    },
+    [Symbol.dispose]: () => line.clear(),
+  };
+}
+
+/** A terminal shows every message, because the line is erased again. A log gets only those that have lasted a while. */
+export function isWorthShowing(stoodMs: number): boolean {
+  return process.stderr.isTTY || stoodMs >= quietMs;
+}
+
+function drawBar(message: string): string {
+  const percent = /\b(100|\d\d?) %/.exec(message)?.[1];
+  if (percent === undefined) return '';
+  return `[${'#'.repeat(Math.floor((Number(percent) * barWidth) / 100)).padEnd(barWidth)}] `;
+}

@@ -1,0 +1,174 @@
+import { randomUUID } from 'node:crypto';
+import { isApiError } from '../../api/api-error.ts';
+import { findCondition } from '../../api/conditions.ts';
+import type { Operation } from '../../api/generated/operation.ts';
+import { operations } from '../../api/generated/resources.ts';
+import { buildOperation, type OperationRequest } from '../../api/operation.ts';
+import { snapshotSources } from '../../api/storage/snapshot-source.ts';
+import { systemClock } from '../../base/clock.ts';
+import { advanceOperation, hasFinished } from '../../operations/advance-operation.ts';
+import type { Target } from '../../operations/step.ts';
+import type { ClusterConnection } from './cluster-connection.ts';
+import { outlastElection } from '../../runtime/outlast-election.ts';
+import { pollUntil, watchUntil } from '../../runtime/watch-until.ts';
+import type { WaitFlags } from '../program/flags.ts';
+import { isWorthShowing, openProgressLine } from './progress-line.ts';
+
+type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
+
+/** The pause between the steps of an operation that runs in this process. */
+const localStepMs = 100;
+/** How long the command follows an operation that reports no progress. A copy or the restore of a backup reports none while a disk is written. */
+const patienceMs = 120_000;
+
+/** Returns undefined below feature level 4, and for a user whose role was written before Operations existed. */
+export async function createOperation(
+  { clusterApi, signal }: Connection,
+  target: Target,
+  request: OperationRequest,
+): Promise<Operation | undefined> {
+  return clusterApi
+    .create(operations, buildOperation(target, request) as Operation, signal)
+    .catch((error: unknown) => {
+      // the server generates its name
+      if (isApiError(error, 'Forbidden', 'NotFound')) return undefined;
+      throw error;
+    });
+}
+
+/** Creates an Operation and follows it. Without one, the same steps run in this process. */
+export async function runOperation(
+  connection: Connection,
+  target: Target,
+  request: OperationRequest,
+  flags: WaitFlags = {},
+): Promise<void> {
+  const created = await createOperation(connection, target, request);
+  await followOperation(connection, created ?? (await beginLocally(connection, target, request)), flags);
+}
+
+/** Returns the Operation's success message. Ctrl-C cancels a copy; any other operation continues. */
+export async function followOperation(
+  connection: Connection,
+  created: Operation,
+  { wait }: WaitFlags,
+): Promise<string> {
+  const { of } = created.spec;
+  const isCopy = createsResult(created);
+  // A copy is followed even with --no-wait, because the next commands may use it.
+  if (wait === false && !isCopy) return '';
+  // A copy that runs in this process cannot outlive it, so every signal cancels that.
+  const isLocal = created.metadata.resourceVersion === undefined;
+  using interrupt = deferSignals(!isCopy ? [] : isLocal ? endingSignals : ['SIGINT']);
+  using line = openProgressLine();
+  let last = { progress: '', sinceMs: performance.now() };
+  const evaluate = (operation: Operation): Operation | undefined => {
+    const { progress = '', applied } = operation.status ?? {};
+    if (hasFinished(operation) || (wait === false && applied === true)) return operation;
+    if (progress !== last.progress) last = { progress, sinceMs: performance.now() };
+    const stoodMs = performance.now() - last.sinceMs;
+    if (isStuck(operation, stoodMs)) throw new Error(`${of.name}: ${progress}; ${describeRest(operation)}`);
+    if (progress !== '' && isWorthShowing(stoodMs)) line.show(`${of.name}: ${progress}`);
+    return undefined;
+  };
+  const follow = isLocal ? advanceLocally : watchOperation;
+  const { status } = await follow(connection, created, interrupt.signal, evaluate);
+  if (wait === false && status?.applied === true) return '';
+  const { phase, message = '' } = status?.outcome ?? {};
+  if (phase !== 'Succeeded')
+    throw new Error(
+      `${of.name}: ${message}${isCopy ? '; everything that was created has been removed' : ''}`,
+    );
+  return message;
+}
+
+function createsResult({ spec }: Operation): boolean {
+  return spec.action === 'Copy' || spec.action === 'Publish';
+}
+
+function isStuck(operation: Operation, stoodMs: number): boolean {
+  const { spec, status } = operation;
+  const isSilent = createsResult(operation) || spec.action === 'RestoreBackup';
+  const { reason = 'Running' } = findCondition(status, 'Ready') ?? {};
+  // The reason is `Changed` from a cancellation until the controller has processed it.
+  const isBlocked = reason !== 'Running' && reason !== 'Changed';
+  return status?.outcome === undefined && (isBlocked || (!isSilent && stoodMs > patienceMs));
+}
+
+function describeRest({ metadata: { name, namespace = '', resourceVersion } }: Operation): string {
+  if (resourceVersion === undefined) return 'it continues once that is fixed';
+  return `it continues in the background, or cancel with "kubectl delete operation -n ${namespace} ${name}"`;
+}
+
+function watchOperation(
+  connection: Connection,
+  { metadata }: Operation,
+  interrupt: AbortSignal,
+  evaluate: (operation: Operation) => Operation | undefined,
+): Promise<Operation> {
+  const { clusterApi, signal } = connection;
+  const cancel = (): Promise<Operation> =>
+    clusterApi.mergePatch(operations, metadata, { spec: { cancel: true } }, {}, signal);
+  return watchUntil(connection, operations, metadata, async (seen) => {
+    if (seen === undefined)
+      throw new Error(`operation ${metadata.name} was deleted while this command waited for it`);
+    return evaluate(interrupt.aborted && seen.spec.cancel !== true ? await outlastElection(cancel) : seen);
+  });
+}
+
+function advanceLocally(
+  { clusterApi, signal }: Connection,
+  created: Operation,
+  interrupt: AbortSignal,
+  evaluate: (operation: Operation) => Operation | undefined,
+): Promise<Operation> {
+  const clients = { own: clusterApi, requester: clusterApi };
+  let operation = created;
+  return pollUntil({ signal }, localStepMs, async () => {
+    const next = { ...operation, spec: { ...operation.spec, cancel: interrupt.aborted } };
+    const status = await outlastElection(() => advanceOperation(clients, next, systemClock.now(), signal));
+    operation = { ...next, status };
+    return evaluate(operation);
+  });
+}
+
+/** An Operation that exists only in this process. A restore or rebuild is requested in the spec, which every member understands. */
+async function beginLocally(
+  { clusterApi, signal }: Connection,
+  target: Target,
+  given: OperationRequest,
+): Promise<Operation> {
+  const now = new Date(systemClock.now()).toISOString();
+  const { metadata, spec, ...head } = buildOperation(target, given);
+  const { action, image, snapshot, to } = spec;
+  const request = action === 'Rebuild' ? { image, rebuild: now } : { restore: { snapshot, request: now } };
+  if (to === undefined)
+    await clusterApi.mergePatch<Target>(
+      snapshotSources[spec.of.kind],
+      target.metadata,
+      { spec: request },
+      {},
+      signal,
+    );
+  return {
+    ...head,
+    metadata: { ...metadata, name: '', uid: randomUUID(), creationTimestamp: now },
+    spec: to === undefined ? { ...spec, request: now } : spec,
+    status: { targetUID: target.metadata.uid },
+  };
+}
+
+export const endingSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+/** Aborts `signal` instead of exiting. The same signal again ends the program. */
+export function deferSignals(
+  names: readonly NodeJS.Signals[],
+): Disposable & { readonly signal: AbortSignal } {
+  const interrupted = new AbortController();
+  const note = (): void => interrupted.abort(new Error('interrupted'));
+  for (const name of names) process.once(name, note);
+  return {
+    signal: interrupted.signal,
+    [Symbol.dispose]: () => names.forEach((name) => process.off(name, note)),
+  };
+}

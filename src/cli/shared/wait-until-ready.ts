@@ -1,0 +1,73 @@
+import { findCondition, isTrue, type Conditioned } from '../../api/conditions.ts';
+import type { Resource } from '../../api/resource.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
+import type { ClusterConnection } from './cluster-connection.ts';
+import { isWorthShowing, openProgressLine } from './progress-line.ts';
+
+/** Most objects are ready within this time, and the states that they pass through are not worth a line. */
+const quietMs = 300;
+
+/** Waits until the object is ready and `isDone`. Throws the cause if it stalls and needs user action. */
+export function waitUntilReady<T extends Conditioned>(
+  connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
+  resource: Resource<T>,
+  object: T,
+  isDone: (seen: T) => boolean = () => true,
+): Promise<T> {
+  return waitUntil(connection, resource, object, (seen) => isTrue(seen.status, 'Ready') && isDone(seen));
+}
+
+/** Like `waitUntilReady`, for a new object, which is kept on failure. `wayOut` is the command that deletes it. */
+export async function waitUntilMade<T extends Conditioned>(
+  connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
+  resource: Resource<T>,
+  created: T,
+  wayOut: string,
+): Promise<T> {
+  const seen = await waitUntil(
+    connection,
+    resource,
+    created,
+    (one) => isTrue(one.status, 'Ready') || isStalled(one),
+  );
+  if (isTrue(seen.status, 'Ready')) return seen;
+  throw new Error(
+    `${resource.kind} ${seen.metadata.name}: ${explainUnready(seen)}; it continues once that is fixed, or cancel with "${wayOut}"`,
+  );
+}
+
+/** Waits until `isDone`, whether or not the object is ready. */
+export async function waitUntil<T extends Conditioned>(
+  connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
+  resource: Resource<T>,
+  { metadata, status: before }: T,
+  isDone: (seen: T) => boolean,
+  isHopeless: (seen: T) => boolean = isStalled,
+): Promise<T> {
+  const what = `${resource.kind} ${metadata.name}`;
+  using line = openProgressLine();
+  const startMs = performance.now();
+  return await watchUntil(connection, resource, metadata, (seen) => {
+    if (seen === undefined || seen.metadata.uid !== metadata.uid)
+      throw new Error(`${what} was deleted while this command waited for it`);
+    if (isDone(seen)) return seen;
+    if (isHopeless(seen)) throw new Error(`${what}: ${explainUnready(seen)}`);
+    const { status, message = '' } = findCondition(seen.status, 'Ready') ?? {};
+    // A message from before the request would be mistaken for its result.
+    const isNews = message !== findCondition(before, 'Ready')?.message;
+    const waitedMs = performance.now() - startMs;
+    if (status === 'False' && message !== '' && ((isNews && waitedMs >= quietMs) || isWorthShowing(waitedMs)))
+      line.show(`${what}: ${message}`);
+    return undefined;
+  });
+}
+
+/** Ignores a condition from an earlier generation, because the change may be what fixes it. */
+function isStalled({ metadata: { generation }, status }: Conditioned): boolean {
+  const said = findCondition(status, 'Stalled');
+  return said?.status === 'True' && (said.observedGeneration ?? generation) === generation;
+}
+
+function explainUnready({ status }: Conditioned): string {
+  return findCondition(status, 'Ready')?.message ?? 'its member has not processed it yet';
+}

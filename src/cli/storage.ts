@@ -1,0 +1,143 @@
+import { findCondition } from '../api/conditions.ts';
+import { instances, profiles, storagePools, storageVolumes } from '../api/generated/resources.ts';
+import type { StoragePool } from '../api/generated/storage-pool.ts';
+import { formatTable } from '../base/format-table.ts';
+import { gibibyte } from '../base/sizes.ts';
+import type { ClusterConnection } from './shared/cluster-connection.ts';
+import { createObject } from './shared/create-object.ts';
+import { expandSpec } from '../api/instance/expand-spec.ts';
+import { createListCommand } from './shared/list-command.ts';
+import { formatObject, type Column } from './shared/output.ts';
+import { UsageError } from '../base/usage-error.ts';
+import { waitUntilMade } from './shared/wait-until-ready.ts';
+import { readKeyValues } from '../lxd/words/key-values.ts';
+import { readPoolSettings } from '../lxd/pool-settings.ts';
+import { readInput, type InputFlags } from './shared/forms/read-input.ts';
+import { editObject } from './shared/forms/edit-object.ts';
+import { patchSpec } from '../lxd/translate-config.ts';
+import { poolForm } from '../lxd/forms/storage-forms.ts';
+
+const columns: readonly Column<StoragePool>[] = [
+  { title: 'NAME', cell: ({ metadata }) => metadata.name },
+  { title: 'DRIVER', cell: ({ spec }) => spec.driver },
+  { title: 'READY', cell: ({ status }) => findCondition(status, 'Ready')?.status },
+  { title: 'HEALTHY', cell: ({ status }) => findCondition(status, 'Healthy')?.status },
+  { title: 'IN USE', cell: ({ status }) => findCondition(status, 'InUse')?.status },
+  { title: 'DESCRIPTION', cell: ({ spec }) => spec.description },
+];
+const usersShown = 5;
+
+export const listPools = createListCommand(storagePools, columns);
+
+async function getPool({ clusterApi, signal }: ClusterConnection, name: string): Promise<StoragePool> {
+  const pool = await clusterApi.get(storagePools, { name }, signal);
+  if (pool !== undefined) return pool;
+  throw new UsageError(`storage pool "${name}" not found; "muster storage list" lists them`);
+}
+
+export async function showPool(connection: ClusterConnection, name: string): Promise<void> {
+  process.stdout.write(formatObject(await getPool(connection, name), columns, 'yaml'));
+}
+
+export async function editPool(connection: ClusterConnection, name: string): Promise<void> {
+  await editObject(connection, storagePools, await getPool(connection, name), { form: poolForm });
+}
+
+/** Prints the pool's state on each member. */
+export async function printPool(connection: ClusterConnection, name: string): Promise<void> {
+  const pool = await getPool(connection, name);
+  const inGibibytes = (bytes: number | undefined): string =>
+    bytes === undefined ? '' : `${(bytes / gibibyte).toFixed(2)}GiB`;
+  const rows = (pool.status?.members ?? []).map((part) => [
+    ...[part.name, part.state, inGibibytes(part.usedBytes), inGibibytes(part.totalBytes)],
+    ...[
+      part.source ?? '',
+      [part, ...(part.warnings ?? [])].flatMap(({ message }) => message ?? []).join('. '),
+    ],
+  ]);
+  console.log(`${name}: ${pool.spec.driver}\n`);
+  console.log(formatTable(['MEMBER', 'STATE', 'USED', 'TOTAL', 'SOURCE', 'MESSAGE'], rows));
+}
+
+/** Takes LXD's keys. With `--target`, the source applies only to that member. */
+export async function createPool(
+  connection: ClusterConnection,
+  name: string,
+  driver: string,
+  words: readonly string[],
+  { input, target }: InputFlags & { readonly target?: string },
+): Promise<void> {
+  // The source of an NFS pool is the same for all members.
+  const pairs = [...readKeyValues(words)].map(
+    ([key, value]) => [driver === 'nfs' && key === 'source' ? 'nfs.export' : key, value] as const,
+  );
+  const { source, ...others } = Object.fromEntries(pairs);
+  const settings = readPoolSettings(others);
+  const stored: StoragePool['spec'] = { driver: driver as StoragePool['spec']['driver'] }; // the API refuses other values
+  const given = await readInput(connection, storagePools, {
+    input,
+    form: poolForm,
+    stored,
+    site: { member: target },
+  });
+  const hasSource = source !== undefined || given.spec.members?.some((one) => one.name === target) === true;
+  if (hasSource !== (target !== undefined))
+    throw new UsageError('source=... is member-specific: pass --target MEMBER');
+  const members = source === undefined ? {} : { members: [{ name: target, source }] };
+  const spec = patchSpec(given.spec, { ...stored, ...settings, ...members });
+  const created = await given.write(() =>
+    createObject(connection, storagePools, name, { metadata: given.metadata, spec }),
+  );
+  await waitUntilMade(connection, storagePools, created, `muster storage delete ${name}`);
+  console.error(`Storage pool ${name} is ready on all online members`);
+}
+
+/** The API validates which settings can be changed. */
+export async function changePool(
+  connection: ClusterConnection,
+  name: string,
+  words: readonly string[],
+): Promise<void> {
+  const { source, ...others } = Object.fromEntries(readKeyValues(words));
+  if (source !== undefined)
+    throw new UsageError(
+      `the source is member-specific: see spec.members in "kubectl edit storagepool ${name}"`,
+    );
+  const spec = readPoolSettings(others);
+  await getPool(connection, name);
+  await connection.clusterApi.mergePatch(storagePools, { name }, { spec }, {}, connection.signal);
+  console.error(`Storage pool ${name} updated; "muster storage info ${name}" shows its state on each member`);
+}
+
+export async function deletePool(connection: ClusterConnection, name: string): Promise<void> {
+  const { clusterApi, signal } = connection;
+  await getPool(connection, name);
+  // The API would accept the deletion, which cannot be undone.
+  const users = await listUsers(connection, name);
+  if (users.length > 0) {
+    const some = users.slice(0, usersShown).join(', ') + (users.length > usersShown ? ' and others' : '');
+    throw new UsageError(`storage pool "${name}" is used by ${some}; move or delete them first`);
+  }
+  await clusterApi.delete(storagePools, { name }, {}, signal);
+  console.error(`Storage pool ${name} will be deleted when nothing uses it`);
+}
+
+/** Reads the specs, because the condition InUse lags and also counts objects that are being deleted. */
+async function listUsers(
+  { clusterApi, signal }: ClusterConnection,
+  pool: string,
+): Promise<readonly string[]> {
+  const [{ items }, shared, volumes] = await Promise.all([
+    clusterApi.list(instances, {}, signal),
+    clusterApi.list(profiles, {}, signal),
+    clusterApi.list(storageVolumes, {}, signal),
+  ]);
+  const rooted = items.filter((instance) => {
+    const own = shared.items.filter(({ metadata }) => metadata.namespace === instance.metadata.namespace);
+    const { devices = {} } = expandSpec(instance, own) ?? instance.spec;
+    return Object.values(devices).some(({ disk }) => disk?.pool === pool);
+  });
+  return [...rooted, ...volumes.items.filter(({ spec }) => spec.pool === pool)]
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .map(({ kind, metadata }) => `${kind} ${metadata.namespace ?? ''}/${metadata.name}`);
+}

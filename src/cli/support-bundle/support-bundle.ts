@@ -1,0 +1,57 @@
+import { writeFile } from 'node:fs/promises';
+import { hostname, machine, release } from 'node:os';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import { systemClock } from '../../base/clock.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { readVersion } from '../../base/release-root.ts';
+import { packTexts } from '../../base/tar/plain-files.ts';
+import { withCluster } from '../shared/cluster-connection.ts';
+import { formatFindings } from '../doctor/finding.ts';
+import type { GlobalFlags } from '../program/flags.ts';
+import { readLog } from './read-log.ts';
+import { readObjects, type Gathered } from './read-objects.ts';
+import { createScrub, formatScrubbed, scrubLog } from './scrub.ts';
+import { listFindings } from '../doctor/doctor.ts';
+
+const patienceMs = 120_000;
+
+/** Collects whatever is available, even if the cluster does not answer, which is when a bundle is most needed. */
+export async function writeSupportBundle(
+  given: string | undefined,
+  flags: GlobalFlags & { readonly dataDir: string },
+): Promise<void> {
+  const nowMs = systemClock.now();
+  const file = given ?? `muster-support-${formatTimestamp(nowMs).replaceAll(/[-:]/g, '')}.tar`;
+  const gathered: Gathered = { files: new Map(), problems: [], kept: [hostname()], withheld: [] };
+  const { files, problems } = gathered;
+  const note = (what: string) => (error: unknown) => void problems.push(`${what}: ${describeError(error)}`);
+  const [findings, log] = await Promise.all([
+    listFindings(flags).catch(note('doctor')),
+    readLog(flags.dataDir).catch(note('log')),
+    withCluster(flags.kubeconfig, (connection) => readObjects(connection, gathered), patienceMs).catch(
+      note('cluster'),
+    ),
+  ]);
+  const host = { name: hostname(), kernel: release(), architecture: machine() };
+  files.set('about.json', {
+    createdAt: formatTimestamp(nowMs),
+    muster: readVersion(),
+    node: process.version,
+    host,
+    problems,
+  });
+  if (findings !== undefined) files.set('doctor.txt', formatFindings(findings));
+  // Metric names are Muster's own, so they are not scrubbed.
+  gathered.kept.push(...(String(files.get('metrics.txt')).match(/^\w+/gm) ?? []));
+  const scrub = createScrub(gathered);
+  const texts = [...files].map(
+    ([name, one]) => [name, typeof one === 'string' ? scrub(one) : formatScrubbed(one, scrub)] as const,
+  );
+  if (log !== undefined) texts.push(['musterd.log', scrubLog(log, scrub)]);
+  const named = texts.map(([name, text]) => [`muster-support/${name}`, text] as const);
+  await writeFile(file, packTexts(named, nowMs), { mode: 0o600 });
+  for (const problem of problems) console.error(`skipped: ${problem}`);
+  console.log(
+    `wrote ${file} with ${texts.length} files. It contains names and addresses: review it before you share it.`,
+  );
+}

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { namespaces } from '../../../../src/api/builtin.ts';
+import { images, members, storagePools } from '../../../../src/api/generated/resources.ts';
+import {
+  describeNowhere,
+  requireExisting,
+  requireNamespace,
+  type Named,
+} from '../../../../src/cli/instance/shared/require-existing.ts';
+import {
+  buildCondition,
+  buildImage,
+  buildMember,
+  buildNetwork,
+  buildPool,
+  neverAborted,
+} from '../../../support/build-objects.ts';
+import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-api.ts';
+
+describe('cli/instance/require-existing', () => {
+  const { apiVersion, kind } = namespaces;
+  const connection = {
+    clusterApi: new MemoryClusterApi([
+      { apiVersion, kind, metadata: { name: 'default' } },
+      ...[buildImage('busybox'), buildMember('n1'), buildPool('local')],
+      buildImage('old', { deletionTimestamp: '2026-01-01T00:00:00Z' }),
+    ]),
+    signal: neverAborted,
+  };
+
+  it('takes what there is', async () => {
+    await requireNamespace(connection, 'default');
+    await requireExisting(connection, 'default', [
+      ['image', images, ['busybox']],
+      ['member', members, ['n1']],
+    ]);
+  });
+
+  const refused: readonly (readonly [Named, RegExp])[] = [
+    [
+      ['image', images, ['ubuntu:22.04']],
+      /^image "ubuntu:22.04" does not exist in namespace default; available: busybox, old$/,
+    ],
+    [['image', images, ['old']], /^image "old" is being deleted$/],
+    [['member', members, ['n1', 'n9']], /^member "n9" does not exist; available: n1$/],
+    [['storage pool', storagePools, ['fast']], /^storage pool "fast" does not exist; available: local$/],
+  ];
+  for (const [named, message] of refused) {
+    it(`refuses ${named[0]} ${named[2].join(', ')}`, async () => {
+      await assert.rejects(requireExisting(connection, 'default', [named]), { message });
+    });
+  }
+
+  it('says why no member has a network', () => {
+    const conditions = [buildCondition('Ready', { status: 'False', message: 'its subnet is taken' })];
+    const nowhere = buildNetwork('lan', { status: { conditions } });
+    const somewhere = buildNetwork('lan', {
+      status: { conditions, members: [{ name: 'n1', state: 'Created' }] },
+    });
+    assert.deepEqual(describeNowhere('network', nowhere), [
+      'network "lan" is not ready: its subnet is taken',
+    ]);
+    assert.deepEqual(describeNowhere('network', somewhere), []);
+  });
+
+  it('says that -n names no network', async () => {
+    const message =
+      'namespace "nonet" does not exist; available: default; to choose a network, use --network';
+    await assert.rejects(requireNamespace(connection, 'nonet'), { message });
+  });
+});
