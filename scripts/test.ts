@@ -1,8 +1,10 @@
 import { spawnSync } from 'node:child_process';
+import { setMaxListeners } from 'node:events';
 import { glob } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
 
+import { describeError } from '../src/base/describe-error.ts';
 import { runCommand, tryCommand } from './lab/run-command.ts';
 import { readArguments } from './read-flags.ts';
 import { root } from './root.ts';
@@ -30,18 +32,22 @@ const asked = allRuns.filter((run) =>
 const isResumable = asked.some(({ level }) => level.isLong);
 await checkArguments();
 
-const durations = readDurations();
+const durations = await Promise.try(readDurations).catch((error: unknown) => refuse(describeError(error)));
 const planned = wanted.length === 0 ? [...asked, ...(await takeShare())] : asked;
 setUp(planned.every(({ level }) => level.isLight) ? 'tests' : 'long');
 
 const passedRuns = isResumable ? await openPassedRuns(root, flags.since) : undefined;
 const outcomes = new Map<string, Outcome>();
-for (const { name } of flags.again ? [] : planned) {
-  const { passed, state } = passedRuns?.find(name) ?? {};
+for (const { name, files } of planned.filter(maySkip)) {
+  const { passed, state } = passedRuns?.find(name, files) ?? {};
   if (passed === undefined || state === undefined) continue;
   outcomes.set(name, { passed, failed: 0, output: '' });
   console.log(`${name} has passed at ${state.slice(0, 8)}`);
 }
+const [stop, kill] = [new AbortController(), new AbortController()];
+// Each running file listens to both.
+setMaxListeners(0, stop.signal, kill.signal);
+for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, interrupt);
 const runs = planned.filter(({ name }) => !outcomes.has(name));
 const untimed = runs.filter(({ level }) => level.isTimed !== true);
 // The slow ones first, so that the short ones fill the lanes at the end.
@@ -57,22 +63,41 @@ const broken = [...outcomes].filter(([, { failed }]) => failed > 0);
 for (const [name, { output }] of broken) console.log(`\nfailed: ${name}\n${findFailures(output)}`);
 const [passed, failed] = [count('passed'), count('failed')];
 console.log(`\n${passed} passed, ${failed} failed`);
-process.exitCode = failed === 0 && passed > 0 ? 0 : 1;
+process.exitCode = failed === 0 && passed > 0 && !stop.signal.aborted ? 0 : 1;
 
 async function checkArguments(): Promise<void> {
   if (!/^[1-9]\d?$/.test(flags.lanes)) refuse('--lanes must be a number from 1 to 99');
   const unknown = wanted.find((word) => !allRuns.some((run) => isNamed(run, word)));
   if (unknown !== undefined) {
     const known = levels.map((level) => level.name).join(', ');
-    refuse(`"${unknown}" is neither a level nor a test file; the levels are ${known}`);
+    const others = 'CONTRIBUTING.md has the commands for guest and soak';
+    refuse(
+      `"${unknown}" is not a level, a test file or a directory of tests; the levels are ${known}; ${others}`,
+    );
   }
   // Less would run without root, and what did not run would look as if it had passed.
-  if (process.getuid?.() !== 0) refuse('real containers, networks and mounts need root: sudo npm test');
+  if (process.getuid?.() !== 0)
+    refuse('the setup installs packages, and tests create namespaces and mounts; run this command as root');
   if (!isResumable && (flags.again || flags.since !== undefined))
     refuse('--again and --since apply only to the levels of "npm run test:long"');
   if (flags.since === undefined) return;
-  const { code } = await tryCommand('git', ['-C', root, 'cat-file', '-e', `${flags.since}^{commit}`]);
-  if (code !== 0) refuse(`--since must name a commit, not "${flags.since}"`);
+  if (flags.again) refuse('--again runs everything, so it cannot be combined with --since');
+  const { code } = await tryCommand('git', ['-C', root, 'merge-base', '--is-ancestor', flags.since, 'HEAD']);
+  if (code !== 0) refuse(`--since must name HEAD or one of its ancestors, not "${flags.since}"`);
+}
+
+/** A file that is named by itself always runs, and so does one whose duration is still to be recorded. */
+function maySkip({ name, level }: Run): boolean {
+  return !flags.again && wanted.includes(level.name) && (!flags.record || name in durations);
+}
+
+function interrupt(): void {
+  if (!stop.signal.aborted) {
+    console.error('\ntest: waiting for the current tests and their cleanup; Ctrl-C again skips the cleanup');
+    stop.abort();
+    // npm passes the terminal's Ctrl-C on, so one keystroke can arrive twice.
+    setTimeout(() => process.on('SIGINT', () => kill.abort()), 1_000).unref();
+  }
 }
 
 function refuse(reason: string): never {
@@ -98,14 +123,16 @@ function setUp(extent: 'long' | 'tests'): void {
 }
 
 async function runOne(run: Run): Promise<void> {
+  if (stop.signal.aborted) return;
   const started = performance.now();
-  const outcome = await runMocha(run, durations[run.name]);
+  const outcome = await runMocha(run, durations[run.name], { stop: stop.signal, kill: kill.signal });
   const seconds = (performance.now() - started) / 1000;
   outcomes.set(run.name, outcome);
-  if (flags.record && outcome.failed === 0) recordDuration(run.name, Math.ceil(seconds));
+  const isRecorded = flags.record && outcome.failed === 0;
+  if (isRecorded) recordDuration(run.name, Math.ceil(seconds));
   if (run.level.isLong === true)
     await passedRuns?.record(run.name, outcome.failed === 0 ? outcome.passed : undefined);
-  const end = `${run.name} took ${seconds.toFixed(1)} s (${outcomes.size} of ${planned.length})`;
+  const end = `${run.name} took ${seconds.toFixed(1)} s${isRecorded ? ', recorded' : ''} (${outcomes.size} of ${planned.length})`;
   // All at once, so that the output of one run stays together.
   console.log(`\n${run.name}: ${run.level.what}\n${outcome.output.trimEnd()}\n${end}`);
 }

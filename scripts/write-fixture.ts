@@ -1,4 +1,5 @@
 // write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [nfs]: see test/fixtures/releases/README.md.
+import { existsSync } from 'node:fs';
 import { cp, mkdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 
@@ -62,7 +63,11 @@ const saveMember = `
   [ ! -d nas ] || tar --numeric-owner --sparse -cJf out/nfs-export.tar.xz nas/exported`;
 
 const [checkout, ...wanted] = process.argv.slice(2);
-if (checkout === undefined || wanted.some((name) => !(name in formats))) {
+if (
+  checkout === undefined ||
+  !existsSync(path.join(checkout, '.git')) ||
+  wanted.some((name) => !(name in formats))
+) {
   console.error(`usage: node scripts/write-fixture.ts CHECKOUT [${Object.keys(formats).join('] [')}]`);
   process.exit(2);
 }

@@ -95,8 +95,13 @@ function findReasons(nodes: readonly ts.Node[]): readonly string[] {
   return values
     .flatMap((node) => flatten(node))
     .filter((node) => ts.isStringLiteral(node))
+    .filter((node) => !isConditionType(node))
     .map(({ text }) => text)
     .filter((text) => /^[A-Z][A-Za-z0-9]+$/.test(text));
+}
+
+function isConditionType({ parent }: ts.StringLiteral): boolean {
+  return ts.isCallExpression(parent) && parent.expression.getText() === 'findCondition';
 }
 
 function readColumn(element: ts.Expression): readonly Column[] {

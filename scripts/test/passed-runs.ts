@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
+import { parseJson } from '../../src/base/json-object.ts';
 import { ignoreCodes } from '../../src/base/system-code-of.ts';
 import { runCommand } from '../lab/run-command.ts';
 
@@ -13,13 +14,16 @@ export interface PassedRun {
 }
 
 export interface PassedRuns {
-  /** The run of this name, if it has passed in a state that still counts. */
-  find(name: string): PassedRun | undefined;
+  /** The run of this name, if it has passed in a state that still counts. `files` are its test files. */
+  find(name: string, files: readonly string[]): PassedRun | undefined;
   /** `passed` is undefined for a failure, which also forgets an earlier pass. */
   record(name: string, passed: number | undefined): Promise<void>;
 }
 
-/** Counts what has passed in the checkout's present state, and with `since` also at that commit and those after it. */
+/**
+ * Counts what has passed in the checkout's present state. With `since`, also counts what has passed on top of that commit
+ * or a later one, unless its test files have changed since that commit.
+ */
 export async function openPassedRuns(checkout: string, since?: string): Promise<PassedRuns> {
   const git = (...args: readonly string[]): Promise<string> => runCommand('git', ['-C', checkout, ...args]);
   const state = await readState(git, checkout);
@@ -27,15 +31,21 @@ export async function openPassedRuns(checkout: string, since?: string): Promise<
     since === undefined
       ? []
       : [await git('rev-parse', '--verify', `${since}^{commit}`), await git('rev-list', `${since}..HEAD`)];
-  const counted = new Set([state, ...earlier.join('').split('\n')]);
+  const commits = new Set(earlier.join('').split('\n'));
+  const changed = since === undefined ? [] : (await git('diff', '--name-only', since)).split('\n');
   const file = path.join(checkout, 'build', 'passed-runs.json');
   const text = (await readFile(file, 'utf8').catch(ignoreCodes('ENOENT'))) ?? '[]';
-  const runs = new Map(JSON.parse(text) as [string, PassedRun][]); // our own file
+  const entries = parseJson(text);
+  if (!Array.isArray(entries))
+    console.error('test: build/passed-runs.json is damaged, so all files run again');
+  const runs = new Map(Array.isArray(entries) ? (entries as [string, PassedRun][]) : []); // our own file
   let written = Promise.resolve();
   return {
-    find(name) {
+    find(name, files) {
       const run = runs.get(name);
-      return run !== undefined && counted.has(run.state) ? run : undefined;
+      if (run === undefined || run.state === state) return run;
+      const isCounted = commits.has(run.state.replace(/\+.*/, ''));
+      return isCounted && !files.some((one) => changed.includes(one)) ? run : undefined;
     },
     record(name, passed) {
       if (passed === undefined) runs.delete(name);

@@ -1,3 +1,6 @@
+import path from 'node:path';
+
+import { root } from '../root.ts';
 import type { Level } from './levels.ts';
 
 /** Files of one level that one process of mocha runs. */
@@ -16,9 +19,10 @@ export function planRuns(levels: readonly Level[], files: readonly string[]): re
   });
 }
 
-/** Whether a word of the command line selects the run: its level, or one of its files with or without `test/`. */
-export function isNamed({ level, files }: Run, word: string): boolean {
-  return word === level.name || files.includes(word) || files.includes(`test/${word}`);
+/** Whether a word of the command line selects the run: one of its files or their directories, with or without `test/`. */
+export function isNamed({ files }: Run, word: string): boolean {
+  const given = path.relative(root, path.resolve(root, word)).replace(/^(?:test\/)?/, 'test/');
+  return files.some((file) => file === given || file.startsWith(`${given}/`));
 }
 
 function nameRun({ name, hasFilesApart = false, hasDirectoriesApart = false }: Level, file: string): string {

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { addAbortListener } from 'node:events';
 import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 
@@ -27,14 +28,31 @@ export interface Outcome extends Tally {
   readonly output: string;
 }
 
-/** Runs the files in a process of their own. */
-export function runMocha({ level, files }: Run, recordedSeconds: number | undefined): Promise<Outcome> {
+export interface Interruption {
+  /** Ends the run after its current test and its cleanup hooks. */
+  readonly stop: AbortSignal;
+  /** Ends it immediately. */
+  readonly kill: AbortSignal;
+}
+
+/** Runs the files in a process of their own. A run that is interrupted has failed. */
+export function runMocha(
+  { level, files }: Run,
+  recordedSeconds: number | undefined,
+  { stop, kill }: Interruption,
+): Promise<Outcome> {
   const options = ['--timeout', String(level.timeoutMs), '--reporter', 'test/support/reporter.ts'];
   const child = spawn(process.execPath, [...coverageOf(level), mocha, ...options, ...files], {
     cwd: root,
     env: { ...process.env, ...cacheOf(level) },
     stdio: ['ignore', 'pipe', 'pipe'],
+    // Ctrl-C would otherwise kill it before it has removed its daemons, namespaces and mounts.
+    detached: true,
   });
+  const listeners = [
+    addAbortListener(stop, () => child.kill('SIGUSR2')),
+    addAbortListener(kill, () => child.kill('SIGKILL')),
+  ];
   const { promise, resolve } = Promise.withResolvers<Outcome>();
   let output = '';
   let counts: readonly string[] | null = null;
@@ -60,7 +78,9 @@ export function runMocha({ level, files }: Run, recordedSeconds: number | undefi
   child.on('close', (code) => {
     clearTimeout(limit);
     clearTimeout(grace);
-    resolve({ output, ...evaluate(code, counts) });
+    for (const listener of listeners) listener[Symbol.dispose]();
+    if (stop.aborted) output += '\ntest: this runner was interrupted\n';
+    resolve({ output, ...evaluate(stop.aborted ? null : code, counts) });
   });
   return promise;
 }

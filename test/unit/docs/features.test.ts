@@ -20,12 +20,14 @@ const count = (wanted: string): number => rows.filter(({ state }) => state === w
 
 function isQuoted({ words, file }: { readonly words: string; readonly file: string }): boolean {
   const whole = path.join(docs, file);
-  return existsSync(whole) && readFileSync(whole, 'utf8').includes(words);
+  const lines = existsSync(whole) ? readFileSync(whole, 'utf8').split('\n') : [];
+  // A comment or an import is not a test's title.
+  return lines.some((line) => line.includes(words) && !/^\s*(?:\/[/*]|\*|import )/.test(line));
 }
 
 /** Whether every run of `npm test` has the file. A share of the long levels does not count. */
 function isAlwaysRun(file: string): boolean {
-  const level = levels.find(({ name }) => file.startsWith(`../test/${name}/`));
+  const level = levels.find(({ name }) => path.normalize(file).startsWith(`../test/${name}/`));
   // test/smoke/guest.test.ts runs this one.
   return (
     file === '../test/guest/smoke.ts' || (level !== undefined && !level.isLong && file.endsWith('.test.ts'))

@@ -11,7 +11,8 @@ describe('the memory of long runs', () => {
   const git = (...args: string[]) =>
     runCommand('git', ['-C', checkout, '-c', 'user.name=t', '-c', 'user.email=t@example.org', ...args]);
   const write = (name: string, text: string) => writeFile(path.join(checkout, name), text);
-  const find = async (since?: string) => (await openPassedRuns(checkout, since)).find('a')?.passed;
+  const find = async (since?: string) =>
+    (await openPassedRuns(checkout, since)).find('a', ['a.test.ts'])?.passed;
 
   async function commit(text: string): Promise<void> {
     await write('source', text);
@@ -50,5 +51,23 @@ describe('the memory of long runs', () => {
     await commit('third');
     assert.deepEqual([await find(), await find('HEAD~'), await find('HEAD~2')], [undefined, undefined, 3]);
     await assert.rejects(find('nowhere'));
+  });
+
+  it('counts a pass with a fix that was committed afterwards', async () => {
+    await write('source', 'fixed');
+    await (await openPassedRuns(checkout)).record('a', 4);
+    await commit('fixed');
+    assert.equal(await find('HEAD~'), 4);
+  });
+
+  it('counts no earlier pass of a test file that has changed', async () => {
+    await write('a.test.ts', 'another test');
+    await commit('second');
+    assert.equal(await find('HEAD~'), undefined);
+  });
+
+  it('starts again if its file is damaged', async () => {
+    await write('build/passed-runs.json', '[["a');
+    assert.equal(await find(), undefined);
   });
 });
