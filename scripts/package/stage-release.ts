@@ -2,6 +2,8 @@
 import { cp, link, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
+import { formatSbom } from './format-sbom.ts';
+
 /** Fills `release` from a tree that is set up, and from the directory of `buildPrograms`. */
 export async function stageRelease(tree: string, programs: string, release: string): Promise<void> {
   await stagePortableFiles(tree, release);
@@ -33,6 +35,7 @@ export async function stagePortableFiles(tree: string, release: string): Promise
   }
   const manifest = { name: 'muster', version: await readVersionOf(tree), type: 'module' };
   await writeFile(path.join(release, 'package.json'), `${JSON.stringify(manifest)}\n`);
+  await writeFile(path.join(release, 'sbom.cdx.json'), await formatSbom(tree, release));
 }
 
 export async function readVersionOf(tree: string): Promise<string> {
