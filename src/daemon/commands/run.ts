@@ -15,6 +15,7 @@ import { findReleasePaths } from '../run/paths.ts';
 import { startMember } from '../run/run-member.ts';
 import { prepareStart } from '../../membership/standing/prepare-start.ts';
 import { watchStanding } from '../../membership/standing/watch-standing.ts';
+import { stopHelpers } from '../../hostagent/exec/spawn-helper.ts';
 import { migrateDataDir, requireSupportedVersion } from '../data-dir-version.ts';
 import { readFeatureLevels } from '../feature-levels.ts';
 
@@ -40,6 +41,7 @@ export async function runUntilSignal(flags: RunFlags): Promise<void> {
   const stop = catchSignals(logger.child({ member: name }));
   await migrateDataDir(dataDir, logger.child({ member: name }));
   while (await runOnce(flags, { dataDir, stop, logger })) stop.starting();
+  await stopHelpers(systemClock);
   logger.info({}, 'stopped');
 }
 

@@ -1,6 +1,4 @@
-import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import path from 'node:path';
-import type { Readable, Writable } from 'node:stream';
 import { systemClock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { findReleaseRoot } from '../../base/release-root.ts';
@@ -14,13 +12,12 @@ import {
 } from './command.ts';
 import { toCommandError, whyStuck } from './command-error.ts';
 import { HostError } from './host-error.ts';
+import { spawnHelper, type HelperProcess } from './spawn-helper.ts';
 
 export interface CommandBroker extends CommandRunner {
   /** Stops the broker and all running commands. */
   close(): void;
 }
-
-type BrokerProcess = ChildProcessByStdio<Writable, Readable, null>;
 
 interface Waiting {
   readonly command: Command;
@@ -51,7 +48,7 @@ class Broker implements CommandBroker {
    * Commands that were killed but have not exited. An identical command is rejected, so that hung processes do not pile up.
    */
   readonly #stuck = new Map<number, string>();
-  #process: BrokerProcess | undefined;
+  #process: HelperProcess | undefined;
   #lastId = 0;
   #isClosed = false;
 
@@ -94,19 +91,12 @@ class Broker implements CommandBroker {
     this.#process?.stdin.end();
   }
 
-  #start(): BrokerProcess {
-    // Detached, so that Ctrl-C in the terminal reaches only musterd, which then shuts the broker down cleanly.
-    const started = spawn(brokerProgram, [], {
-      cwd: '/',
-      env: {},
-      detached: true,
-      stdio: ['pipe', 'pipe', 'inherit'],
-    });
+  #start(): HelperProcess {
+    const started = spawnHelper(brokerProgram);
     started.stdout.on(
       'data',
       createAnswerReader((answer) => this.#settle(answer)),
     );
-    started.stdin.on('error', () => undefined); // the exit event that follows has more detail
     started.on('error', (error) => {
       this.#lose(started, error.message);
     });
@@ -154,7 +144,7 @@ class Broker implements CommandBroker {
     this.#stuck.delete(id);
   }
 
-  #lose(lost: BrokerProcess, reason: string): void {
+  #lose(lost: HelperProcess, reason: string): void {
     if (this.#process !== lost) return;
     this.#process = undefined;
     if (!this.#isClosed) this.#logger.error({ reason }, 'the command broker exited, starting a new one');

@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -8,6 +7,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import { findReleaseRoot } from '../../base/release-root.ts';
 import { HostError } from './host-error.ts';
+import { spawnHelper } from './spawn-helper.ts';
 
 export interface LinkAddress {
   readonly interface: string;
@@ -59,15 +59,10 @@ export class ProcessWatch {
 
   #open(): Writable {
     if (this.#helper !== undefined) return this.#helper;
-    const child = spawn(program, [], {
-      cwd: '/',
-      env: {},
-      detached: true,
-      stdio: ['pipe', 'pipe', 'inherit'],
-    });
+    const child = spawnHelper(program);
     createInterface({ input: child.stdout }).on('line', (line) => this.#hear(line));
-    // Both errors are followed by "close", which handles them.
-    child.on('error', () => undefined).stdin.on('error', () => undefined);
+    // The error is followed by "close", which handles it.
+    child.on('error', () => undefined);
     child.once('close', () => this.#lose());
     child.unref();
     if (child.stdout instanceof Socket) child.stdout.unref();

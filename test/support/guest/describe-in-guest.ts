@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { runInGuest } from '../../../scripts/lab/run-in-guest.ts';
 
-const limitMs = 50 * 60_000;
+// The longest file takes 50 minutes beside other runs.
+const limitMs = 120 * 60_000;
 
 /** The cases of `test/guest/NAME.ts`, as one case here. */
 export function describeInGuest(name: string, pattern?: string, cpus?: number): void {
