@@ -21,7 +21,8 @@ const callsCeph = /^(ceph|rados|rbd|truncate) |losetup/;
 const onlyLooks = / (ls|info|stat|status|image-meta get) /;
 
 describe('long: the driver ceph, cut off', function () {
-  this.timeout(20 * 60_000);
+  // A transfer is cut some hundred times, and Ceph must notice each killed client.
+  this.timeout(60 * 60_000);
   const { describeKilled, open } = useCephHosts('ceph', 'cut');
   const world = describeKilled(stockScript, ({ pool }) => `cut/muster-${pool.uid}`);
 
