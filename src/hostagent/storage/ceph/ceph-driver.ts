@@ -11,7 +11,14 @@ import { isRawDisk } from '../raw/raw-device.ts';
 import { createCephTools, type CephTools } from './ceph-tools.ts';
 import { createPool, deletePool, listImages } from './osd-pool.ts';
 import { measurePool } from './measure-pool.ts';
-import { cloneImage, createImage, describeDisk, removeImage, renameImage } from './rbd-images.ts';
+import {
+  cloneImage,
+  createImage,
+  describeDisk,
+  removeImage,
+  removeUnusedParents,
+  renameImage,
+} from './rbd-images.ts';
 import { evictClients, vacate } from './rbd-lock.ts';
 import { RbdMappings } from './rbd-mappings.ts';
 
@@ -78,7 +85,9 @@ async function apply(work: RbdWork, { action }: PoolStep): Promise<void> {
   if (action === 'removeLeftovers') return removeLeftovers(work);
   for (const disk of await work.mappings.listOthers(work, [])) await work.mappings.unmap(work, disk);
   if (action === 'closePool') return;
-  for (const image of (await listImages(work))?.filter(isDoomed) ?? []) await removeImage(work, image);
+  const images = await listImages(work);
+  for (const image of images?.filter(isDoomed) ?? []) await removeImage(work, image);
+  if (images !== undefined) await removeUnusedParents(work);
   await deletePool(work);
 }
 
@@ -119,7 +128,10 @@ async function removeLeftovers(work: RbdWork): Promise<void> {
   if (images === undefined) return;
   for (const disk of await findVanished(work, images))
     await work.mappings.unmap(work, disk).catch(ignoreBusy);
-  for (const image of findHalfRemoved(work, images)) await removeImage(work, image).catch(ignoreBusy);
+  const halfRemoved = findHalfRemoved(work, images);
+  // First, because only a half-removed image shows that the trash needs this check.
+  if (halfRemoved.length > 0) await removeUnusedParents(work).catch(ignoreBusy);
+  for (const image of halfRemoved) await removeImage(work, image).catch(ignoreBusy);
 }
 
 /** The image stays a leftover, and the pool keeps working. */

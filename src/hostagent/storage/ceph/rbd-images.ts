@@ -1,9 +1,16 @@
 import type { Clock } from '../../../base/clock.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { Disk } from '../block/block-devices.ts';
-import { imagePrefix } from '../content/tree-entries.ts';
-import { unlessSaid, wholeDiskMs, type CephTools } from './ceph-tools.ts';
+import { doomedPrefix, draftPrefix, imagePrefix } from '../content/tree-entries.ts';
+import { askJson, unlessSaid, wholeDiskMs, type CephTools } from './ceph-tools.ts';
 import { listImages } from './osd-pool.ts';
+
+type RemovalTools = CephTools & { readonly clock: Clock };
+
+interface TrashEntry {
+  readonly id: string;
+  readonly name: string;
+}
 
 // The features that Linux supports since 5.3. With an object map, a removal's time depends on the data, not the disk's size.
 const features = '--image-feature=layering,exclusive-lock,object-map,fast-diff,deep-flatten';
@@ -93,18 +100,42 @@ async function takeName(tools: CephTools, image: string, args: readonly string[]
 }
 
 /** An image with clones moves to the trash, and Ceph removes it together with the last clone. */
-export async function removeImage(
-  { clock, rbd, signal }: CephTools & { readonly clock: Clock },
-  image: string,
-): Promise<void> {
+export async function removeImage(tools: RemovalTools, image: string): Promise<void> {
   // A partly removed image can no longer be opened.
   await unlessSaid(
     /error opening image .*\(2\)/,
-    rbd(['snap', 'purge', '--no-progress', image], wholeDiskMs),
+    tools.rbd(['snap', 'purge', '--no-progress', image], wholeDiskMs),
   );
   const args = ['rm', '--no-progress', '--rbd-move-parent-to-trash-on-remove=true', image];
-  const remove = async (): Promise<string> =>
-    (await unlessSaid(/delete error: \(2\)/, rbd(args, wholeDiskMs))) ?? '';
+  await removeOnceUnwatched(tools, image, args, /delete error: \(2\)/);
+}
+
+/**
+ * Removes the parents in the trash that have no clone left. A removal that is killed between a clone and its parent leaves
+ * those behind, and they would hold their space and block the pool's deletion. Ceph refuses to remove one that has a clone.
+ */
+export async function removeUnusedParents(tools: RemovalTools): Promise<void> {
+  // Repeats, because removing one can leave its own parent unused.
+  for (let count = Infinity; ;) {
+    const trash = await askJson<TrashEntry[]>(tools.rbd, ['trash', 'ls']);
+    // An image with another name was moved there by an administrator.
+    const parents = trash.filter(({ name }) => name.startsWith(doomedPrefix) || name.startsWith(draftPrefix));
+    if (parents.length >= count) return;
+    count = parents.length;
+    for (const { id, name } of parents) {
+      const args = ['trash', 'rm', '--no-progress', id];
+      await removeOnceUnwatched(tools, name, args, /remove error: \(2\)|image has snapshots/);
+    }
+  }
+}
+
+async function removeOnceUnwatched(
+  { clock, rbd, signal }: RemovalTools,
+  image: string,
+  args: readonly string[],
+  harmless: RegExp,
+): Promise<void> {
+  const remove = async (): Promise<string> => (await unlessSaid(harmless, rbd(args, wholeDiskMs))) ?? '';
   const untilMs = clock.monotonicMs() + forgetClientMs;
   while ((await unlessSaid(/still has watchers/, remove())) === undefined) {
     if (clock.monotonicMs() > untilMs)
