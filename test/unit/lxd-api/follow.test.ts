@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { classifyProgress } from '../../../src/api/instance/instance-progress.ts';
 import type { Call } from '../../../src/lxd-api/call.ts';
@@ -15,6 +16,7 @@ describe('lxd-api: following an instance whose status does not change', () => {
     it(`gives up after ${seconds} s with the cause, when the reason is ${reason}`, async () => {
       const clock = new FakeClock();
       const clusterApi = {
+        get: () => Promise.resolve(instance),
         async *watch(_resource: unknown, _scope: unknown, signal: AbortSignal) {
           await once(signal, 'abort');
           signal.throwIfAborted();
@@ -31,7 +33,9 @@ describe('lxd-api: following an instance whose status does not change', () => {
       const failing = assert.rejects(followInstance(call, instance, classifyProgress), {
         message: `Gave up after ${seconds} s: the cause`,
       });
-      await clock.advance(seconds * 1_000);
+      await setImmediate(); // lets the first read finish
+      // The deadline is checked every 300 ms.
+      await clock.advance(seconds * 1_000 + 300);
       await failing;
     });
 });
