@@ -3,6 +3,7 @@ import { isApiError } from '../api/api-error.ts';
 
 const patienceMs = 60_000;
 const pauseMs = 300;
+export const electionReasons = ['ServiceUnavailable', 'Timeout'] as const;
 
 /** Retries an idempotent step of a long command during a leader change, which that command itself often causes. */
 export async function outlastElection<T>(step: () => Promise<T>): Promise<T> {
@@ -11,7 +12,7 @@ export async function outlastElection<T>(step: () => Promise<T>): Promise<T> {
     try {
       return await step();
     } catch (error) {
-      if (!isApiError(error, 'ServiceUnavailable', 'Timeout') || performance.now() > endMs) throw error;
+      if (!isApiError(error, ...electionReasons) || performance.now() > endMs) throw error;
       await sleep(pauseMs);
     }
   }

@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import { formatKey, type ObjectName, type Resource } from '../api/resource.ts';
 import { systemClock, type Clock } from '../base/clock.ts';
 import type { ClusterApi, ListOptions, ObjectList } from './cluster-api.ts';
-import { outlastElection } from './outlast-election.ts';
+import { electionReasons, outlastElection } from './outlast-election.ts';
 
 export interface Waiter {
   readonly clusterApi: ClusterApi;
@@ -78,9 +78,22 @@ async function follow<T extends KubernetesObject, Result>(
   evaluate: Evaluate<readonly T[], Result>,
 ): Promise<Result> {
   const { clock = systemClock, signal } = waiter;
+  let known: readonly T[] | undefined;
+  // During an outage, `evaluate` keeps getting the last known objects, so that a deadline of its own still ends the wait.
+  const readOrEnd = async (): Promise<ObjectList<T> | { readonly result: Result }> => {
+    try {
+      return await source.read();
+    } catch (error) {
+      const result = known && isApiError(error, ...electionReasons) ? await evaluate(known) : undefined;
+      if (result === undefined) throw error;
+      return { result };
+    }
+  };
   for (let mayWatch = true; ;) {
-    const list = await outlastElection(source.read);
-    const first = await evaluate(list.items);
+    const list = await outlastElection(readOrEnd);
+    if ('result' in list) return list.result;
+    known = list.items;
+    const first = await evaluate(known);
     if (first !== undefined) return first;
     if (!mayWatch) {
       await clock.sleep(tickMs, signal);
@@ -91,7 +104,8 @@ async function follow<T extends KubernetesObject, Result>(
       await mirror.waitForChange(clock);
       signal.throwIfAborted();
       if (mirror.hasEnded) break;
-      const result = await evaluate(mirror.list());
+      known = mirror.list();
+      const result = await evaluate(known);
       if (result !== undefined) return result;
     }
     mayWatch = !mirror.isForbidden;

@@ -90,6 +90,17 @@ describe('runtime/watch-until', () => {
     assert.equal(await waitUntilDone(waiter), 'done');
   });
 
+  it('ends at the deadline of its caller while the cluster has no quorum', async () => {
+    const waiter = buildWaiter((verb, count) =>
+      verb === 'watch' || count > 0 ? apiError('ServiceUnavailable', 'no leader') : undefined,
+    );
+    let calls = 0;
+    const result = await watchUntil(waiter, configMaps, place, (seen) =>
+      (calls += 1) < 3 ? undefined : seen?.metadata.uid,
+    );
+    assert.equal(result, job.metadata.uid);
+  });
+
   it('fails once the user may no longer read the object', async () => {
     const waiter = buildWaiter((verb, count) =>
       verb === 'watch' || count > 0 ? apiError('Unauthorized', 'revoked') : undefined,
