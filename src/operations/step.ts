@@ -65,7 +65,8 @@ export function fail(reason: string, message: string): End {
 
 /** Follows an object until it is ready. `prefix` tells the user what has already happened if it stalls. */
 export function follow(progress: Progress, prefix = ''): Step {
-  if (progress.kind === 'done') return succeed(progress.lacks);
+  // The message is final, so it must not describe a state that is about to end.
+  if (progress.kind === 'done') return succeed(progress.isTransient === true ? '' : progress.lacks);
   const { isMemberOffline, isStalled, message } = progress;
   if (isMemberOffline) return { kind: 'wait', reason: 'MemberOffline', message };
   return isStalled ? fail('Stalled', prefix + message) : { kind: 'wait', message };

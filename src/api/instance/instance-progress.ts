@@ -18,8 +18,11 @@ export interface Waiting {
 
 export type Progress =
   | Waiting
-  /** `lacks` describes another part of the spec that cannot be applied, although the requested action is done. */
-  | { readonly kind: 'done'; readonly lacks?: string };
+  /**
+   * `lacks` describes another part of the spec that is not applied, although the requested action is done. With `isTransient`,
+   * that is expected to resolve without user action.
+   */
+  | { readonly kind: 'done'; readonly lacks?: string; readonly isTransient?: boolean };
 
 /** Classifies whether the object matches its spec. A status for an earlier generation is ignored. */
 export function classifyProgress({ metadata, status }: Instance | StorageVolume): Progress {
@@ -51,7 +54,8 @@ export function evaluateRunning(instance: Instance, running: boolean): Progress 
   const progress = classifyProgress(instance);
   if (progress.kind === 'done' || !(running ? isUp(instance) : hasStopped(instance))) return progress;
   const refusal = findCondition(instance.status, 'Resolved');
-  return { kind: 'done', lacks: refusal?.status === 'False' ? refusal.message : progress.message };
+  if (refusal?.status === 'False') return { kind: 'done', lacks: refusal.message };
+  return { kind: 'done', lacks: progress.message, ...(!progress.isStalled && { isTransient: true }) };
 }
 
 /** Classifies whether a change has taken effect, or is known to be waiting for a restart or a fix by the user. */

@@ -44,6 +44,25 @@ function build(
 }
 
 describe('operations/plan-operation', () => {
+  for (const [outlook, message] of [
+    ['Reconciling', ''],
+    ['Stalled', 'not ready'],
+  ] as const)
+    it(`ends a restart with the message "${message}" while the instance is ${outlook}`, () => {
+      const { metadata, ...rest } = build();
+      const conditions = [
+        buildCondition('Running', { reason: 'Running', observedGeneration: 1 }),
+        buildCondition(outlook, { message: 'not ready', observedGeneration: 1 }),
+      ];
+      const status = { ...rest.status, observedGeneration: 1, conditions };
+      const target = { ...rest, metadata: { ...metadata, generation: 1 }, status };
+      const operation = buildOperation({}, { applied: true });
+      assert.deepEqual(planOperation({ operation, target, snapshot: undefined, result: undefined, nowMs }), {
+        ...{ kind: 'end', phase: 'Succeeded', reason: 'Succeeded' },
+        message,
+      });
+    });
+
   const run = `7@${createdAt}`;
   const stopping = { status: { conditions: [buildCondition('Running', { reason: 'Stopping' })] } };
   const failing = {

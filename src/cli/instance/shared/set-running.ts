@@ -10,6 +10,7 @@ import {
   evaluateStopBegun,
 } from '../../../api/instance/instance-progress.ts';
 import { UsageError } from '../../../base/usage-error.ts';
+import { outlastElection } from '../../../runtime/outlast-election.ts';
 import { waitForInstance } from './wait-for-instance.ts';
 import { createOperation, followOperation } from '../../shared/run-operation.ts';
 
@@ -44,8 +45,15 @@ export async function restart(connection: Connection, instance: Instance, flags:
   if (flags.force !== true) requireResolved(instance);
   const created = await createOperation(connection, instance, { action: 'Restart', force: flags.force });
   if (created === undefined) return stopAndStart(connection, instance, flags);
-  const lacks = await followOperation(connection, created, flags);
-  if (lacks !== '') console.error(`${instance.metadata.name} runs, but: ${lacks}`);
+  await followOperation(connection, created, flags);
+  if (flags.wait === false) return;
+  // The Operation records only lasting problems, and not that the application is still starting.
+  const restarted = await outlastElection(() =>
+    connection.clusterApi.get(instances, instance.metadata, connection.signal),
+  );
+  const progress = restarted && evaluateRunning(restarted, true);
+  if (progress?.kind === 'done' && progress.lacks !== undefined)
+    console.error(`${instance.metadata.name} runs, but: ${progress.lacks}`);
 }
 
 /**
