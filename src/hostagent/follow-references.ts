@@ -3,6 +3,7 @@ import { instanceProfiles } from '../api/defaults.ts';
 import type { Instance, InstanceDevice } from '../api/generated/instance.ts';
 import { expandInstance } from '../api/instance/expand-instance.ts';
 import type { KubernetesObject, ObjectMeta } from '../api/meta.ts';
+import { isTakenFrom } from '../api/placement/move.ts';
 import { keyBeside, keyOf } from '../api/resource.ts';
 import type { Informer, InformerChange } from '../runtime/informer.ts';
 import { mergeKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
@@ -18,7 +19,7 @@ const quietMs = 50;
 
 /** Emits the keys of this member's instances that use a changed object, or that have not settled and may be waiting for it. */
 export function followReferences(informers: AgentInformers, { clock, memberName }: Tools): KeyStream {
-  const { clusterVolumes, images, instances, networks, pools, profiles, volumes } = informers;
+  const { clusterVolumes, images, instances, leaving, networks, pools, profiles, volumes } = informers;
   const servesThis = concernsInstancesOn(memberName);
   const on = <T extends KubernetesObject>(
     changed: Informer<T>,
@@ -40,6 +41,10 @@ export function followReferences(informers: AgentInformers, { clock, memberName 
     listDevices(instance, profiles)?.some(matches) ?? true;
   const usesVolume = (instance: Instance, { name }: ObjectMeta): boolean =>
     hasDevice(instance, ({ disk }) => disk?.volume === name);
+  const listTaken = (instance: Instance | undefined): readonly string[] => {
+    const move = instance?.status?.move;
+    return (move?.sharedVolumes ?? []).filter((name) => isTakenFrom(move, name, memberName));
+  };
   return mergeKeys(
     on(images, servesThis, ({ spec }, { name }) => spec.image === name),
     on(profiles, isOtherSpec, ({ spec }, { name }) => instanceProfiles(spec).includes(name)),
@@ -47,6 +52,16 @@ export function followReferences(informers: AgentInformers, { clock, memberName 
     on(networks, servesThis, (one, { name }) => hasDevice(one, ({ nic }) => nic?.network === name)),
     on(volumes, isNewsToUsers, usesVolume),
     on(clusterVolumes, isNewsToUsers, usesVolume),
+    // A volume that a failed or cancelled live move leaves here can be attached again.
+    relatedKeys(leaving, ({ before, after }) => {
+      const freed = listTaken(before).filter((name) => !listTaken(after).includes(name));
+      if (freed.length === 0) return [];
+      return instances
+        .list()
+        .filter(({ metadata }) => metadata.namespace === before?.metadata.namespace)
+        .filter((instance) => freed.some((name) => usesVolume(instance, { name })))
+        .map(keyOf);
+    }),
   );
 }
 

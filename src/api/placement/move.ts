@@ -40,6 +40,11 @@ export function isJoinedBy(move: Move | undefined, volume: string, member: strin
   return move?.live === true && move.to === member && move.sharedVolumes?.includes(volume) === true;
 }
 
+/** Whether a live move takes the shared volume away from this member, which may be fenced if it still uses it afterwards. */
+export function isTakenFrom(move: Move | undefined, volume: string, member: string): boolean {
+  return move?.from === member && move.phase !== 'Failed' && isJoinedBy(move, volume, move.to);
+}
+
 export function toCarried({ metadata: { name, uid = '' }, status }: StorageVolume): CarriedVolume {
   return { name, uid, epoch: status?.epoch ?? 0 };
 }

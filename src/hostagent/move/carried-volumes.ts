@@ -4,6 +4,7 @@ import { isHandedOver, listComingVolumes } from '../../api/placement/move.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { Uses, Watches } from '../instance/instance-tools.ts';
+import { hostNameOf } from '../instance/names.ts';
 import { resolveInstance } from '../instance/spec/resolve-instance.ts';
 import { worldOf, type WorldDeps } from '../instance/spec/world-of.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
@@ -37,6 +38,24 @@ export function isSharedVolumeBusy(
     const volume = informers.volumes.get(keyBeside(stored, name));
     return volume !== undefined && disks.isBusy(volumeIdOf(volume));
   });
+}
+
+/**
+ * Throws if another instance has attached one of the VM's shared volumes just before this member learned of the move. The
+ * target would fence that instance. Runs on the source of a live move.
+ */
+export async function requireSoleUser(
+  { driver, informers }: Uses<'driver'> & Watches<'volumes'>,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const name of stored.status?.move?.sharedVolumes ?? []) {
+    const path = informers.volumes.get(keyBeside(stored, name))?.status?.path;
+    const users = path === undefined ? [] : await listVolumeUsers(driver, path, signal);
+    const other = users.find((user) => user !== hostNameOf(stored));
+    if (other !== undefined)
+      throw new HostError('InUse', `volume ${name} is also attached to ${other}; detach it there first`);
+  }
 }
 
 /** Whether the target of a move should wait quietly for the volumes, which are handed over shortly after their instance. */

@@ -19,7 +19,7 @@ import { resolveInstance } from '../instance/spec/resolve-instance.ts';
 import { describeCarriedOut } from '../instance/status/describe-carried-out.ts';
 import { detachRemovedNics, type DetachNicsDeps } from '../instance/spec/removed-nics.ts';
 import { worldOf } from '../instance/spec/world-of.ts';
-import { areVolumesStill, isSharedVolumeBusy } from './carried-volumes.ts';
+import { areVolumesStill, isSharedVolumeBusy, requireSoleUser } from './carried-volumes.ts';
 import { findJoined } from './finish-join.ts';
 
 export type HandoverDeps = CommitReportDeps &
@@ -89,6 +89,7 @@ async function letRun(deps: HandoverDeps, held: Held, move: Move, signal: AbortS
   if (held.stored.status?.state === 'Running' && deps.driver.memory?.isOverdue(held.hostName) === true)
     throw new HostError('Unavailable', 'it was not handed over within migration.maxPauseMilliseconds');
   if (move.phase !== 'Stopping') return { changes: {}, recheckMs };
+  await requireSoleUser(deps, held.stored, signal);
   return deps.disks.isBusy(held.volume) || isSharedVolumeBusy(deps, held.stored)
     ? { changes: {}, recheckMs }
     : { changes: await release(deps, held, move, signal) };

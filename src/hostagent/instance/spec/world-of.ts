@@ -6,7 +6,7 @@ import { findCpuBaseline } from '../../../api/placement/live-move.ts';
 import { formatKey } from '../../../api/resource.ts';
 import type { Uses, Watches } from '../instance-tools.ts';
 import type { InstanceWorld } from './resolve-instance.ts';
-import { movesAlone } from '../../../api/placement/move.ts';
+import { isTakenFrom, movesAlone } from '../../../api/placement/move.ts';
 
 export type WorldDeps = Uses<'memberName'> &
   Watches<
@@ -21,7 +21,10 @@ export type WorldDeps = Uses<'memberName'> &
     | 'profiles'
     | 'volumes'
   > &
-  Pick<InstanceWorld, 'cephConfigFile' | 'cgroupVersion'>;
+  Pick<InstanceWorld, 'cephConfigFile' | 'cgroupVersion'> & {
+    /** A preview has none: it does not report what an instance merely waits for. */
+    readonly informers: Partial<Watches<'leaving'>['informers']>;
+  };
 
 /** Returns the objects that an instance can refer to, from this member's caches. */
 export function worldOf(
@@ -29,6 +32,13 @@ export function worldOf(
   { namespace = 'default', name }: Instance['metadata'],
 ): InstanceWorld {
   const inNamespace = (of: string): string => formatKey({ namespace, name: of });
+  const leavesWithAnother = (volume: string): boolean =>
+    (informers.leaving?.list() ?? []).some(
+      ({ metadata, status }) =>
+        isTakenFrom(status?.move, volume, memberName) &&
+        (metadata.namespace ?? 'default') === namespace &&
+        metadata.name !== name,
+    );
   return {
     memberName,
     cephConfigFile,
@@ -41,8 +51,9 @@ export function worldOf(
     getVolume: (volume) => {
       const found =
         informers.volumes.get(inNamespace(volume)) ?? informers.clusterVolumes.get(inNamespace(volume));
-      // A volume that is moving without this instance counts as absent, because this instance's writes would be lost.
-      if (found !== undefined && movesAlone(found)) return undefined;
+      // A volume that is moving without this instance counts as absent, because this instance's writes would be lost,
+      // or the target of a live move would fence this member to get the volume.
+      if (found !== undefined && (movesAlone(found) || leavesWithAnother(volume))) return undefined;
       return (found?.status?.move?.instance ?? name) === name ? found : undefined;
     },
     isStandby: readReplicaState(informers.namespaces.get(namespace)).mode === 'standby',
