@@ -1020,7 +1020,7 @@ export interface InstanceDeviceDisk {
    */
   path?: string | undefined;
   /**
-   * A host directory or file that hostAccess of the Cluster grants, or "tmpfs:" for an in-memory file system that is empty at each start. Every disk except the root disk needs a source or a volume. LXD: source.
+   * A host directory or file that hostAccess of the Cluster grants, or "tmpfs:" for an in-memory file system that is empty at each start. Every disk except the root disk needs a source or a volume. It cannot be a device node, except one that every container has, such as /dev/null. LXD: source.
    */
   source?: string | undefined;
   /**

@@ -8,6 +8,7 @@ import { admitBackupRestore } from './backup-restore.ts';
 import { admitBackupSchedule } from './backup-schedule.ts';
 import { admitExcusedSnapshot } from './excused-snapshot.ts';
 import { admitDefinition } from './definition.ts';
+import { admitDevices } from './devices.ts';
 import { admitEvacuation } from './evacuation.ts';
 import { admitFeatureLevel } from './feature-level.ts';
 import { admitGitRepository } from './git-repository.ts';
@@ -87,6 +88,7 @@ const rules: readonly AdmissionRule[] = [
   admitMemberChange,
   admitEvacuation,
   admitInstanceSet,
+  admitDevices,
   admitReferences,
   ...objectRules,
   admitEphemeral,

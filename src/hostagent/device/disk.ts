@@ -1,6 +1,7 @@
 import { findGrantedPath, type HostAccess } from '../../api/instance/host-access.ts';
 import type { InstanceDeviceDisk } from '../../api/generated/instance.ts';
 import { parseBytes } from '../../api/formats/quantity.ts';
+import { findStandardNode } from '../../api/instance/standard-nodes.ts';
 import type { DeviceDriver, DirectorySpec, ResolvedDisk, TmpfsSpec } from './driver.ts';
 
 /**
@@ -66,6 +67,12 @@ export function createDiskDriver(): DeviceDriver<ResolvedDisk> {
             sizeBytes: spec.sizeBytes,
             ...(spec.access && { access: spec.access }),
           },
+        ]);
+      // Disks are mounted with `nodev`, so the container gets a node of its own.
+      const node = findStandardNode(`${spec.base}/${spec.source}`);
+      if (node !== undefined)
+        return Promise.resolve([
+          { kind: 'node', isBlock: false, target: spec.path, ...node, mode: '0666', uid: 0, gid: 0 },
         ]);
       const { type: kind, id, path: target, server, isReadOnly = false, isShifted = false, ...rest } = spec;
       const served = server && { server: { id, words: server } };

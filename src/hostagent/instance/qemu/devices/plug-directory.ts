@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DirectorySpec } from '../../../device/driver.ts';
 import { formatFlags } from '../../../exec/format-flags.ts';
@@ -33,7 +34,10 @@ export async function plugDirectory(
   const { id, path } = directory;
   if (await isPlugged(tools, id, signal)) return;
   await disconnect(tools, id, signal);
-  if ((await startServer(tools, directory, signal)).trim() === 'missing') return;
+  const answer = await startServer(tools, directory, signal).catch(async (cause: unknown) => {
+    throw (await isDeviceNode(directory)) ? refuseDeviceNode(directory, cause) : cause;
+  });
+  if (answer.trim() === 'missing') return;
   try {
     await monitor.hand('connect', id, signal);
     const data = { addr: { type: 'fd', data: { str: id } }, server: false };
@@ -48,6 +52,18 @@ export async function plugDirectory(
     await endHelper(tools, id, signal);
     throw new HostError('CommandFailed', `sharing ${path}: virtiofsd reported "${complaint}"`, { cause });
   }
+}
+
+async function isDeviceNode({ base, source }: DirectorySpec): Promise<boolean> {
+  // Elsewhere, the path may be on a file system that hangs.
+  const path = join(base, source);
+  const found = path.startsWith('/dev/') ? await stat(path).catch(() => undefined) : undefined;
+  return found !== undefined && (found.isBlockDevice() || found.isCharacterDevice());
+}
+
+function refuseDeviceNode({ path }: DirectorySpec, cause: unknown): HostError {
+  const remedy = 'use the type unix-block for a block device (unix-char is only for containers)';
+  return new HostError('NotSupported', `sharing ${path}: its source is a device node; ${remedy}`, { cause });
 }
 
 /** The guest must release the PCI device. It loses access to the files even if it does not. */
