@@ -69,10 +69,10 @@ export class Machine {
     this.#name = name;
     this.tools = { ...deps, home, monitor: new Monitor(deps, home) };
     this.agent = new GuestAgent(deps.clock, home);
-    this.#mounts = new GuestMounts(deps.clock, this.agent, () => this.#state?.start?.spec.devices ?? []);
     this.departure = new Departure(this.tools);
     this.inputs = new InputStore(home);
     this.#files = new GuestFiles(deps.clock, this.agent);
+    this.#mounts = new GuestMounts(deps.clock, this.agent, this.#files, () => this.#state?.start?.spec);
     this.agent.onUp = () => {
       this.#files.repeat();
       // The stop is requested again, because a booting guest misses the power button.

@@ -13,6 +13,11 @@ import type { GuestProgram } from './guest-session.ts';
 
 const deliveryMs = 120_000;
 
+/** Returns the source name of the tmpfs that holds a directory of `spec.files`. */
+export function tagOfFiles(path: string): string {
+  return `muster-files-${sha256Hex(path).slice(0, 16)}`;
+}
+
 /** Has the guest agent write `spec.files` to a tmpfs in the VM. It works in the background: a guest can be slow, or hang. */
 export class GuestFiles {
   readonly #clock: Clock;
@@ -83,7 +88,7 @@ export class GuestFiles {
   async #publish(path: string, files: readonly InputFile[]): Promise<void> {
     using deadline = createDeadline(this.#clock, deliveryMs, 'writing files in the guest');
     const [directory, generation] = [quoteForShell(path), nameGeneration(files)];
-    const tag = `muster-files-${sha256Hex(path).slice(0, 16)}`;
+    const tag = tagOfFiles(path);
     const run = (doing: string, script: string): Promise<void> =>
       this.#run(
         doing,

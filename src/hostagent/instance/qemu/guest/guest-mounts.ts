@@ -1,10 +1,15 @@
+import { isWithin, normalizePath } from '../../../../api/instance/device-paths.ts';
 import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import { quoteForShell } from '../../../../base/quote-for-shell.ts';
 import { sha256Hex } from '../../../../base/sha256-hex.ts';
 import type { DeviceSpec, DirectorySpec } from '../../../device/driver.ts';
 import { usualEnvironment } from '../../backend/usual-environment.ts';
+import type { InstanceSpec } from '../../driver.ts';
 import type { GuestAgent } from './guest-agent.ts';
+import { tagOfFiles, type GuestFiles } from './guest-files.ts';
+
+type MountedSpec = Pick<InstanceSpec, 'devices' | 'fileDirectories'>;
 
 const longestTag = 35;
 const scriptMs = 15_000;
@@ -17,26 +22,60 @@ export function tagOf(path: string): string {
 }
 
 /** Returns a script that adds the missing mounts. `tries` gives the guest time to detect a new PCI device. */
-export function describeMounts(devices: readonly DeviceSpec[], tries: number): string {
-  const calls = devices
+export function describeMounts(
+  devices: readonly DeviceSpec[],
+  tries: number,
+  fileDirectories: readonly string[] = [],
+): string {
+  const shares = devices
     .filter((device) => device.type === 'directory')
     .filter(({ isCutOff }) => isCutOff !== true)
-    .toSorted((a, b) => (a.path < b.path ? -1 : 1))
-    .map(
-      ({ path, isReadOnly }) =>
-        `share ${tagOf(path)} ${quoteForShell(path)} ${isReadOnly === true ? 'ro' : 'rw'}\n`,
-    );
+    .toSorted(outermostFirst);
+  const mounts = [
+    ...shares.map(({ path }) => ({ path, tag: tagOf(path) })),
+    ...fileDirectories.map((path) => ({ path, tag: tagOfFiles(path) })),
+  ].toSorted(outermostFirst);
+  const calls = shares.map(({ path, isReadOnly }) => {
+    const nested = mounts
+      .filter((one) => one.path !== path && isWithin(normalizePath(one.path), normalizePath(path)))
+      .toReversed()
+      .map((one) => ` ${one.tag} ${quoteForShell(one.path)}`);
+    return `share ${tagOf(path)} ${quoteForShell(path)} ${isReadOnly === true ? 'ro' : 'rw'}${nested.join('')}\n`;
+  });
   if (calls.length === 0) return '';
   return `share() {
   left=${tries}
   # A mount whose card was pulled meanwhile is dead.
   ! grep -qF "$1 /" /proc/mounts || stat -f "$2" >/dev/null 2>&1 || umount -l "$2"
+  ! grep -qF "$1 /" /proc/mounts || return 0
   until grep -qF "$1 /" /proc/mounts || said=$(mkdir -p "$2" 2>&1 && mount -t virtiofs -o "$3" "$1" "$2" 2>&1); do
     [ $((left -= 1)) -gt 0 ] || { echo "muster: $2 is not mounted: $said" >/dev/console; return; }
     sleep 0.2
   done
+  # The new mount hides the nested ones. They are unmounted only now that it is known to work, and mounted again afterwards.
+  [ $# -gt 3 ] || return 0
+  tag=$1 path=$2 options=$3
+  shift 3
+  umount -l "$path"
+  while [ $# -gt 0 ]; do
+    ! grep -qF "$1 /" /proc/mounts || umount -l "$2"
+    shift 2
+  done
+  mount -t virtiofs -o "$options" "$tag" "$path"
 }
 ${calls.join('')}`;
+}
+
+function outermostFirst(a: { readonly path: string }, b: { readonly path: string }): number {
+  return normalizePath(a.path) < normalizePath(b.path) ? -1 : 1;
+}
+
+function hasNestedFiles({ devices, fileDirectories = [] }: MountedSpec = { devices: [] }): boolean {
+  return devices.some(
+    (device) =>
+      device.type === 'directory' &&
+      fileDirectories.some((path) => isWithin(normalizePath(path), normalizePath(device.path))),
+  );
 }
 
 /**
@@ -46,14 +85,21 @@ ${calls.join('')}`;
 export class GuestMounts {
   readonly #clock: Clock;
   readonly #agent: GuestAgent;
-  readonly #listDevices: () => readonly DeviceSpec[];
+  readonly #readSpec: () => MountedSpec | undefined;
+  readonly #files: Pick<GuestFiles, 'repeat'>;
   #last = Promise.resolve();
   #isDue = false;
 
-  constructor(clock: Clock, agent: GuestAgent, listDevices: () => readonly DeviceSpec[]) {
+  constructor(
+    clock: Clock,
+    agent: GuestAgent,
+    files: Pick<GuestFiles, 'repeat'>,
+    readSpec: () => MountedSpec | undefined,
+  ) {
     this.#clock = clock;
     this.#agent = agent;
-    this.#listDevices = listDevices;
+    this.#files = files;
+    this.#readSpec = readSpec;
   }
 
   /** At most one run is queued, however often a guest reports that its agent has started. */
@@ -62,18 +108,27 @@ export class GuestMounts {
     this.#isDue = true;
     return this.#inTurn(() => {
       this.#isDue = false;
-      return describeMounts(this.#listDevices(), 25);
+      return this.#describeMounts(25);
     });
   }
 
+  /** The directory must be recorded as cut off. The unmount takes the nested mounts along, so they are mounted again. */
   unmount({ path }: DirectorySpec): Promise<void> {
-    return this.#inTurn(
-      () => `! grep -qF "${tagOf(path)} /" /proc/mounts || umount -l ${quoteForShell(path)}`,
-    );
+    const unmount = `! grep -qF "${tagOf(path)} /" /proc/mounts || umount -l ${quoteForShell(path)}`;
+    return this.#inTurn(() => `${unmount}\n${this.#describeMounts(1)}`);
+  }
+
+  #describeMounts(tries: number): string {
+    const { devices = [], fileDirectories } = this.#readSpec() ?? {};
+    return describeMounts(devices, tries, fileDirectories);
   }
 
   #inTurn(describe: () => string): Promise<void> {
-    return (this.#last = this.#last.then(() => this.#run(describe())).catch(() => undefined));
+    const work = async (): Promise<void> => {
+      await this.#run(describe()).catch(() => undefined);
+      if (hasNestedFiles(this.#readSpec())) this.#files.repeat();
+    };
+    return (this.#last = this.#last.then(work));
   }
 
   async #run(script: string): Promise<void> {
