@@ -2,6 +2,7 @@
 #ifndef CONTAINER_H
 #define CONTAINER_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 struct container {
@@ -31,6 +32,17 @@ void move_beside(const char *pid);
 /* intercept.c */
 void intercept(struct container container, char **args);
 
+/* nested.c: the paths are the mount points of the other devices, outermost first. */
+void keep_nested(char **paths, int count);
+/* Unmounts those at and below `target`, and holds their clones. */
+void lift_nested(const char *target);
+/* Returns the first path at which no mount point can be created, with errno set, or NULL. */
+const char *make_nested_targets(void);
+void restore_nested(void);
+/* Prints those below `target` that are not mounted, one on each line. */
+void print_lost_nested(const char *target);
+bool is_mount_point(const char *path);
+
 /* nic.c */
 void plug_nic(const char *pid, char **args);
 
@@ -40,6 +52,9 @@ void end_proxy(const char *lock);
 void remove_proxy_socket(char *listen);
 /* Kills the current holder of the lock. */
 int take_lock(const char *path);
+
+/* muster-plug.c: creates a mount point, unless it exists. Returns -1 with errno set on failure. */
+int make_target(const char *target, bool is_directory);
 
 /* muster-plug.c; both leave this process inside the container. */
 void plug_node(struct container container, char **args);

@@ -6,6 +6,7 @@
  *   muster-plug tmpfs     PID BYTES TARGET [MODE UID GID]
  *   muster-plug node      PID c|b MAJOR MINOR MODE UID GID TARGET
  *   muster-plug unplug    PID TARGET
+ *   muster-plug keeping   COUNT PATH... VERB ...       one of the above, which keeps these mounts: see nested.c
  *   muster-plug sysctl    PID NAME VALUE               a parameter of its network, IPC or UTS namespace
  *   muster-plug intercept PID SOCKET                   see intercept.c
  *   muster-plug remap     TARGET SOURCE UID_MAP GID_MAP   on the host: SOURCE with its owners mapped
@@ -15,7 +16,8 @@
  *   muster-plug tpm, untpm                             see tpm.c
  *
  * FLAGS is a word of letters: r read-only, i idmapped, so files have the same IDs inside as on disk, b with submounts,
- * s also with those that the host mounts later, o optional: does nothing if PATH is missing; "-" for none.
+ * s also with those that the host mounts later, o optional: does nothing if PATH is missing, n fails if PATH is a
+ * device node; "-" for none.
  *
  * liblxc's own mounts are not used because they are possible only at a start. This is written in C because it needs system
  * calls that no tool in Debian 12 offers, and a process that enters two namespaces in turn.
@@ -202,38 +204,30 @@ static int make_tmpfs(const char *size, uid_t owner, gid_t group, const char *mo
 /* --- The target ------------------------------------------------------------------------------------ */
 
 /* Creates the mount point as the container's root. An existing one is left unchanged, and stays after the device is removed. */
-static void make_target(const char *target, bool is_directory)
+int make_target(const char *target, bool is_directory)
 {
 	char path[4097];
 	snprintf(path, sizeof path, "%s", target);
 	for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
 		*slash = '\0';
 		if (mkdir(path, 0755) < 0 && errno != EEXIST)
-			fail("making", path);
+			return -1;
 		*slash = '/';
 	}
-	if (is_directory) {
-		if (mkdir(path, 0755) < 0 && errno != EEXIST)
-			fail("making", path);
-		return;
-	}
+	if (is_directory)
+		return mkdir(path, 0755) < 0 && errno != EEXIST ? -1 : 0;
 	int file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-	if (file < 0 && errno != EEXIST)
-		fail("making", path);
-	if (file >= 0)
-		close(file);
+	if (file < 0)
+		return errno == EEXIST ? 0 : -1;
+	return close(file);
 }
 
-/* Each tmpfs is a new file system, so one counts as the same if it has the same size and is mounted exactly here. */
-static bool is_same_tmpfs(int tree, const struct stat *found, const char *target)
+/* Each tmpfs is a new file system, so one counts as the same if it has the same size. */
+static bool is_same_tmpfs(int tree, const char *target)
 {
 	struct statfs given, there;
-	struct stat above;
-	char parent[4100];
-	snprintf(parent, sizeof parent, "%s/..", target);
-	return fstatfs(tree, &given) == 0 && statfs(target, &there) == 0 && stat(parent, &above) == 0 &&
-	       given.f_type == TMPFS_MAGIC && there.f_type == TMPFS_MAGIC && given.f_blocks == there.f_blocks &&
-	       above.st_dev != found->st_dev;
+	return fstatfs(tree, &given) == 0 && statfs(target, &there) == 0 && given.f_type == TMPFS_MAGIC &&
+	       there.f_type == TMPFS_MAGIC && given.f_blocks == there.f_blocks;
 }
 
 /* Makes plugging idempotent: a step that was interrupted before it was recorded is repeated. */
@@ -241,21 +235,44 @@ static bool is_there(int tree, const char *target)
 {
 	struct stat given, found;
 	must(fstat(tree, &given), "looking at", target);
-	if (stat(target, &found) < 0)
+	/* An outer mount may show the same directory here, but with its own options. */
+	if (!is_mount_point(target) || stat(target, &found) < 0)
 		return false;
+	if (found.st_dev == given.st_dev && found.st_ino == given.st_ino)
+		return true;
+	/* The size tells our node from one of liblxc, such as /dev/null, which must outlast the device. */
 	if (S_ISCHR(given.st_mode) || S_ISBLK(given.st_mode))
-		return found.st_mode == given.st_mode && found.st_rdev == given.st_rdev;
-	return (found.st_dev == given.st_dev && found.st_ino == given.st_ino) || is_same_tmpfs(tree, &found, target);
+		return found.st_mode == given.st_mode && found.st_rdev == given.st_rdev && is_same_tmpfs(tree, target);
+	return is_same_tmpfs(tree, target);
+}
+
+/* Leaves the nested mounts as they were. */
+static void give_up(const char *doing, const char *what, const char *mounted)
+{
+	int cause = errno;
+	if (mounted != NULL)
+		umount2(mounted, MNT_DETACH);
+	restore_nested();
+	errno = cause;
+	fail(doing, what);
 }
 
 static void give(int tree, const char *target)
 {
 	struct stat root;
-	if (is_there(tree, target))
-		return;
 	must(fstat(tree, &root), "looking at", target);
-	make_target(target, S_ISDIR(root.st_mode));
-	must(syscall(SYS_move_mount, tree, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH), "mounting at", target);
+	if (!is_there(tree, target)) {
+		if (make_target(target, S_ISDIR(root.st_mode)) < 0)
+			give_up("making", target, NULL);
+		lift_nested(target);
+		if (syscall(SYS_move_mount, tree, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH) < 0)
+			give_up("mounting at", target, NULL);
+		const char *unplaced = make_nested_targets();
+		if (unplaced != NULL)
+			give_up("creating the mount point of the nested device at", unplaced, target);
+	}
+	restore_nested();
+	print_lost_nested(target);
 }
 
 /* --- Commands -------------------------------------------------------------------------------------- */
@@ -275,6 +292,11 @@ static void plug_directory(struct container container, char **args)
 	set_attributes(tree, attributes, propagation, is_mapped ? container.users : -1, path);
 	struct stat root;
 	must(fstat(tree, &root), "looking at", path);
+	if (strchr(flags, 'n') != NULL && (S_ISCHR(root.st_mode) || S_ISBLK(root.st_mode))) {
+		fprintf(stderr, "the source of the disk at %s is a device node, which cannot be opened through a disk; "
+				"use the type unix-char or unix-block\n", target);
+		exit(EXIT_FAILURE);
+	}
 	if (container.users >= 0)
 		tree = clone_tree(lock_attributes(tree, S_ISDIR(root.st_mode), container, path), "", depth, path);
 	enter(container);
@@ -294,8 +316,10 @@ static void plug_served(struct container container, const char *pid, char **args
 		tree = clone_tree(lock_attributes(tree, true, container, target), "", 0, target);
 	enter(container);
 	/* Unmount a FUSE mount that an interrupted step or an exited server has left. */
-	if (statfs(target, &there) == 0 ? there.f_type == FUSE_SUPER_MAGIC : errno == ENOTCONN)
+	if (statfs(target, &there) == 0 ? there.f_type == FUSE_SUPER_MAGIC : errno == ENOTCONN) {
+		lift_nested(target);
 		umount2(target, MNT_DETACH);
+	}
 	give(tree, target);
 }
 
@@ -336,9 +360,12 @@ void unplug(struct container container, char **args)
 {
 	become_its_root(container);
 	enter(container);
+	lift_nested(args[0]);
 	/* Current users keep it until they close it. EINVAL: it is no longer a mount point. */
 	if (umount2(args[0], MNT_DETACH) < 0 && errno != EINVAL && errno != ENOENT)
-		fail("unmounting", args[0]);
+		give_up("unmounting", args[0], NULL);
+	restore_nested();
+	print_lost_nested(args[0]);
 	/* Programs that look through /dev would take the empty file under a node for a device. */
 	struct stat left;
 	if (strncmp(args[0], "/dev/", 5) == 0 && lstat(args[0], &left) == 0 && S_ISREG(left.st_mode) && left.st_size == 0)
@@ -422,6 +449,12 @@ static const struct {
 int main(int argc, char **argv)
 {
 	act_as_fusermount(argv[0]);
+	int kept_count = argc > 2 && strcmp(argv[1], "keeping") == 0 ? atoi(argv[2]) : 0;
+	if (kept_count > 0 && kept_count < argc - 3) {
+		keep_nested(argv + 3, kept_count);
+		argc -= kept_count + 2;
+		argv += kept_count + 2;
+	}
 	if ((argc == 6 && strcmp(argv[1], "remap") == 0) || (argc == 3 && strcmp(argv[1], "unremap") == 0)) {
 		umount2(argv[2], MNT_DETACH | UMOUNT_NOFOLLOW);
 		if (argc == 6)

@@ -197,6 +197,22 @@ static void enter_with_network(struct container container, int network)
 	enter(container);
 }
 
+/* As for a mount point: the socket may be below a mount that is still empty. The bind reports any failure. */
+static void make_socket_directory(const struct address *address)
+{
+	char path[sizeof address->at.local.sun_path + 1] = "";
+	if (address->at.any.sa_family != AF_UNIX || address->at.local.sun_path[0] != '/')
+		return;
+	memcpy(path, address->at.local.sun_path, sizeof path - 1);
+	mode_t socket_mask = umask(0);
+	for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+		*slash = '\0';
+		mkdir(path, 0755);
+		*slash = '/';
+	}
+	umask(socket_mask);
+}
+
 /* A child binds as the container's root, whose links may lead anywhere inside. We stay on the host, to connect there. */
 static int listen_inside(struct container container, int network, const struct address *address, const char *text)
 {
@@ -204,6 +220,7 @@ static int listen_inside(struct container container, int network, const struct a
 	must(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, channel), "listening at", text);
 	if (must(fork(), "listening at", text) == 0) {
 		enter_with_network(container, network);
+		make_socket_directory(address);
 		send_descriptor(channel[1], start_listening(address, text));
 		_exit(EXIT_SUCCESS);
 	}

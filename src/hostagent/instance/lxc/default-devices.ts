@@ -1,3 +1,4 @@
+import { normalizePath } from '../../../api/instance/device-paths.ts';
 import type { Attachment, Attachments, NodeAttachment } from '../../device/driver.ts';
 
 const miscMajor = 10;
@@ -24,5 +25,7 @@ export function listDefaultDevices({ defaults: _former, ...own }: Attachments): 
 
 /** Returns the default devices at the paths of these attachments. */
 export function findDefaultsAt(attachments: readonly Attachment[]): readonly NodeAttachment[] {
-  return nodes.filter(({ target }) => attachments.some((one) => 'target' in one && one.target === target));
+  return nodes.filter(({ target }) =>
+    attachments.some((one) => 'target' in one && normalizePath(one.target) === target),
+  );
 }

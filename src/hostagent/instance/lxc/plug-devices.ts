@@ -15,6 +15,7 @@ import { buildLeaseCheck, leaseDirectoryOf } from '../../lease/lease-directory.t
 import { portScriptCommand, portUndoCommand } from '../../network/port-script.ts';
 import { countBootsLines } from './count-boots.ts';
 import { delegateCommand, takeBackCommand } from './delegate-dataset.ts';
+import { isSocketWithin, listMountPoints, sortForBoot } from './nested-attachments.ts';
 import { formatFlags } from '../../exec/format-flags.ts';
 
 /** The compiled `muster-plug`; `native/muster-plug/muster-plug.c` describes it. */
@@ -44,6 +45,8 @@ export function plugCommand(
       const { base, source, target, followsMounts, isOptional, isReadOnly, isRecursive, isShifted } =
         attachment;
       const flags = formatFlags({
+        // Not at a boot: an instance that was stored with such a disk must still start.
+        n: pid !== pidOfHook,
         r: isReadOnly,
         i: isShifted,
         b: isRecursive,
@@ -83,6 +86,11 @@ export function plugCommand(
       return { program: plugProgram, args: ['node', pid, isBlock ? 'b' : 'c', ...numbers, target] };
     }
   }
+}
+
+/** Makes a command that mounts or unmounts keep these other mounts. It then prints those below its target that are missing. */
+export function keepingMounts({ program, args }: Command, paths: readonly string[]): Command {
+  return { program, args: paths.length === 0 ? args : ['keeping', `${paths.length}`, ...paths, ...args] };
 }
 
 function listTmpfsWords({ sizeBytes, target, access }: TmpfsAttachment): readonly string[] {
@@ -145,11 +153,15 @@ export function lockOf({ id }: Pick<ProxyAttachment, 'id'>, directory: string): 
  * liblxc runs it again when the container has exited but its namespaces still exist, to take back the host's resources.
  */
 export function buildBootScript(attachments: Attachments, places: PlugPlaces, complaints: string): string {
-  const commands = Object.values(attachments)
-    .flat()
-    .toSorted((a, b) => (targetOf(a) < targetOf(b) ? -1 : 1))
-    .map((attachment) => plugCommand(attachment, pidOfHook, places))
-    .map(formatCommand);
+  const sorted = sortForBoot(attachments);
+  const mountPoints = sorted.flatMap(listMountPoints);
+  const commands = sorted.map((attachment) => {
+    const line = formatCommand(plugCommand(attachment, pidOfHook, places));
+    if (attachment.kind !== 'proxy' || !isSocketWithin(attachment, mountPoints)) return line;
+    // A mount without a place for the socket does not fail the boot. With the hook's PID, the proxy counts as exited, so
+    // the agent attaches it again and reports the error.
+    return `${line} || echo $$ >${quote(lockOf(attachment, places.own))}`;
+  });
   const undoings = Object.values(attachments)
     .flat()
     .flatMap((one) => (one.kind === 'nic' && one.bridge === undefined ? [one.hostName] : []))
@@ -179,11 +191,6 @@ export function buildBootScript(attachments: Attachments, places: PlugPlaces, co
 
 function formatCommand({ program, args }: Command): string {
   return [program, ...args].map(quote).join(' ');
-}
-
-/** The sort key. It puts a nested mount after its parent. */
-function targetOf(attachment: Attachment): string {
-  return 'target' in attachment ? attachment.target : '';
 }
 
 // liblxc itself runs with a shorter PATH: see `native/muster-lxc/muster-lxc.c`.

@@ -10,8 +10,9 @@ import { locateCgroup, payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { portUndoCommand } from '../../network/port-script.ts';
 import type { InstanceSpec } from '../driver.ts';
 import { hasOnlyOtherMtu } from '../backend/other-mtu.ts';
-import { findDefaultsAt, listDefaultDevices } from './default-devices.ts';
+import { listDefaultDevices } from './default-devices.ts';
 import { findEndedProxies } from './ended-proxies.ts';
+import { attachLive, detachLive, type LiveContainer } from './live-attachments.ts';
 import { findDisk } from './find-disk.ts';
 import { nodeRule } from './lxc-config.ts';
 import type { InstanceHost } from '../instance-host.ts';
@@ -20,13 +21,7 @@ import type { LxcStart } from './lxc-state.ts';
 import type { LxcStates } from './lxc-states.ts';
 import { complaintsFile, type LxcTools } from './lxc-tools.ts';
 import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
-import {
-  buildBootScript,
-  listMtuCommands,
-  plugCommand,
-  unplugCommand,
-  type PlugPlaces,
-} from './plug-devices.ts';
+import { buildBootScript, listMtuCommands, type PlugPlaces } from './plug-devices.ts';
 import { StillMoments } from './still-moments.ts';
 
 export interface RunningContainersDeps {
@@ -76,17 +71,19 @@ export class RunningContainers {
     if (init === undefined || start === undefined || !(await isAlive(init)))
       throw new HostError('Busy', `attaching a device to ${name}: it is not running`);
     const had = start.spec.devices.find(({ id }) => id === device.id);
-    const places = await this.#placesOf(name);
-    const commands = hasOnlyOtherMtu(had, device)
-      ? listMtuCommands(device, `${init.pid}`)
-      : attachments.map((attachment) => plugCommand(attachment, `${init.pid}`, places));
-    for (const command of commands) await this.#deps.commands.run(command, signal);
+    const container = await this.#describe(name, init.pid, start);
+    const displaced: string[] = [];
+    if (hasOnlyOtherMtu(had, device))
+      for (const command of listMtuCommands(device, container.pid))
+        await this.#deps.commands.run(command, signal);
+    else displaced.push(...(await attachLive(container, device.id, attachments, signal)));
     for (const attachment of attachments) {
       if (start.spec.isPrivileged === true && attachment.kind === 'node')
         await this.#deps.tools.allowDevice(name, nodeRule(attachment), signal);
     }
+    const all = { ...start.attachments, [device.id]: attachments };
     const others = start.spec.devices.filter(({ id }) => id !== device.id);
-    await this.#noteDevices(name, [...others, device], { ...start.attachments, [device.id]: attachments });
+    await this.#noteDevices(name, [...others, device], all, displaced);
   }
 
   async unplug(name: string, { id }: DeviceSpec, signal: AbortSignal): Promise<void> {
@@ -94,20 +91,16 @@ export class RunningContainers {
     const { init, start } = (await states.load(name)) ?? {};
     if (init === undefined || start === undefined) return;
     const { [id]: gone = [], ...attachments } = start.attachments;
-    for (const attachment of gone) {
-      if (attachment.kind === 'nic') {
-        await tools.removeLinks([attachment.hostName], signal);
-        if (attachment.bridge === undefined)
-          await commands.run(portUndoCommand(this.#deps.portsDirectory, attachment.hostName), signal);
-      } else if (await isAlive(init))
-        await commands.run(unplugCommand(attachment, `${init.pid}`, await this.#placesOf(name)), signal);
+    for (const nic of gone.filter((attachment) => attachment.kind === 'nic')) {
+      await tools.removeLinks([nic.hostName], signal);
+      if (nic.bridge === undefined)
+        await commands.run(portUndoCommand(this.#deps.portsDirectory, nic.hostName), signal);
     }
-    const uncovered = findDefaultsAt(gone);
-    for (const node of (await isAlive(init)) ? uncovered : [])
-      await commands.run(plugCommand(node, `${init.pid}`, await this.#placesOf(name)), signal);
-    const all = uncovered.length === 0 ? attachments : { ...attachments, ...listDefaultDevices(attachments) };
+    const displaced = (await isAlive(init))
+      ? await detachLive(await this.#describe(name, init.pid, start), id, signal)
+      : [];
     const others = start.spec.devices.filter((device) => device.id !== id);
-    await this.#noteDevices(name, others, all);
+    await this.#noteDevices(name, others, attachments, displaced);
   }
 
   /** Returns the effective spec, without the devices whose helper process has exited. */
@@ -151,10 +144,26 @@ export class RunningContainers {
     return init !== undefined && (await isAlive(init));
   }
 
-  async #noteDevices(name: string, devices: readonly DeviceSpec[], attachments: Attachments): Promise<void> {
+  async #describe(name: string, pid: number, { attachments, spec }: LxcStart): Promise<LiveContainer> {
+    const { commands } = this.#deps;
+    const deviceIds = spec.devices.map(({ id }) => id);
+    return { commands, pid: `${pid}`, places: await this.#placesOf(name), attachments, deviceIds };
+  }
+
+  /** The displaced devices are recorded as detached, so the next plan attaches them again and reports their errors. */
+  async #noteDevices(
+    name: string,
+    allDevices: readonly DeviceSpec[],
+    allAttachments: Attachments,
+    displaced: readonly string[],
+  ): Promise<void> {
     const { states } = this.#deps;
     const state = await states.load(name);
     if (state?.start === undefined) return;
+    const devices = allDevices.filter(({ id }) => !displaced.includes(id));
+    const own = Object.fromEntries(Object.entries(allAttachments).filter(([id]) => !displaced.includes(id)));
+    // A container that an early release started has no default devices.
+    const attachments = 'defaults' in own ? { ...own, ...listDefaultDevices(own) } : own;
     await this.writeBootScript(name, attachments);
     const start = { ...state.start, spec: { ...state.start.spec, devices }, attachments };
     await states.save(name, { ...state, start });

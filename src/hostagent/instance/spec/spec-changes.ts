@@ -3,11 +3,12 @@ import type { DeviceSpec } from '../../device/driver.ts';
 import { findReachable } from '../backend/machine-changes.ts';
 import { hasOnlyOtherMtu } from '../backend/other-mtu.ts';
 import type { InstanceSpec } from '../driver.ts';
+import { findTakenPath } from './same-paths.ts';
 
 /** When a change affects a running instance. `never`: the field does not affect how the instance runs. */
 type Effect = 'atNextStart' | 'atOnce' | 'never';
 
-const effects: Readonly<Record<keyof InstanceSpec, Effect>> = {
+const effects = {
   name: 'never',
   uid: 'never',
   epoch: 'never',
@@ -36,7 +37,12 @@ const effects: Readonly<Record<keyof InstanceSpec, Effect>> = {
   intercepted: 'atNextStart',
   hasGuestSocket: 'atNextStart',
   guestData: 'never',
-};
+} as const satisfies Record<keyof InstanceSpec, Effect>;
+
+/** The fields that change while an instance runs. `test/host/hostagent/live-changes.test.ts` must have rows for each. */
+export type LiveField = {
+  [Field in keyof InstanceSpec]-?: (typeof effects)[Field] extends 'atOnce' ? Field : never;
+}[keyof InstanceSpec];
 
 /** The user-facing names of fields, where they differ from the names here. */
 const apiNames: Partial<Record<keyof InstanceSpec, string>> = {
@@ -72,16 +78,22 @@ export function findChanges(runsWith: InstanceSpec, defined: InstanceSpec): Spec
   // In a VM, these apply only to exec, which always uses their current values.
   const isLive = (field: string): boolean =>
     wanted.machine !== undefined && ['env', 'envFrom'].includes(field);
+  const added = without(wanted.devices, runsWith.devices);
+  const staying = without(wanted.devices, added);
+  const takenPaths = added.map((device) => findTakenPath(device, staying, runsWith));
   return {
     hasOtherLimits: isChanged('limits'),
     unplugged: without(runsWith.devices, wanted.devices).filter(
       (device) => !staysPlugged(device, wanted.devices),
     ),
-    plugged: without(wanted.devices, runsWith.devices),
+    plugged: added.filter((_device, index) => takenPaths[index] === undefined),
     atNextStart: fields
       .filter((field) => effects[field] === 'atNextStart' && !isLive(field) && isChanged(field))
       .map((field) => apiNames[field] ?? field)
-      .concat(waiting),
+      .concat(
+        waiting,
+        takenPaths.flatMap((path) => (path === undefined ? [] : `the second mount at ${path}`)),
+      ),
   };
 }
 
