@@ -6,10 +6,10 @@ import { hasRolloutFailed, rolloutSettings, summarizeRollout } from '../api/inst
 import { systemClock } from '../base/clock.ts';
 import { createDeadline, DeadlineError } from '../base/deadline.ts';
 import { formatTable } from '../base/format-table.ts';
-import { plainLine, plainLines } from '../base/plain-line.ts';
+import { plainLines } from '../base/plain-line.ts';
 import { mergeDiff } from '../runtime/commit.ts';
-import { createClusterApi } from '../runtime/create-cluster-api.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
+import { openWarningApi } from './shared/open-warning-api.ts';
 import { formatWhole } from './shared/output.ts';
 import type { WaitFlags } from './program/flags.ts';
 import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
@@ -158,8 +158,7 @@ async function change(
   word: string,
   decide: (set: InstanceSet) => readonly [patch: { metadata?: object; spec?: object }, report: string],
 ): Promise<void> {
-  const onWarning = (text: string): void => console.error(`Warning: ${plainLine(text)}`);
-  using clusterApi = createClusterApi({ ...connection.endpoint, fieldValidation: 'Strict', onWarning });
+  using clusterApi = openWarningApi(connection);
   await retryOnConflict(async () => {
     const set = await readSet(connection, word);
     const [patch, report] = decide(set);

@@ -38,6 +38,7 @@ import { admitRestriction } from './restriction.ts';
 import { admitCapacity } from './capacity.ts';
 import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
+import { admitVolumeMove } from './volume-move.ts';
 import { admitEphemeral, admitSettingTexts } from './settings.ts';
 
 /** The Cluster object holds all cluster settings, such as the number of voters, so it cannot be deleted. */
@@ -67,6 +68,7 @@ const rules: readonly AdmissionRule[] = [
   admitLinkSnapshot,
   admitLiveTransfer,
   admitProtection,
+  admitVolumeMove,
   admitRename,
   admitStaleRequest,
   admitRepeatedRequest,

@@ -7,6 +7,7 @@ import { acceptedCondition } from '../../api/policy/forwards.ts';
 import type { Resource } from '../../api/resource.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { createObject } from '../shared/create-object.ts';
+import { openWarningApi } from '../shared/open-warning-api.ts';
 import { formatObject, formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
@@ -66,7 +67,8 @@ function openKind<T extends Policy>(
     },
     delete: async (connection: ClusterConnection, name: string): Promise<void> => {
       const { metadata } = await get(connection, name);
-      await connection.clusterApi.delete(resource, metadata, {}, connection.signal);
+      using clusterApi = openWarningApi(connection);
+      await clusterApi.delete(resource, metadata, {}, connection.signal);
     },
     /** Lists are replaced whole, so the write is conditional on the version that was read. */
     async change(

@@ -1,7 +1,7 @@
 import { isApiError } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
 import { wantsRunning } from '../../api/defaults.ts';
-import { instances, replicators, storageVolumes } from '../../api/generated/resources.ts';
+import { instances, networkACLs, replicators, storageVolumes } from '../../api/generated/resources.ts';
 import { heirAnnotation } from '../../api/link/failover.ts';
 import {
   evaluatePromotion,
@@ -20,6 +20,7 @@ import { dropUnfinishedFetches } from '../../runtime/drop-unfinished-fetches.ts'
 import { linkEndpoint } from '../../runtime/link-connection.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { listIfAllowed } from '../instance/shared/require-existing.ts';
 import { requireLink } from './replicators.ts';
 
 interface ModeFlags {
@@ -77,7 +78,8 @@ export async function promoteReplica(
   if (mode === 'standby') await takeStock(connection, name);
 }
 
-async function takeStock({ clusterApi, signal }: ClusterConnection, namespace: string): Promise<void> {
+async function takeStock(connection: ClusterConnection, namespace: string): Promise<void> {
+  const { clusterApi, signal } = connection;
   await dropUnfinishedFetches(clusterApi, namespace, signal);
   for (const { metadata, spec } of (await clusterApi.list(instances, { namespace }, signal)).items) {
     const at = metadata.annotations?.[replicatedAtAnnotation];
@@ -85,6 +87,12 @@ async function takeStock({ clusterApi, signal }: ClusterConnection, namespace: s
       console.error(`${metadata.name} was not fully replicated, and will not start`);
     else if (at !== undefined) console.error(`${metadata.name} has the data of ${at}`);
   }
+  // The former leader may be lost, so its ACLs cannot be compared.
+  const acls = await listIfAllowed(connection, networkACLs, namespace);
+  if (acls?.every(({ spec }) => spec.instanceSelector === undefined) === true)
+    console.error(
+      'No NetworkACL here selects instances by label. ACLs are not replicated, so create any that the former leader had.',
+    );
 }
 
 async function checkOther(

@@ -179,6 +179,12 @@ export async function deleteVolume(
       `volume "${volume}" is used by ${users.join(', ')}; "muster volume detach" detaches it from an instance`,
     );
   }
+  const { items } = await clusterApi.list(profiles, { namespace }, signal);
+  const profile = items.find(({ spec }) => attaches(spec, found))?.metadata.name;
+  if (profile !== undefined)
+    throw new UsageError(
+      `volume "${volume}" is used by profile ${profile}; "muster profile device remove" removes it from a profile`,
+    );
   await clusterApi.delete(storageVolumes, { namespace, name: found.metadata.name }, {}, signal);
 }
 
@@ -194,14 +200,16 @@ async function listUsers(
     clusterApi.list(instances, { namespace }, signal),
     clusterApi.list(profiles, { namespace }, signal),
   ]);
-  const isUser = (instance: Instance): boolean => {
-    const { devices = {} } = expandSpec(instance, shared.items) ?? instance.spec;
-    return Object.values(devices).some(({ disk }) => disk?.volume === volume.metadata.name);
-  };
+  const isUser = (instance: Instance): boolean =>
+    attaches(expandSpec(instance, shared.items) ?? instance.spec, volume);
   return items
     .filter(counts)
     .filter(isUser)
     .map(({ metadata }) => metadata.name);
+}
+
+function attaches({ devices = {} }: Pick<Instance['spec'], 'devices'>, { metadata }: StorageVolume): boolean {
+  return Object.values(devices).some(({ disk }) => disk?.volume === metadata.name);
 }
 
 /** `place` is the path, or the name of the device and then the path. */

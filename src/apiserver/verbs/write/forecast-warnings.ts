@@ -1,4 +1,5 @@
 import type { PendingWrite, WriteDeps } from '../../admission/admission-rule.ts';
+import { warnOfDependencies } from '../../admission/dependency-warnings.ts';
 import type { User } from '../../authn/user.ts';
 import { controllersGroup, membersGroup } from '../../../api/names.ts';
 
@@ -9,5 +10,7 @@ export async function forecastWarnings(
   write: PendingWrite,
 ): Promise<readonly string[]> {
   const isSystem = user.groups.includes(controllersGroup) || user.groups.includes(membersGroup);
-  return deps.forecastWrite === undefined || isSystem ? [] : deps.forecastWrite(deps, user, write);
+  if (isSystem) return [];
+  const dependencies = warnOfDependencies(deps.store, write);
+  return [...((await deps.forecastWrite?.(deps, user, write)) ?? []), ...dependencies];
 }
