@@ -103,6 +103,13 @@ export function translateDevice(device: Values, where: string): object {
   };
 }
 
+/** Returns a merge patch that sets some of LXD's keys on an existing device, which decides what `source` means. */
+export function translateChange(device: InstanceDevice, given: Values, where: string): object {
+  const { pool: _pool, source, ...rest } = given;
+  const isVolume = device.disk?.volume !== undefined && source !== undefined && !/[/:]/.test(source);
+  return translateDevice({ ...(isVolume ? { ...rest, volume: source } : given), type: device.type }, where);
+}
+
 /** The reverse of `translateDevice`. Fields that LXD has no key for are left out. */
 export function formatDevice(
   device: InstanceDevice,

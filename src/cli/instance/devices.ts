@@ -4,7 +4,7 @@ import { profiles } from '../../api/generated/resources.ts';
 import { isJsonObject } from '../../base/json-object.ts';
 import { formatYaml } from '../shared/yaml.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { translateDevice, translateUnset } from '../../lxd/translate-device.ts';
+import { translateChange, translateUnset } from '../../lxd/translate-device.ts';
 import { openConfigured, type Configured } from './shared/configured.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { readKeyValues } from '../../lxd/words/key-values.ts';
@@ -39,8 +39,8 @@ export async function changeDevice(
   settings: readonly string[],
 ): Promise<void> {
   const remedy = 'to change a profile\'s device for one instance, use "muster config device override"';
-  const { type } = requireDevice(owner, device, remedy);
-  await owner.change({ devices: { [device]: readDevice(device, type, settings) } });
+  const present = requireDevice(owner, device, remedy);
+  await owner.change({ devices: { [device]: readChange(device, present, settings) } });
 }
 
 export async function unsetDeviceKey(owner: Configured, device: string, key: string): Promise<void> {
@@ -74,15 +74,15 @@ export async function overrideDevice(
   if (inherited === undefined)
     throw new UsageError(`no profile gives ${name} a device ${device}; "muster config device add" adds one`);
   const copy: Record<string, unknown> = { ...inherited };
-  for (const [part, fields] of Object.entries(readDevice(device, inherited.type, settings))) {
+  for (const [part, fields] of Object.entries(readChange(device, inherited, settings))) {
     if (isJsonObject(fields)) copy[part] = Object.assign({}, copy[part], fields);
   }
   const instance = await openConfigured(connection, 'instance', name);
   await instance.change({ devices: { [device]: copy } });
 }
 
-function readDevice(device: string, type: string, settings: readonly string[]): object {
-  return translateDevice({ ...Object.fromEntries(readKeyValues(settings)), type }, device);
+function readChange(device: string, present: ProfileDevice, settings: readonly string[]): object {
+  return translateChange(present, Object.fromEntries(readKeyValues(settings)), device);
 }
 
 function requireDevice({ name, spec }: Configured, device: string, remedy: string): ProfileDevice {

@@ -103,9 +103,11 @@ export async function deleteInstances(
   }
   for (const instance of found) {
     const { name, namespace = '', uid } = instance.metadata;
-    warnOfGit(instance, 'gone');
-    for (const line of await findNameReferences(connection, name)) console.error(line);
+    const references = await findNameReferences(connection, name);
     await clusterApi.delete(instances, { namespace, name }, uid === undefined ? {} : { uid }, signal);
+    // Printed only now, because the server refuses to delete a protected instance.
+    warnOfGit(instance, 'gone');
+    for (const line of references) console.error(line);
   }
   if (wait === false) return;
   await Promise.all(found.map((instance) => waitForInstance(connection, instance, gone)));

@@ -30,7 +30,7 @@ const nearestWays: ReadonlyMap<string, string> = new Map([
   ['replicator rename', 'a new replicator, which continues from the existing copies'],
   ['run', '"muster launch"'],
   ['status', '"muster list", "muster cluster list", "muster doctor"'],
-  ['storage volume rename', '"muster storage volume copy POOL/VOLUME POOL/NEW"'],
+  ['storage volume rename', '"muster storage volume move POOL/VOLUME POOL/NEW"'],
   ['warning', '"muster doctor"'],
   ...['apply', 'describe', 'edit', 'explain', 'get', 'patch', 'wait'].map(
     (word) => [word, `"kubectl ${word}"`] as const,
