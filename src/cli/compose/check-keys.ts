@@ -1,5 +1,5 @@
 import { DocumentError } from '../../documents/document-error.ts';
-import type { ScalarNode, YamlNode } from '../../documents/node.ts';
+import { childOf, type ScalarNode, type YamlNode } from '../../documents/node.ts';
 import { describeUnknownKey } from '../../documents/unknown-key.ts';
 import { maxNameChars } from './limits.ts';
 
@@ -110,6 +110,20 @@ const project = keys('name version', {
   services: { each: service },
   volumes: { each: keys('driver driver_opts labels name', { external }) },
 });
+
+/** Version 1 of the format has its services at the top level. */
+export function refuseVersion1(document: YamlNode): void {
+  if (document.kind !== 'mapping' || document.entries.has('services')) return;
+  for (const { key, value } of document.entries.values())
+    if (
+      !key.text.startsWith('x-') &&
+      ['image', 'build'].some((name) => childOf(value, name)?.kind === 'scalar')
+    )
+      throw new DocumentError(
+        key,
+        'a service is at the top level, as in version 1 of the Compose format; indent all services below a line "services:"',
+      );
+}
 
 /** Throws for the first key that the Compose specification does not have, also below a key that Muster does not support. */
 export function checkKeys(node: YamlNode, shape = project, path = ''): void {

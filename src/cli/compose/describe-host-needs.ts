@@ -36,10 +36,12 @@ export function describeHostNeeds(
     lines.push(
       'The mounted paths must exist on the member that runs the instances; pass --target to choose it.',
     );
-  if (missingPaths.length > 0)
+  // A directory in the place of a socket would keep its server from starting.
+  const directories = missingPaths.filter((path) => !/\.sock(et)?$/.test(path));
+  if (directories.length > 0)
     lines.push(
       'These paths do not exist here, and Muster does not create them. If they are directories:',
-      formatCommand('mkdir -p', missingPaths),
+      formatCommand('mkdir -p', directories),
     );
   return lines;
 }

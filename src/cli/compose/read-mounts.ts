@@ -4,6 +4,7 @@ import { DocumentError } from '../../documents/document-error.ts';
 import { Fields } from '../../documents/fields.ts';
 import { readAsKubectl } from '../../documents/scalars.ts';
 import { nameMount, toName } from '../instance/shared/docker-words.ts';
+import { isDevicePath, noteDevice } from './device-nodes.ts';
 import {
   listItems,
   listOtherKeys,
@@ -156,6 +157,10 @@ function addBind(
   const source = resolvePath(given, setting.project);
   if (source.length > 4_096)
     throw new DocumentError(setting.node, `${setting.path} has a path of more than 4096 characters`);
+  if (isDevicePath(source)) {
+    noteDevice(source, posix.resolve('/', target), setting);
+    return;
+  }
   const isReadOnly = readsOnly(options);
   // Without shifting, every file belongs to the user `nobody`: the application could neither write, nor read a private file.
   const isShifted =
@@ -173,7 +178,9 @@ function addBind(
     setting,
   );
   if (source.endsWith('/docker.sock'))
-    setting.note(`${source} is mounted, but Muster does not have Docker's API`);
+    setting.note(
+      `${source} is mounted, but Muster does not have Docker's API; remove the mount unless Docker runs on the member`,
+    );
 }
 
 /** A read-only or shifted disk cannot propagate the member's mounts, because a propagated mount would be neither. */

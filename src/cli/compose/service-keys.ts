@@ -1,10 +1,12 @@
 import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { Fields } from '../../documents/fields.ts';
 import { setByPath } from '../../lxd/key-tables.ts';
+import { noteDevice } from './device-nodes.ts';
 import { checkValueLength, itemChars } from './limits.ts';
 import { readFileMounts, readShmSize, readTmpfs, readVolumes } from './read-mounts.ts';
 import { readPorts } from './read-ports.ts';
 import { readExtraHosts, readNameServers, readSearchDomains } from './read-resolver.ts';
+import { readRestart } from './read-restart.ts';
 import { readCapabilities, readSecurityOptions, readSysctls } from './read-security.ts';
 import {
   listItems,
@@ -120,8 +122,8 @@ const rules: ReadonlyMap<string, Rule> = new Map([
   ['deploy.resources.limits.memory', memory],
   ['deploy.resources.limits.cpus', cpus],
   ['deploy.resources.limits.pids', processes],
-  ['restart', readRestart(/^(always|unless-stopped)$/)],
-  ['deploy.restart_policy.condition', readRestart(/^any$/)],
+  ['restart', readRestart],
+  ['deploy.restart_policy.condition', readRestart],
   ['expose', satisfied],
   ['tty', ifTrue(satisfied)],
   ['stdin_open', ifTrue(satisfied)],
@@ -150,7 +152,7 @@ export function translateService(
     if (node === undefined) continue;
     if (node.kind !== 'scalar')
       charge(itemChars * (node.kind === 'mapping' ? node.entries.size : node.items.length), node);
-    rule({ node, path, project, spec, note: (text) => note(path, text) });
+    rule({ node, path, project, spec, isOneShot, note: (text) => note(path, text) });
   }
   for (const key of given.keys()) if (!rules.has(key)) note(service.pathOf(key), 'is not supported');
   return spec;
@@ -166,19 +168,6 @@ function flatten(
     const hasRulesBelow = rules.keys().some((known) => known.startsWith(`${key}.`));
     return hasRulesBelow ? flatten(fields.map(name), `${key}.`) : [[key, fields.node(name)] as const];
   });
-}
-
-function readRestart(always: RegExp): Rule {
-  return (setting) => {
-    const isOneShot = setting.spec.boot?.restartPolicy === 'OnFailure';
-    const rule = isOneShot
-      ? differs(
-          'it is restarted until it succeeds, because it does not wait for its dependencies',
-          /^on-failure$/,
-        )
-      : differs(alwaysRestarted, always);
-    rule(setting);
-  };
 }
 
 function readCommand(name: 'args' | 'command'): Rule {
@@ -250,14 +239,14 @@ function readDevices(setting: Setting): void {
     const [source = '', target = source] = long
       ? [long.requireText('source'), long.text('target')]
       : readText(item).split(':');
-    // Every container already has /dev/fuse and /dev/net/tun.
-    if (source !== target || !['/dev/fuse', '/dev/net/tun'].includes(source))
-      setting.note(`${quote(source)} is ignored; add a device of the type unix-char, unix-block, gpu or usb`);
+    noteDevice(source, target, setting);
   }
 }
 
-function readDependencies({ node, path, project, note }: Setting): void {
-  note('all services start at once; one that exits because another is not ready is restarted');
+function readDependencies({ node, path, project, spec, note }: Setting): void {
+  const outcome =
+    spec.boot?.restartPolicy === 'Never' ? 'stays stopped, because of "restart"' : 'is restarted';
+  note(`all services start at once; one that exits because another is not ready ${outcome}`);
   if (node.kind !== 'mapping') return;
   const services = new Fields(node, path);
   for (const name of services.names())

@@ -18,6 +18,8 @@ export interface Project {
 
 /** One key of a service that has a value. */
 export interface Setting {
+  /** Another service waits for this one to complete. */
+  readonly isOneShot?: boolean;
   readonly node: YamlNode;
   /** Such as `services.web.ports`. */
   readonly path: string;

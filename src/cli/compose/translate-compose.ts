@@ -19,7 +19,7 @@ import { DocumentError } from '../../documents/document-error.ts';
 import { Fields } from '../../documents/fields.ts';
 import { childOf, type YamlNode } from '../../documents/node.ts';
 import { toName } from '../instance/shared/docker-words.ts';
-import { checkKeys } from './check-keys.ts';
+import { checkKeys, refuseVersion1 } from './check-keys.ts';
 import { buildInternalAcl, internalLabels, isInternal } from './internal-networks.ts';
 import { interpolate } from './interpolate.ts';
 import { createCharge, itemChars, maxServices } from './limits.ts';
@@ -68,6 +68,7 @@ const maxSetNameChars = 59;
 
 /** Returns the objects for a Compose file, and notes on what they lack. Throws a `DocumentError` for an invalid file. */
 export async function translateCompose(document: YamlNode, options: ComposeOptions): Promise<Composition> {
+  refuseVersion1(document);
   if (document.kind === 'mapping') checkKeys(document);
   if (childOf(document, 'services')?.kind !== 'mapping')
     throw new DocumentError({ file: document.file }, 'it has no services, so it is not a Compose file');

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { describeHostNeeds } from '../../../../src/cli/compose/describe-host-needs.ts';
 import { compose, readLastSpec, readSecretsOf } from '../../../support/compose.ts';
 
 const at = (name: string, disk: object) => ({ devices: { [name]: { type: 'disk', disk } } });
@@ -14,6 +15,11 @@ const proxy = (listen: string, connect: string) => ({ type: 'proxy', proxy: { li
 
 describe('cli/compose: translateCompose', () => {
   const served: readonly (readonly [keys: string, spec: object, secrets?: object])[] = [
+    ['restart: "no"', { boot: { restartPolicy: 'Never' } }],
+    ['restart: on-failure', { boot: { restartPolicy: 'OnFailure' } }],
+    ['deploy: {restart_policy: {condition: none}}', { boot: { restartPolicy: 'Never' } }],
+    ['volumes: ["/dev/net/tun:/dev/net/tun", {type: bind, source: /dev/fuse, target: /dev/fuse}]', {}],
+    ['volumes: ["/dev/shm:/a:ro"]', at('at-a', { source: '/dev/shm', readOnly: true, path: '/a' })],
     ['restart: always, tty: true, expose: [80], x-own: 1', {}],
     [`command: 'sh -c "echo \\"a b\\"" c\\ d'`, { application: { args: ['sh', '-c', 'echo "a b"', 'c d'] } }],
     [
@@ -225,7 +231,11 @@ describe('cli/compose: translateCompose', () => {
     ['profiles: [debug]', /^services.web: is skipped: it runs only with a profile/],
     ['healthcheck: {interval: 5s}', /^healthcheck.interval: is not supported; /],
     ['deploy: {resources: {reservations: {}}}', /^deploy.resources.reservations: /],
-    ['restart: "no"', /^restart: .*restarted whenever it exits/],
+    ['restart: never', /^restart: "never" is not valid/],
+    ['restart: "on-failure:3"', /^restart: the number of restarts is not limited/],
+    ['restart: "no", depends_on: [db]', /^depends_on: .* stays stopped/],
+    ['volumes: ["/dev/ttyUSB0:/dev/ttyUSB0"]', /^volumes: "\/dev\/ttyUSB0" is ignored; add a device/],
+    ['volumes: ["/dev/null:/etc/motd"]', /^volumes: "\/dev\/null" is ignored; add a device/],
     ['depends_on: [db]', /^depends_on: all services start at once/],
     ['ports: [80]', /^ports: 80 is ignored/],
     ['volumes: ["html/x:/srv"]', /^volumes: "html\/x" is ignored/],
@@ -297,7 +307,7 @@ x-done: &done { condition: service_completed_successfully }
 services:
   job: { image: x, restart: 'no' }
   loop: { image: x, restart: always }
-  web: { image: x, restart: on-failure, depends_on: { job: *done, loop: *done } }`);
+  web: { image: x, depends_on: { job: *done, loop: *done } }`);
     const once = objects.filter((object) => JSON.stringify(object).includes('OnFailure'));
     assert.deepEqual(
       once.map(({ metadata }) => metadata.name),
@@ -305,12 +315,15 @@ services:
     );
   });
 
+  it('suggests no directory in the place of a socket', () => {
+    assert.deepEqual(describeHostNeeds([], ['/var/run/docker.sock']), []);
+    assert.equal(describeHostNeeds([], ['/var/run/docker.sock', '/srv/a']).at(-1), '  mkdir -p /srv/a');
+  });
+
   it('prints a note once for all services', async () => {
-    const { notes } = await compose(
-      'services: {a: {image: x, restart: "no"}, b: {image: x, restart: on-failure}}',
-    );
+    const { notes } = await compose('services: {a: {image: x, init: true}, b: {image: x, init: true}}');
     assert.deepEqual(notes, [
-      'services.a.restart, services.b.restart: the instance is restarted whenever it exits, unless you set spec.boot.restartPolicy',
+      'services.a.init, services.b.init: is not supported; the application is process 1',
     ]);
   });
 
@@ -342,6 +355,7 @@ services:
   for (const [text, refusal] of [
     ['services: {a: {image: x, env_file: [{path: a, x-own: 1}]}}', /unknown key "x-own"/],
     ['services: {a: {image: x, environment: [A: b]}}', /environment\[0\] must be a string/],
+    ['web: {image: x}\ndb: {build: .}', /compose.yaml:1: .*version 1 .*"services:"/],
     ['services: {a: {image: x, read_only: maybe}}', /read_only must be true or false/],
     ['services: {}\nvolumes: {a_b: , a-b: }', /both become StorageVolume a-b/],
     ['[1]', /no services/],
