@@ -1,4 +1,5 @@
 import { parseEvents, YAMLException, type Event } from 'js-yaml';
+import { findNoBreakSpace, noBreakSpaceProblem } from '../base/find-no-break-space.ts';
 import { briefLine } from '../base/plain-line.ts';
 import { DocumentError } from './document-error.ts';
 import { maxDepth } from './limits.ts';
@@ -32,11 +33,18 @@ export function readEvents(text: string, file: string): EventStream {
       const { line, position, column } = error.mark ?? { line: 0, position: 0, column: 0 };
       const canIndent = position < source.length && repeatedChars <= maxRepeatedChars;
       if (error.reason !== notIndented || !canIndent)
-        throw toDocumentError(error.reason, file, line, firstIndented);
+        throw explainSpace(source, file, line) ?? toDocumentError(error.reason, file, line, firstIndented);
       firstIndented ??= line;
       source = source.slice(0, position - column) + indentation + source.slice(position - column);
     }
   }
+}
+
+function explainSpace(source: string, file: string, errorLine: number): DocumentError | undefined {
+  const line = findNoBreakSpace(source, errorLine);
+  return line === undefined
+    ? undefined
+    : new DocumentError({ file, line: line + 1 }, `invalid YAML: ${noBreakSpaceProblem}`);
 }
 
 /** `line` and `firstIndented` come from js-yaml, and count from 0. */

@@ -1,3 +1,4 @@
+import { noBreakSpaceProblem } from '../base/find-no-break-space.ts';
 import { findMeant } from '../base/name-known.ts';
 import { briefLine } from '../base/plain-line.ts';
 
@@ -5,6 +6,7 @@ import { briefLine } from '../base/plain-line.ts';
 export function describeUnknownKey(key: string, path: string, known: readonly string[]): string {
   const meant = findMeant(key, known);
   const listed = known.length === 0 ? 'it takes no keys' : `valid keys: ${known.toSorted().join(', ')}`;
-  const hint = meant === undefined ? listed : `did you mean "${meant}"?`;
+  const guess = meant === undefined ? listed : `did you mean "${meant}"?`;
+  const hint = key.includes('\u00a0') ? noBreakSpaceProblem : guess;
   return `unknown key "${briefLine(key, 80)}"${path === '' ? '' : ` in ${briefLine(path, 200)}`}; ${hint}`;
 }

@@ -1,5 +1,6 @@
 import { dump, loadAll } from 'js-yaml';
 
+import { findNoBreakSpace, noBreakSpaceProblem } from '../../src/base/find-no-break-space.ts';
 import { isJsonObject, type JsonObject } from '../../src/base/json-object.ts';
 
 export function formatYaml(value: unknown): string {
@@ -18,7 +19,9 @@ export function parseYaml(text: string): Parsed {
     return { error: 'Each document must be an object with apiVersion, kind and metadata.', line: 0 };
   } catch (error) {
     const { reason, message, mark } = error as { reason?: string; message: string; mark?: { line: number } }; // the error type of js-yaml
-    const line = mark?.line ?? 0;
-    return { error: `Invalid YAML on line ${line + 1}: ${reason ?? message}.`, line };
+    const spaceLine = findNoBreakSpace(text, mark?.line ?? 0);
+    const line = spaceLine ?? mark?.line ?? 0;
+    const problem = spaceLine === undefined ? (reason ?? message) : noBreakSpaceProblem;
+    return { error: `Invalid YAML on line ${line + 1}: ${problem}.`, line };
   }
 }

@@ -1,4 +1,5 @@
 import { CORE_SCHEMA, load, mergeTag, YAMLException } from 'js-yaml';
+import { findNoBreakSpace, noBreakSpaceProblem } from '../../base/find-no-break-space.ts';
 import { DecodeError, maxDepth } from './decode-error.ts';
 import { decodeJson } from './decode-json.ts';
 
@@ -43,7 +44,9 @@ function loadDocument(text: string): unknown {
     return load(text, { schema, maxAliases, maxDepth });
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
-    throw new DecodeError(`yaml: ${error.message}`, { cause: error });
+    const line = findNoBreakSpace(text, error.mark?.line ?? 0);
+    const problem = line === undefined ? error.message : `line ${line + 1}: ${noBreakSpaceProblem}`;
+    throw new DecodeError(`yaml: ${problem}`, { cause: error });
   }
 }
 

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
+import { decodeYaml } from '../../../src/apiserver/schema/decode-yaml.ts';
 import { decodeText } from '../../../src/documents/decode-text.ts';
 import { Fields } from '../../../src/documents/fields.ts';
 import { parseDocument } from '../../../src/documents/parse-yaml.ts';
 import { readBytes, readTextFile } from '../../../src/documents/read-text.ts';
 import { toJson, type Schema } from '../../../src/documents/to-json.ts';
+import { describeUnknownKey } from '../../../src/documents/unknown-key.ts';
 
 const read = (text: string, schema?: Schema) => toJson(parseDocument(text, 'f.yaml'), schema);
 
@@ -170,5 +172,27 @@ describe('documents/fields', () => {
   it('names the line of a value of the wrong shape', () => {
     assert.throws(() => open('a: 1\nb: [1]').text('b'), { message: 'f.yaml:2: b must be a string' });
     assert.throws(() => open('a:\n- x').list('a'), { message: 'f.yaml:2: a[0] must be a map' });
+  });
+});
+
+describe('documents: a no-break space', () => {
+  for (const [text, line] of [
+    ['a:\u00a0b\nc: d\n', 1],
+    ['a: b\nc:\u00a0d\ne: f\n', 2],
+    ['a:\n  b:\u00a0\n    c: d\n', 2],
+    ['a:\n  - b\n  -\u00a0c\nd: e\n', 3],
+  ] as const)
+    it(`is named with its line in ${JSON.stringify(text)}`, () => {
+      assert.throws(() => read(text), { message: new RegExp(`^f.yaml:${line}: .*no-break space`) });
+      assert.throws(() => decodeYaml(text), { message: new RegExp(`line ${line}: .*no-break space`) });
+    });
+
+  it('is named in the key that it indents', () => {
+    assert.match(describeUnknownKey('\u00a0\u00a0image', '', ['image']), /no-break space/);
+  });
+
+  it('is text inside a value, and is not blamed for another error', () => {
+    assert.deepEqual(read('a: 5\u00a0km').value, { a: '5\u00a0km' });
+    assert.throws(() => read('a: 5\u00a0km\nb: [\n'), /is not closed/);
   });
 });
