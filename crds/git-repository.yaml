@@ -271,7 +271,7 @@ spec:
                 conditions:
                   description: >-
                     Ready: the newest commit is applied. Drifted: objects differ from it. ManifestProblems: it was applied, but a
-                    file has a warning, such as a misspelled key in metadata.
+                    file has a warning, such as a value that kubectl reads differently.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

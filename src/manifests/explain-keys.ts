@@ -11,7 +11,7 @@ export function explainRefusal(keyed: Keyed, error: unknown): Remark | undefined
   return isAboutKey ? describeKeys(keyed, (path) => !isDropped(path))[0] : undefined;
 }
 
-/** The unknown keys that never reach the API. Earlier releases applied such objects, so they stay warnings. */
+/** The unknown keys that the API cannot refuse, because only the known keys of `metadata` are sent. */
 export function listDroppedKeys(keyed: Keyed): readonly Remark[] {
   return describeKeys(keyed, isDropped);
 }

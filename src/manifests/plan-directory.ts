@@ -38,8 +38,9 @@ export function planDirectory(
   const owners = new Map<string, string>();
   const warnings: Remark[] = [];
   for (const file of files) {
-    if ('problem' in file) {
-      problems.push(file);
+    const found = listProblems(file, complete);
+    if ('problem' in file || found.length > 0) {
+      problems.push(...found);
       const kept = before.get(file.file) ?? [];
       inventory.set(file.file, kept);
       for (const ref of kept) owners.set(formatRef(ref), file.file);
@@ -59,7 +60,6 @@ export function planDirectory(
       owners.set(formatRef(ref), file.file);
       refs.push(ref);
       apply.push({ file: file.file, line, object, unknownKeys });
-      warnings.push(...listDroppedKeys({ object, unknownKeys }));
     }
     if (refs.length > 0) inventory.set(file.file, refs);
   }
@@ -71,6 +71,14 @@ export function planDirectory(
     warnings,
     inventory,
   };
+}
+
+/** An unknown key in `metadata` fails its whole file: with a misspelled `namespace`, the object that was meant would be pruned. */
+function listProblems(file: ParsedFile | Remark, complete: CompleteObject): readonly Remark[] {
+  if ('problem' in file) return [file];
+  return file.objects.flatMap(({ object, unknownKeys }) =>
+    unknownKeys.length === 0 ? [] : listDroppedKeys({ object: complete(object), unknownKeys }),
+  );
 }
 
 /** Returns the inventory's objects that no file has any more, in deletion order. `present` is keyed by `formatRef`. */

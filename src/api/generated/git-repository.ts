@@ -118,7 +118,7 @@ export interface GitRepositoryStatus {
    */
   leftOver?: string[] | undefined;
   /**
-   * Ready: the newest commit is applied. Drifted: objects differ from it. ManifestProblems: it was applied, but a file has a warning, such as a misspelled key in metadata.
+   * Ready: the newest commit is applied. Drifted: objects differ from it. ManifestProblems: it was applied, but a file has a warning, such as a value that kubectl reads differently.
    */
   conditions?: Condition[] | undefined;
 }

@@ -249,17 +249,27 @@ describe('daemon: a Git repository', function () {
 
   it('reads UTF-16, and applies a file with a warning in an Event and a condition', async () => {
     const text =
-      '\ufeffapiVersion: v1\r\nkind: ConfigMap\r\nmetadata: {name: a, lables: {}}\r\ndata: {value: 1.10}\r\n';
+      '\ufeffapiVersion: v1\r\nkind: ConfigMap\r\nmetadata: {name: a}\r\ndata: {value: 1.10}\r\n---\r\n{kind: List, items: [], metdata: {}}\r\n';
     assert.match(
       await add({ 'a.yaml': Buffer.from(text, 'utf16le'), 'b.yaml': buildConfigMap('b') }),
       /^Applied/,
     );
     assert.deepEqual([await valueOf('a'), await valueOf('b')], ['1.10', '1']);
-    const warning = /a\.yaml:3: ConfigMap t\d+\/a: unknown key "lables" in metadata; did you mean "labels"/;
+    const warning = /a\.yaml:6: unknown key "metdata"; did you mean "metadata"/;
     await waitForEvent(warning);
     assert.match(findCondition((await read()).status, 'ManifestProblems')?.message ?? '', warning);
     await push({ 'a.yaml': buildConfigMap('a') });
     assert.equal(findCondition((await read()).status, 'ManifestProblems'), undefined);
+  });
+
+  it('refuses a commit with a misspelled key in metadata', async () => {
+    assert.match(
+      await add({
+        'a.yaml': 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, lables: {}}\ndata: {value: a}\n',
+      }),
+      /a\.yaml:3: ConfigMap t\d+\/a: unknown key "lables" in metadata; did you mean "labels"/,
+    );
+    assert.equal(await valueOf('a'), undefined);
   });
 
   it('takes a commit whose objects need one another', async () => {

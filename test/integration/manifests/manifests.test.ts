@@ -67,12 +67,15 @@ describe('daemon: a directory of manifests', function () {
         const member = await clusterApi.get(members, { name: 'n1' }, signal);
         return findCondition(member?.status, 'ManifestProblems')?.reason === reason || undefined;
       });
-    await write('k.yaml', configMap('keys', '1').replace('data:\n  value', '  lables: {}\ndata:\n  value'));
+    await write('k.yaml', `${configMap('keys', '1')}---\nkind: List\nitems: []\nmetdata: {}\n`);
     await waitForValue('keys', '1');
+    await waitForWarning(/^k\.yaml:10: unknown key "metdata"/);
+    await waitForCondition('AppliedWithWarnings');
+    await write('k.yaml', configMap('keys', '2').replace('data:\n  value', '  lables: {}\ndata:\n  value'));
     await waitForWarning(
       /^k\.yaml:5: ConfigMap default\/keys: unknown key "lables" in metadata; did you mean "labels"/,
     );
-    await waitForCondition('AppliedWithWarnings');
+    await waitForCondition('NotApplied');
     await write('k.yaml', `${configMap('keys', '2')}imutable: true\n`);
     await waitForWarning(
       /^k\.yaml:7: ConfigMap default\/keys: unknown key "imutable"; did you mean "immutable"/,

@@ -104,17 +104,26 @@ describe('manifests/parse-manifest', () => {
 
   it('warns of what earlier releases dropped in silence', () => {
     const files = { 'b.yaml': 'kind: List\nitems: []\nmetdata: {}', 'c.YAML': object('c') };
-    const content = Buffer.from(
-      `# Gr\u00fc\u00dfe\n${object('a')}  lables: {a: b}\nstatus: {x: 1}\n`,
-      'latin1',
-    );
+    const content = Buffer.from(`# Gr\u00fc\u00dfe\n${object('a')}status: {x: 1}\n`, 'latin1');
     const { places, problems, warnings } = read(content, files);
     assert.deepEqual([places, problems], [['a:2'], []]);
     assert.deepEqual(warnings, [
       'a.yaml:1: the text is not UTF-8 (probably Latin-1 or Windows-1252); save the file as UTF-8',
-      'a.yaml:6: ConfigMap a: unknown key "lables" in metadata; did you mean "labels"?',
       'b.yaml:3: unknown key "metdata"; did you mean "metadata"?',
       'c.YAML: the file is not read, because its extension is not in lower case; kubectl skips it too',
+    ]);
+  });
+
+  it('neither applies nor prunes the objects of a file with an unknown key in metadata', () => {
+    const files = readManifestFiles({ 'a.yaml': `${object('a')}  namspace: shop\n  lables: {a: b}\n` });
+    const before = new Map([
+      ['a.yaml', [{ apiVersion: 'v1', kind: 'ConfigMap', namespace: 'shop', name: 'a' }]],
+    ]);
+    const { apply, prune, problems, inventory } = planDirectory(files, before, (one) => one);
+    assert.deepEqual([apply, prune, inventory], [[], [], before]);
+    assert.deepEqual(problems.map(formatRemark), [
+      'a.yaml:5: ConfigMap a: unknown key "namspace" in metadata; did you mean "namespace"?',
+      'a.yaml:6: ConfigMap a: unknown key "lables" in metadata; did you mean "labels"?',
     ]);
   });
 
