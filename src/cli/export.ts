@@ -11,6 +11,7 @@ import { reportVolumes } from './instance/shared/attached-volumes.ts';
 import { getInstance } from './instance/shared/instance-access.ts';
 import { resolveOutputFile } from './shared/output-file.ts';
 import { openQuietProgress } from './shared/progress-line.ts';
+import { removeOnSignal } from './shared/remove-on-signal.ts';
 import { getVolume, type TargetFlags } from './volume/volume-access.ts';
 
 export async function exportInstance(
@@ -46,6 +47,7 @@ async function download(
 ): Promise<void> {
   const { endpoint, signal } = connection;
   const draft = `${target}.part`;
+  using _draft = removeOnSignal(draft);
   try {
     await using file = await open(draft, 'w', 0o600);
     using progress = openQuietProgress();

@@ -16,6 +16,7 @@ import { damaged, paddedBytes, readTarHeader, tarBlockBytes, tarEnd } from '../b
 import { readEntries } from '../base/tar/read-entries.ts';
 import type { Client } from './client.ts';
 import type { CreatedObjects } from './created-objects.ts';
+import { explainDamage, wrongDigest } from './explain-damage.ts';
 import { isoMetadata, wrapIso } from './iso-disk.ts';
 import { planImport, requireFreeName, type ImportOrder, type ImportPlan } from './plan-import.ts';
 import { stageDisk } from './stage-disk.ts';
@@ -64,11 +65,18 @@ export async function receiveArchive(
     else if (staged.size > maxSnapshots) throw new Error(`it has more than ${maxSnapshots} snapshots`);
     else {
       const reader = createByteReader(readWhole(entry));
+      const explain = (error: unknown): never => explainDamage(name, error);
       const described =
         plan === undefined
-          ? { member: order.target ?? upload.member, metadataBytes: await measureMetadata(reader) }
+          ? {
+              member: order.target ?? upload.member,
+              metadataBytes: await measureMetadata(reader).catch(explain),
+            }
           : describeDisk(plan, name);
-      staged.set(name, await stageDisk(client, created, { ...described, content: readSome(reader) }));
+      staged.set(
+        name,
+        await stageDisk(client, created, { ...described, content: readSome(reader) }).catch(explain),
+      );
     }
   }
   if (plan === undefined) throw new Error(`it is not a complete export: ${indexEntry} is missing`);
@@ -108,7 +116,7 @@ function verifyDisks(plan: ImportPlan, staged: Received['staged']): void {
   for (const entry of new Set([...listDisks(plan.index).keys(), ...staged.keys()])) {
     const [found, { digest }] = [staged.get(entry)?.status?.digest, describeDisk(plan, entry)];
     if (found === undefined) throw new Error(`it is not a complete export: ${showName(entry)} is missing`);
-    if (found !== digest) throw damaged(`the digest of ${showName(entry)} is ${found}, expected ${digest}`);
+    if (found !== digest) throw wrongDigest(entry, `is ${found}, expected ${digest}`);
   }
 }
 

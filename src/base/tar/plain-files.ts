@@ -8,6 +8,7 @@ import {
   tarEnd,
   tarPadding,
 } from './header.ts';
+import { cleanName } from './read-entries.ts';
 
 /** An archive of text files, by their names. */
 export function packTexts(files: Iterable<readonly [string, string]>, modifiedMs: number): Buffer {
@@ -48,7 +49,8 @@ export function locateFiles(
     const end = start + entry.sizeBytes;
     if (end > archiveBytes)
       throw new Error(`it is truncated after ${archiveBytes} bytes, in the middle of ${entry.name}`);
-    files.set(entry.name, { start, end });
+    // An archive that was repacked with "tar -C DIR ." has "./" before each name.
+    files.set(cleanName(entry.name), { start, end });
     at = start + paddedBytes(entry.sizeBytes);
   }
 }

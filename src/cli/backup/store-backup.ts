@@ -8,6 +8,7 @@ import { openApiConnection } from '../../runtime/api-connection.ts';
 import { refusalFrom } from '../../runtime/to-api-error.ts';
 import { confirm } from '../shared/ask.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
+import { removeOnSignal } from '../shared/remove-on-signal.ts';
 import { resolveOutputFile } from '../shared/output-file.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -51,6 +52,7 @@ async function save(response: IncomingMessage, file: string): Promise<void> {
   const summary = JSON.parse(String(response.headers[backupHeader])) as BackupSummary; // written by a member
   const expectedBytes = Number(response.headers['content-length']);
   const draft = `${file}.part`;
+  using _draft = removeOnSignal(draft);
   const hash = createHash('sha256');
   let receivedBytes = 0;
   // Only the owner may read the file, because a backup holds every secret of the cluster.

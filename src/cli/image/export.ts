@@ -6,6 +6,7 @@ import { sendContent } from '../../runtime/send-content.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { getImage } from './image-access.ts';
 import { resolveOutputFile } from '../shared/output-file.ts';
+import { removeOnSignal } from '../shared/remove-on-signal.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
 /** Writes the image as it was imported: one file, or its metadata and its root file system. Both are checked by the digest. */
@@ -25,6 +26,7 @@ export async function exportImage(
   const target = await resolveOutputFile(named);
   const meta = metadataBytes === undefined ? undefined : await resolveOutputFile(`${named}.meta`);
   const files = meta === undefined ? [target] : [meta, target];
+  using _drafts = removeOnSignal(...files.map((file) => `${file}.part`));
   try {
     const path = `${resourcePath(images, { name, namespace })}/content?anyMember=true`;
     const content = await sendContent(endpoint, { method: 'GET', path }, signal);

@@ -71,6 +71,7 @@ interface Failure {
 
 // A missing file is checked again soon, because the user may be about to copy it there.
 const missingFileRecheckMs = 5_000;
+const uploadGraceMs = 5_000;
 // An import that finishes within this time reports no progress.
 const firstLookMs = 1_000;
 const progressEveryMs = 10_000;
@@ -117,6 +118,7 @@ export async function importImage(
     // An API error, such as a write conflict, is not a failed import. It is retried without being reported.
     if (isApiError(error)) throw error;
     const isMissing = isHostError(error, 'NotFound');
+    if (isMissing && mayAwaitUpload(deps, stored)) return { recheckMs: firstLookMs };
     const retryMs =
       isMissing && stored.spec.source.file !== undefined ? undefined : noteFailure(deps, stored, error);
     await reportFailure(deps, stored, error, signal, isMissing ? 'FileNotFound' : 'ImportFailed');
@@ -126,6 +128,14 @@ export async function importImage(
     }
     return { recheckMs: missingFileRecheckMs };
   }
+}
+
+/** A client creates the Image before it uploads the content, so the file of a new Image is not reported as missing. */
+function mayAwaitUpload({ clock, hasUpload }: ImportDeps, stored: Image): boolean {
+  const ageMs = clock.now() - Date.parse(stored.metadata.creationTimestamp ?? '');
+  return (
+    stored.spec.source.file !== undefined && (Math.abs(ageMs) < uploadGraceMs || hasUpload(keyOf(stored)))
+  );
 }
 
 function noteFailure({ clock, failures }: ImportDeps, stored: Image, error: unknown): number {

@@ -300,6 +300,19 @@ describe('hostagent/image', () => {
       close: () => Promise.resolve(),
     });
 
+    it('reports no missing file while the upload for a new image may still come', async () => {
+      const agent = build('m1', noPeer);
+      const metadata = { creationTimestamp: new Date(systemClock.now() + 4_000).toISOString() };
+      await agent.clusterApi.mergePatch(
+        images,
+        { namespace: 'default', name: 'small' },
+        { metadata },
+        {},
+        signal,
+      );
+      assert.deepEqual([(await agent.run())?.conditions, agent.told], [undefined, []]);
+    });
+
     it('says that the file is missing, and imports it when it is there', async () => {
       const agent = build('m1', noPeer);
       const missing = await agent.run();

@@ -5,6 +5,7 @@ import path from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { UsageError } from '../../../base/usage-error.ts';
+import { removeOnSignal } from '../../shared/remove-on-signal.ts';
 
 const ownOutput = /^\/dev\/(?:stdout|stderr|fd\/\d+)$/;
 
@@ -18,6 +19,7 @@ export async function savePulled(content: Readable, target: string, mode: number
   }
   if (found?.isFile() === false) return pipeline(content, createWriteStream(target));
   const draft = path.join(path.dirname(target), `muster-${randomBytes(4).toString('hex')}.part`);
+  using _draft = removeOnSignal(draft);
   try {
     const file = await open(draft, 'wx', mode & 0o777);
     await pipeline(content, file.createWriteStream());
