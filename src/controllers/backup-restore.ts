@@ -51,6 +51,10 @@ export function createBackupRestoreController(
       const member = informers.members.get(name);
       return member?.status?.id !== undefined && isOnline(member);
     },
+    hasDisks: (name) =>
+      [...informers.instances.list(), ...informers.storageVolumes.list()].some(
+        ({ status }) => status?.member === name,
+      ),
     getPool: (name) => informers.storagePools.get(name),
     resetPool: (pool, signal) => resetPool(clusterApi, pool, signal),
     advanceItem: (...given) => advanceItem({ ...deps, clusterApi }, ...given),

@@ -52,7 +52,9 @@ export async function followRestore(
     if (seen === undefined) throw new Error(`the restore was cancelled: ${metadata.name} was deleted`);
     for (const [index, item] of items.entries()) {
       const { state = '', message, image = '', since = '' } = seen.status?.items?.[index] ?? {};
-      const line = [nameSubject(item), results[state]].join(' ').trim() + (message ? `: ${message}` : '');
+      // An absent item has a message if another object has taken its place.
+      const result = state === 'Absent' && message ? 'is skipped' : results[state];
+      const line = [nameSubject(item), result].join(' ').trim() + (message ? `: ${message}` : '');
       if (!printed.has(line) && (state in results || systemClock.now() - Date.parse(since) > quietMs)) {
         printed.add(line);
         console.error(line);

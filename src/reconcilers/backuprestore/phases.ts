@@ -19,6 +19,8 @@ export interface RestoreDeps {
   readonly listRestores: () => readonly BackupRestore[];
   readonly getMember: (name: string) => Member | undefined;
   readonly isOnline: (member: string) => boolean;
+  /** Whether an instance or volume is assigned to a member of this name, which may have been removed. */
+  readonly hasDisks: (member: string) => boolean;
   readonly getPool: (name: string) => StoragePool | undefined;
   readonly resetPool: (pool: StoragePool, signal: AbortSignal) => Promise<void>;
   /** Carries out `plan`, or else the item's next step, and updates its entry in `status.items`. */
@@ -72,13 +74,23 @@ export const phases: Step<Restore, RestoreDeps> = {
   },
 };
 
-function findProblem({ spec }: Restore, { getMember, getPool, isOnline }: RestoreDeps): string | undefined {
+function findProblem({ spec }: Restore, deps: RestoreDeps): string | undefined {
+  const { getMember, getPool, isOnline } = deps;
   for (const [lost, target] of Object.entries(spec.replace ?? {})) {
+    if (!isKnown(lost, deps))
+      return `${lost} cannot be replaced: it is not a member, and no instance or volume is assigned to it`;
     if (!isLost(getMember(lost))) return `${lost} is online, so its instances are not lost`;
     if (!isOnline(target)) return `${target} cannot replace ${lost}: it does not exist or is not online`;
   }
   const unshared = spec.newPools?.find((name) => !isSharedDriver(getPool(name)?.spec.driver ?? 'dir'));
   return unshared && `there is no shared pool ${unshared}; a new host creates its local pools automatically`;
+}
+
+/** A removed member stays known after an accepted restore has reassigned its disks, so that the command can be repeated. */
+function isKnown(member: string, { getMember, hasDisks, listRestores }: RestoreDeps): boolean {
+  const hasReplaced = ({ spec, status }: BackupRestore): boolean =>
+    status?.items !== undefined && Object.hasOwn(spec.replace ?? {}, member);
+  return getMember(member) !== undefined || hasDisks(member) || listRestores().some(hasReplaced);
 }
 
 /**

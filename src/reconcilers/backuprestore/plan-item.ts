@@ -38,9 +38,17 @@ export const failed = (message: string): ItemPlan => ({ state: 'Failed', message
 export function planItem(facts: ItemFacts): ItemPlan {
   const { item, before, subject } = facts;
   if (subject?.metadata.uid !== item.uid)
-    return before === undefined ? { state: 'Absent' } : failed('it was deleted during the restore');
+    return before === undefined ? skip(subject) : failed('it was deleted during the restore');
   if (item.kind === 'Image') return followImage(facts, subject as Image); // item.kind has been checked
   return before === undefined ? offerDisk(facts, subject) : followDisk(facts, subject);
+}
+
+/** An object that only has the name of the one in the backup, such as a replica that its set recreated, keeps its data. */
+function skip(namesake: Subject | undefined): ItemPlan {
+  return {
+    state: 'Absent',
+    ...(namesake && { message: 'it was recreated after the backup, and keeps its present data' }),
+  };
 }
 
 /** A member that has not joined since the cluster was restored has no ID. */
@@ -84,7 +92,8 @@ function followDisk(facts: ItemFacts, { status }: Instance | StorageVolume): Ite
 /** Members store content by its digest, so the image finds its content once the temporary Image has it. */
 function followImage(facts: ItemFacts, { status }: Image): ItemPlan {
   const { item, before, upload, isOnline } = facts;
-  if (status?.digest !== item.digest) return { state: 'Absent' };
+  if (status?.digest !== item.digest)
+    return { state: 'Absent', message: 'its content has changed since the backup' };
   if (status.members?.some(({ name, state }) => state === 'Ready' && isOnline(name))) return finish(facts);
   const member = upload?.spec.source.member ?? status.wantedMembers?.find(isOnline);
   if (member === undefined) return { state: 'Waiting', message: 'none of its members is online' };

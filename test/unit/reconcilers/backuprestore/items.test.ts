@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import type { BackupRestoreStatusItem } from '../../../../src/api/generated/backup-restore.ts';
+import type { Instance } from '../../../../src/api/generated/instance.ts';
+import { phases, type RestoreDeps } from '../../../../src/reconcilers/backuprestore/phases.ts';
 import { planItem } from '../../../../src/reconcilers/backuprestore/plan-item.ts';
 import { recordItem } from '../../../../src/reconcilers/backuprestore/record-item.ts';
-import { buildCondition, buildInstance } from '../../../support/build-objects.ts';
+import { buildCondition, buildInstance, neverAborted } from '../../../support/build-objects.ts';
 
 const since = '2026-01-01T00:00:00Z';
 const after = (minutes: number): number => Date.parse(since) + minutes * 60_000;
@@ -54,5 +56,40 @@ describe('reconcilers/backuprestore: deadlines', () => {
         (more) => recordItem({ state, since }, { state }, after(minutes + more)).state,
       );
       assert.deepEqual(states, [state, 'Failed']);
+    });
+});
+
+describe('reconcilers/backuprestore: an object that is not the one in the backup', () => {
+  it('is skipped with the cause if it was recreated', () => {
+    const item = { kind: 'Instance', namespace: 'blue', name: 'web', uid: 'old', digest: 'd' } as const;
+    const facts = { restore: { backup: 'b' }, item, before: undefined, member: undefined, upload: undefined };
+    const plan = (subject?: Instance) => planItem({ ...facts, subject, isOnline: () => true });
+    assert.deepEqual(plan(), { state: 'Absent' });
+    assert.match(plan(buildInstance('web', { uid: 'new' })).message ?? '', /recreated after the backup/);
+  });
+});
+
+describe('reconcilers/backuprestore: the member to replace', () => {
+  const build = (lost: string, status = {}) => ({
+    ...{ apiVersion: '', kind: 'BackupRestore', metadata: { name: 'r' }, status },
+    spec: { backup: 'b', replace: { [lost]: 'n1' } },
+  });
+  const deps = {
+    nowMs: () => 0,
+    getMember: (name: string) => (name === 'unjoined' ? { metadata: { name } } : undefined),
+    hasDisks: (name: string) => name === 'removed',
+    isOnline: () => true,
+    listRestores: () => [build('replaced', { items: [] }), build('typo', { phase: 'Failed' })],
+  } as unknown as RestoreDeps; // only what the validation reads
+  for (const [lost, phase] of [
+    ['unjoined', 'Pending'],
+    ['removed', 'Pending'],
+    ['replaced', 'Pending'],
+    ['typo', 'Failed'],
+  ] as const)
+    it(`gives the phase ${phase} for the member "${lost}"`, async () => {
+      const draft = build(lost);
+      await phases.run(draft, deps, neverAborted);
+      assert.partialDeepStrictEqual(draft.status, { phase });
     });
 });
