@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
+import type { BackupRestore } from '../../../src/api/generated/backup-restore.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { Member } from '../../../src/api/generated/member.ts';
 import type { Operation } from '../../../src/api/generated/operation.ts';
-import { findErasing } from '../../../src/api/storage/disk-requests.ts';
+import { findDueRequests, findErasing } from '../../../src/api/storage/disk-requests.ts';
 import type { Peer } from '../../../src/consensus/membership/membership.ts';
 import type { StoredEntry, WriteOperation } from '../../../src/consensus/store/store.ts';
+import { abandonOperations, abandonRestores } from '../../../src/daemon/commands/cluster/abandon-work.ts';
+import { createReviser } from '../../../src/daemon/commands/cluster/create-reviser.ts';
 import { reviseMembers } from '../../../src/daemon/commands/cluster/revise-members.ts';
 import { reviseObjects } from '../../../src/daemon/commands/cluster/revise-objects.ts';
 import { planOperation } from '../../../src/operations/plan-operation.ts';
@@ -16,7 +19,7 @@ const nowMs = Date.parse(creationTimestamp) + 3_600_000;
 function restore<T>(
   plural: string,
   object: T,
-  revise = (entries: StoredEntry[]): readonly WriteOperation[] => reviseObjects(entries, undefined),
+  revise = (entries: StoredEntry[]): readonly WriteOperation[] => reviseObjects(entries, undefined, nowMs),
 ): T {
   const value = Buffer.from(JSON.stringify(object));
   const [write] = revise([{ key: `/registry/muster.dev/${plural}/one`, value, revision: 1 }]);
@@ -40,6 +43,37 @@ describe('daemon: work that was unfinished in the backup of a restored store', (
       planOperation({ operation, target, snapshot: undefined, result: undefined, nowMs }),
       undefined,
     );
+  });
+
+  it('does not carry out a request in the spec, and fails its Operation', () => {
+    const spec = { image: 'a', rebuild: 'once', restore: { snapshot: 'good' } };
+    const target = restore('instances', buildInstance('web', { spec, status: { imageDigest: 'sha256:1' } }));
+    assert.deepEqual([findDueRequests(target), target.spec], [{}, spec]);
+    const volume = restore('storagevolumes', { spec: { restore: spec.restore }, status: { path: '/v' } });
+    assert.deepEqual(findDueRequests(volume as never), {});
+    assert.equal(
+      restore('operations', build({ request: 'once' })).status?.outcome?.reason,
+      'ClusterRestored',
+    );
+  });
+
+  it('fails unfinished Operations and restores after a recovery, and keeps finished ones', () => {
+    const recover = (entries: StoredEntry[]) => {
+      const revise = createReviser((prefix) => entries.filter(({ key }) => key.startsWith(prefix)));
+      return [
+        ...abandonOperations(revise, 'recovered', nowMs),
+        ...abandonRestores(revise, 'recovered', nowMs),
+      ];
+    };
+    const { phase, reason } = restore('operations', build({}), recover).status?.outcome ?? {};
+    assert.deepEqual([phase, reason], ['Failed', 'ClusterRecovered']);
+    const finished = { ...build({}), status: { outcome: { phase: 'Succeeded', reason: '', message: '' } } };
+    assert.deepEqual(restore('operations', finished, recover), finished);
+    const phases = (['Running', 'Succeeded'] as const).map(
+      (before) =>
+        restore('backuprestores', { status: { phase: before } } as BackupRestore, recover).status?.phase,
+    );
+    assert.deepEqual(phases, ['Failed', 'Succeeded']);
   });
 
   it('does not delete a copy that has been used since', () => {

@@ -11,6 +11,8 @@ import { withOfflineStore } from '../../../consensus/recovery/offline-store.ts';
 import { setAside } from '../../../consensus/recovery/set-aside.ts';
 import { writeConfig, type MemberConfig } from '../../../membership/files/config.ts';
 import { findReleasePaths } from '../../run/paths.ts';
+import { abandonOperations, abandonRestores } from './abandon-work.ts';
+import { createReviser } from './create-reviser.ts';
 import { markUnreported, membersPrefix } from './revise-members.ts';
 import type { StoppedMember } from './stopped-member.ts';
 
@@ -38,7 +40,13 @@ export async function foundEpochHere(
       { get: (key) => state.get(key), range },
       { reason: 'recovered', peers: fresh, nowMs },
     );
-    await beginNewHistory([...plan.operations, ...markUnreported(range(membersPrefix), nowMs)]);
+    const revise = createReviser(range);
+    await beginNewHistory([
+      ...plan.operations,
+      ...markUnreported(range(membersPrefix), nowMs),
+      ...abandonOperations(revise, 'recovered', nowMs),
+      ...abandonRestores(revise, 'recovered', nowMs),
+    ]);
     return { epoch: plan.epoch, peers: fresh };
   });
   const address = peers.find((peer) => peer.id === id)?.address ?? config.address;

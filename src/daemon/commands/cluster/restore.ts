@@ -130,7 +130,7 @@ async function restore(
     await beginNewHistory([
       ...plan.operations,
       ...reviseMembers(entries, self, nowMs),
-      ...reviseObjects(entries, label),
+      ...reviseObjects(entries, label, nowMs),
     ]);
     return plan.epoch;
   });

@@ -2,7 +2,6 @@ import type { BackupSchedule } from '../../../api/generated/backup-schedule.ts';
 import type { CephCluster } from '../../../api/generated/ceph-cluster.ts';
 import type { Cluster } from '../../../api/generated/cluster.ts';
 import type { Image } from '../../../api/generated/image.ts';
-import type { Operation } from '../../../api/generated/operation.ts';
 import type { Replicator } from '../../../api/generated/replicator.ts';
 import {
   backupRestores,
@@ -10,30 +9,23 @@ import {
   cephClusters,
   clusters,
   images,
-  instances,
-  operations,
   replicators,
-  storageVolumes,
 } from '../../../api/generated/resources.ts';
-import { musterGroup, type KubernetesObject } from '../../../api/meta.ts';
-import type { Resource } from '../../../api/resource.ts';
+import { musterGroup } from '../../../api/meta.ts';
 import { storagePrefix } from '../../../apiserver/registry/storage-key.ts';
 import type { BackupLabel } from '../../../backup/backup-index.ts';
 import { reportRestored } from '../../../backup/plan-schedule.ts';
 import type { StoredEntry, WriteOperation } from '../../../consensus/store/store.ts';
+import { abandonOperations } from './abandon-work.ts';
+import { createReviser } from './create-reviser.ts';
 
 /** Resets stale status and pending work in a restored cluster. `label` is undefined for a backup of the store alone. */
 export function reviseObjects(
   entries: readonly StoredEntry[],
   label: BackupLabel | undefined,
+  nowMs: number,
 ): readonly WriteOperation[] {
-  const revise = <T extends KubernetesObject>({ plural }: Resource<T>, change: (object: T) => T) =>
-    entries
-      .filter(({ key }) => key.startsWith(storagePrefix(musterGroup, plural)))
-      .map(({ key, value }): WriteOperation => {
-        const object = JSON.parse(Buffer.from(value).toString()) as T; // validated when it was stored
-        return { kind: 'put', key, value: Buffer.from(JSON.stringify(change(object))) };
-      });
+  const revise = createReviser((prefix) => entries.filter(({ key }) => key.startsWith(prefix)));
   return [
     ...revise(backupSchedules, (schedule) =>
       suspend({ ...schedule, status: reportRestored(schedule, label) }),
@@ -42,9 +34,7 @@ export function reviseObjects(
     ...revise(cephClusters, doubtReport),
     ...revise(images, forgetCopies),
     ...revise(clusters, endUpgrade),
-    ...revise(operations, abandon),
-    ...revise(instances, withdrawOperation),
-    ...revise(storageVolumes, withdrawOperation),
+    ...abandonOperations(revise, 'restored', nowMs),
     // An unfinished BackupRestore would resume, and reassign the instances of members that have not rejoined yet.
     ...entries
       .filter(({ key }) => key.startsWith(storagePrefix(musterGroup, backupRestores.plural)))
@@ -83,22 +73,6 @@ function doubtReport({ status, ...rest }: CephCluster): CephCluster {
 /** Clears the image's list of local copies. A host that still has its copy reports it again at once. */
 function forgetCopies(image: Image): Image {
   return { ...image, status: { ...image.status, members: undefined } };
-}
-
-/**
- * Fails an unfinished Operation, which could erase or delete disks that were used after the backup. The old `finishedAt`
- * prevents its cleanup too.
- */
-function abandon(operation: Operation): Operation {
-  const { metadata, spec, status } = operation;
-  if ((status?.outcome ?? spec.request) !== undefined) return operation;
-  const message = 'the cluster was restored from a backup, so its result is unknown';
-  const outcome = { phase: 'Failed', reason: 'ClusterRestored', message } as const;
-  return { ...operation, status: { ...status, outcome, finishedAt: metadata.creationTimestamp } };
-}
-
-function withdrawOperation<T extends { readonly status?: object | undefined }>(target: T): T {
-  return { ...target, status: target.status && { ...target.status, operation: undefined } };
 }
 
 function endUpgrade(cluster: Cluster): Cluster {

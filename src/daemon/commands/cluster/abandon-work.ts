@@ -1,0 +1,63 @@
+// A restored or recovered database may be older than the disks. A request that is unfinished in it may have been carried out
+// or cancelled since, and repeating it would erase newer data.
+import { isRestoreFinished } from '../../../api/cluster/backup.ts';
+import { setCondition } from '../../../api/conditions.ts';
+import { formatTimestamp } from '../../../api/formats/timestamp.ts';
+import type { BackupRestore } from '../../../api/generated/backup-restore.ts';
+import type { Operation } from '../../../api/generated/operation.ts';
+import { backupRestores, instances, operations, storageVolumes } from '../../../api/generated/resources.ts';
+import { findDueRequests } from '../../../api/storage/disk-requests.ts';
+import type { WriteOperation } from '../../../consensus/store/store.ts';
+import { cleanupMs } from '../../../operations/plan-operation.ts';
+import { hasDisk, type Target } from '../../../operations/step.ts';
+import type { Revise } from './create-reviser.ts';
+
+const causes = {
+  recovered: {
+    reason: 'ClusterRecovered',
+    message: "the cluster was recovered from one member's database, so its result is unknown",
+  },
+  restored: {
+    reason: 'ClusterRestored',
+    message: 'the cluster was restored from a backup, so its result is unknown',
+  },
+};
+
+type Cause = keyof typeof causes;
+
+/** Fails the unfinished Operations, and withdraws the requests that members would still carry out. */
+export function abandonOperations(revise: Revise, cause: Cause, nowMs: number): readonly WriteOperation[] {
+  return [
+    ...revise(operations, (operation) => failOperation(operation, cause, nowMs)),
+    ...revise(instances, withdrawRequests),
+    ...revise(storageVolumes, withdrawRequests),
+  ];
+}
+
+/** Fails the unfinished BackupRestores. Neither resuming nor undoing one is safe, because both overwrite disks. */
+export function abandonRestores(revise: Revise, cause: Cause, nowMs: number): readonly WriteOperation[] {
+  return revise(backupRestores, (restore): BackupRestore => {
+    if (isRestoreFinished(restore)) return restore;
+    const status = { ...restore.status, phase: 'Failed' as const };
+    setCondition(status, { type: 'Failed', status: 'True', ...causes[cause] }, nowMs);
+    return { ...restore, status };
+  });
+}
+
+function failOperation(operation: Operation, cause: Cause, nowMs: number): Operation {
+  const { status } = operation;
+  if (status?.outcome !== undefined) return operation;
+  // The time for a cleanup has passed, because that would delete a copy that may be in use by now.
+  const finishedAt = formatTimestamp(nowMs - 2 * cleanupMs);
+  return { ...operation, status: { ...status, outcome: { phase: 'Failed', ...causes[cause] }, finishedAt } };
+}
+
+/** Marks `spec.rebuild` and `spec.restore` as done instead of removing them, because a manifest would set them again. */
+function withdrawRequests<T extends Target>(target: T): T {
+  // A Transfer waits for the restores of an object that it holds.
+  const { rebuild, restore } =
+    hasDisk(target) && target.spec.hold === undefined ? findDueRequests(target) : {};
+  if ((rebuild ?? restore ?? target.status?.operation) === undefined) return target;
+  const done = { ...(rebuild !== undefined && { rebuilt: rebuild }), ...(restore && { restored: restore }) };
+  return { ...target, status: { ...target.status, ...done, operation: undefined } };
+}
