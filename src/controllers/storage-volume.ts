@@ -12,6 +12,7 @@ import { formatKey, keyBeside } from '../api/resource.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { unavailability } from '../reconcilers/member/availability.ts';
 import { following, type FollowingDeps } from '../reconcilers/storagevolume/following.ts';
+import { isLost, lost } from '../reconcilers/storagevolume/lost.ts';
 import { held, placement, type VolumeDeps } from '../reconcilers/storagevolume/placement.ts';
 import { rescued } from '../reconcilers/storagevolume/rescued.ts';
 import { scope } from '../reconcilers/storagevolume/scope.ts';
@@ -56,10 +57,10 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
       resource,
       informer: storageVolumes,
       metadataSteps: [protection, held],
-      statusSteps: [scope, following, rescued, sharing, inUse, placement],
+      statusSteps: [scope, following, rescued, sharing, inUse, placement, lost],
       deletionSteps: [following, rescued, sharing, inUse],
       depsFor,
-      isReadyOfMember: ({ status }) => status.member !== undefined,
+      isReadyOfMember: (draft) => draft.status.member !== undefined && !isLost(draft, depsFor(draft)),
       summarize: (_stored, _draft, unsettled) => unsettled,
       alsoOn: [
         onAvailability(

@@ -31,7 +31,7 @@ export interface ClusterReading {
   readonly networks?: readonly Network[];
   readonly replicators?: readonly Replicator[];
   readonly backups?: { readonly schedules: readonly BackupSchedule[]; readonly nowMs: number };
-  /** Pools, networks, images, links and Git repositories. */
+  /** Pools, networks, images, links, Git repositories, and the volumes that are not ready. */
   readonly others: readonly Conditioned[];
   /** Each reachable member's clock minus this host's, by name. */
   readonly clockSkewMs: ReadonlyMap<string, number>;

@@ -1,5 +1,6 @@
 import { request } from 'node:https';
 import { isApiError } from '../../api/api-error.ts';
+import { isTrue } from '../../api/conditions.ts';
 import {
   backupSchedules,
   cephClusters,
@@ -13,6 +14,7 @@ import {
   networks,
   replicators,
   storagePools,
+  storageVolumes,
 } from '../../api/generated/resources.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { clusterName } from '../../api/names.ts';
@@ -47,6 +49,11 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     clusterApi.list(cephClusters, anyState, signal).catch(() => undefined),
     clusterApi.list(cephDisks, anyState, signal).catch(() => undefined),
   ]);
+  const volumes = await clusterApi.list(storageVolumes, anyState, signal).catch(() => undefined);
+  // A volume without a member only waits for its first instance.
+  const troubled = (volumes?.items ?? []).filter(
+    ({ status }) => status?.member !== undefined && !isTrue(status, 'Ready'),
+  );
   const kept = repositories.items.filter(({ spec }) => spec.suspend !== true);
   const [lacksQuorum, ...clocks] = await Promise.all([
     isWithoutQuorum(connection),
@@ -61,7 +68,7 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     ceph: cephs?.items[0],
     cephDisks: disks?.items ?? [],
     pools: pools.items,
-    others: [...pools.items, ...nets.items, ...foundImages.items, ...links.items, ...kept],
+    others: [...pools.items, ...nets.items, ...foundImages.items, ...links.items, ...kept, ...troubled],
     replicators: foundReplicators.items,
     ...(schedules && { backups: { schedules: schedules.items, nowMs: systemClock.now() } }),
     clockSkewMs: new Map(

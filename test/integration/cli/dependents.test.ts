@@ -1,0 +1,118 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { valueAt } from '../../../src/base/json-object.ts';
+import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { buildCondition } from '../../support/build-objects.ts';
+import { musterAs, type Muster } from '../../support/clients/muster-as.ts';
+
+describe('cli and apiserver: objects that others depend on', function () {
+  this.timeout(60_000);
+  const apiVersion = 'muster.dev/v1alpha1';
+  const here = `/apis/${apiVersion}/namespaces/default`;
+  const merge = { 'content-type': 'application/merge-patch+json' };
+  const attach = (volume: string) => ({ devices: { v: { type: 'disk', disk: { path: '/v', volume } } } });
+  let server: TestApiServer;
+  let api: TestClient;
+  let directory: string;
+  let muster: Muster;
+
+  const send = (kind: string, name: string, spec: object) =>
+    api.send('POST', `${here}/${kind.toLowerCase()}s`, { apiVersion, kind, metadata: { name }, spec });
+
+  async function create(kind: string, name: string, spec: object): Promise<void> {
+    const { code, text } = await send(kind, name, spec);
+    assert.equal(code, 201, text);
+  }
+
+  before(async () => {
+    server = await startTestApiServer();
+    api = createTestClient(server.url, server.adminTls);
+    directory = mkdtempSync(join(tmpdir(), 'muster-dependents-'));
+    muster = musterAs(directory, server.url, server.adminTls);
+    for (const name of ['v1', 'v2', 'free']) await create('StorageVolume', name, { pool: 'local' });
+    await create('Profile', 'uses', attach('v1'));
+  });
+  after(async () => {
+    await api.close();
+    await server.close();
+    rmSync(directory, { recursive: true, force: true });
+  });
+
+  it('refuses to rename a volume that a profile attaches, but not to copy it', async () => {
+    const transfer = (mode: string, name: string) =>
+      send('Transfer', `${mode.toLowerCase()}-${name}`, {
+        of: { kind: 'StorageVolume', name },
+        mode,
+        name: 'new',
+        targetNamespace: 'default',
+      });
+    assert.match((await transfer('Move', 'v1')).text, /is used by Profile uses/);
+    assert.deepEqual(
+      [(await transfer('Copy', 'v1')).code, (await transfer('Move', 'free')).code],
+      [201, 201],
+    );
+  });
+
+  it('names the profile when its volume is deleted', async () => {
+    assert.match((await muster('volume delete local v1')).stderr, /is used by profile uses/);
+    const { code, headers } = await api.send('DELETE', `${here}/storagevolumes/v1`);
+    assert.equal(code, 200);
+    assert.match(String(headers['warning']), /StorageVolume v1 is used by Profile uses/);
+    assert.doesNotMatch(
+      String((await api.send('DELETE', `${here}/storagevolumes/free`)).headers['warning']),
+      /used by/,
+    );
+  });
+
+  it('takes source= for a device that has a volume', async () => {
+    assert.equal((await muster('profile device set uses v source=v2')).code, 0);
+    assert.deepEqual(valueAt((await api.send('GET', `${here}/profiles/uses`)).body, ['spec']), attach('v2'));
+  });
+
+  it('warns that an ACL which selects by label is not replicated', async () => {
+    await create('NetworkACL', 'db-only', { instanceSelector: { matchLabels: { app: 'db' } } });
+    await create('Replicator', 'safe', { cluster: 'rome' });
+    assert.match(
+      (await muster('replicator run safe --no-wait')).stderr,
+      /^Warning: .*by label: db-only; .* rome/,
+    );
+  });
+
+  it('warns of the NICs that a deleted ACL blocks', async () => {
+    await create('Profile', 'nic', {
+      devices: { eth0: { type: 'nic', nic: { network: 'lan', acls: ['db-only'] } } },
+    });
+    assert.match(
+      (await muster('network acl delete db-only')).stderr,
+      /^Warning: .*used by Profile nic; .*drops all/,
+    );
+  });
+
+  it('announces no consequence of a deletion that is refused', async () => {
+    await create('Instance', 'app', { image: 'i', profiles: [], security: { protectedFromDeletion: true } });
+    await create('NetworkForward', 'www', {
+      network: 'lan',
+      listenAddress: '192.0.2.1',
+      targets: [{ instance: 'app' }],
+    });
+    assert.match((await muster('delete app --force')).stderr, /^muster: .*protected from deletion[^\n]*\n$/);
+  });
+
+  it('points from "volume rename" to the command that renames', async () => {
+    assert.match((await muster('volume rename local v2 v3')).stderr, /volume move POOL\/VOLUME POOL\/NEW/);
+  });
+
+  it('lists a volume that is not ready in the report of doctor', async () => {
+    const conditions = [buildCondition('Ready', { status: 'False', message: 'its data is lost' })];
+    await api.send(
+      'PATCH',
+      `${here}/storagevolumes/v2/status`,
+      { status: { member: 'n3', conditions } },
+      merge,
+    );
+    assert.match((await muster('doctor')).stdout, /StorageVolume default\/v2.*its data is lost/);
+  });
+});
