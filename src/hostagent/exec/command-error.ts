@@ -3,6 +3,7 @@ import { defaultOutputLimitBytes, defaultTimeoutMs, describeCommand, type Comman
 import { HostError, type FailedCommand, type HostErrorCode } from './host-error.ts';
 
 const lastLinesChars = 400;
+const noSpace = /No space left on device|Disk quota exceeded/;
 export const whyStuck = 'it is waiting for a disk or device that does not respond';
 
 /** Returns undefined if the command succeeded. */
@@ -17,7 +18,7 @@ export function toCommandError(
     stderrTail,
     ...(ending.kind === 'exited' ? { exitCode: ending.exitCode } : {}),
   };
-  const said = stderrTail.trim().slice(-lastLinesChars);
+  const said = summarizeStderr(stderrTail);
   const hangs = isStuck ? `, and cannot be killed: ${whyStuck}` : '';
   const doing = `running ${command.program} ${what}${hangs}${said === '' ? '' : `: ${said}`}`;
   return new HostError(isNoSpace(stderrTail) ? 'NoSpace' : code, doing, { failed });
@@ -49,5 +50,22 @@ function explain(command: Command, ending: CommandEnding): readonly [HostErrorCo
 }
 
 function isNoSpace(stderrTail: string): boolean {
-  return /No space left on device|Disk quota exceeded/.test(stderrTail);
+  return noSpace.test(stderrTail);
+}
+
+/**
+ * Returns a program's error output as one line. On a full disk, a program such as `cp` repeats the error for each file, with
+ * paths that mean nothing to the user.
+ */
+export function summarizeStderr(stderrTail: string): string {
+  const [cause] = noSpace.exec(stderrTail) ?? [];
+  if (cause !== undefined && stderrTail.includes('/'))
+    return `${cause}; free some space, or enlarge the pool or disk`;
+  return stderrTail
+    .trim()
+    .slice(-lastLinesChars)
+    .split('\n')
+    .map((line) => line.trim())
+    .filter(Boolean)
+    .join('; ');
 }

@@ -2,6 +2,7 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { collectChunks } from '../../base/collect-chunks.ts';
 import type { Command } from './command.ts';
+import { summarizeStderr } from './command-error.ts';
 import { HostError } from './host-error.ts';
 import type { Session, SessionRunner } from './session.ts';
 
@@ -85,7 +86,8 @@ async function start(
     ([exitCode, complaint]) => {
       if (exitCode === 0 || tolerated.includes(exitCode)) return undefined;
       const code = /No space left|quota exceeded/.test(complaint) ? 'NoSpace' : 'CommandFailed';
-      return new HostError(code, `${doing}: ${complaint || `${program} exited with ${exitCode}`}`);
+      const said = code === 'NoSpace' ? summarizeStderr(complaint) : complaint;
+      return new HostError(code, `${doing}: ${said || `${program} exited with ${exitCode}`}`);
     },
     (error: unknown) => (signal.reason ?? error) as Error, // only Errors are thrown here
   );

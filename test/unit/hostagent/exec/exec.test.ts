@@ -46,6 +46,19 @@ describe('hostagent/exec/command-error', () => {
       want: '[NoSpace] running ip failed with exit code 1: write: No space left on device',
     },
     {
+      name: 'reports a full disk once, without the paths',
+      ending: { kind: 'exited', exitCode: 1 },
+      stderr:
+        "cp: error writing '/p/a': No space left on device\ncp: error writing '/p/b': No space left on device\n",
+      want: '[NoSpace] running ip failed with exit code 1: No space left on device; free some space, or enlarge the pool or disk',
+    },
+    {
+      name: 'joins the lines of the output',
+      ending: { kind: 'exited', exitCode: 1 },
+      stderr: 'one\n  two\n',
+      want: '[CommandFailed] running ip failed with exit code 1: one; two',
+    },
+    {
       name: 'knows a program that is missing',
       ending: { kind: 'notStarted', code: 'ENOENT', message: 'spawn ip ENOENT' },
       want: '[NotFound] running ip could not start: is it installed?',
