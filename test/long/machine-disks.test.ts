@@ -171,6 +171,19 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await untilGone(added);
   });
 
+  it('keeps a nested directory when the outer one is added and removed', async () => {
+    await muster('volume create local outer --target n1');
+    await share('inner', { path: '/nest/in', source: fileOf('granted/open') });
+    await vm.untilTrue('grep public /nest/in/word');
+    await share('nest', { volume: 'outer' });
+    await vm.untilTrue('grep " /nest " /proc/mounts && grep public /nest/in/word');
+    assert.equal(await vm.sh('grep -c " /nest/in " /proc/mounts'), '1');
+    await vm.patch({ devices: { nest: null } });
+    await vm.untilTrue('! grep " /nest " /proc/mounts && grep public /nest/in/word');
+    await vm.patch({ devices: { inner: null } });
+    await vm.untilTrue('! grep /nest /proc/mounts');
+  });
+
   it('loses a folder that it does not let go of, and can have it back', async () => {
     await share('held', { source: fileOf('granted/open') });
     await vm.untilTrue('grep public /held/word');

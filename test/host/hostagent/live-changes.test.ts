@@ -121,6 +121,7 @@ describe('host: a live change gives the same result as a boot', function () {
     tenants.host.run('mknod', join(share, 'node'), 'c', '1', '5');
     const grant = {
       instances: ['blue/*'],
+      privileged: true,
       paths: [share, '/dev/null', '/dev/zero', '/dev/full'],
       nodes: ['/dev/null', '/dev/zero', block],
       addresses: ['tcp:127.0.0.1:8080', 'udp:127.0.0.1:8081', 'tcp:127.0.0.1:8090'],
@@ -156,6 +157,24 @@ describe('host: a live change gives the same result as a boot', function () {
       assert.equal(run('cat /srv/data/in/mark /srv/data/in/deep/mark'), 'in\ndeep');
     }
     await restart();
+  });
+
+  it('keeps a nested mount in a privileged container', async () => {
+    const devices = { inner: disk('/srv/in', join(share, 'a')) };
+    const boss = await tenants.startInstance('blue', 'boss', { devices, security: { privileged: true } });
+    for (const outer of [disk('/srv', join(share, 'a', 'sub')), null]) {
+      const name = { ...key, name: 'boss' };
+      await tenants.agent.ask({
+        verb: 'patch',
+        resource: instances,
+        name,
+        patch: { spec: { devices: { outer } } },
+      });
+      await eventually(
+        () => tenants.within(boss, 'sh', '-c', 'cat /srv/mark /srv/in/mark 2>/dev/null; true'),
+        (marks) => marks === (outer === null ? 'a' : 'a/suba'),
+      );
+    }
   });
 
   it('keeps a mount whose path leads below the new one through a link', async () => {
