@@ -159,7 +159,8 @@ spec:
                 hold:
                   description: >-
                     Which commits wait for approval. DataLoss: those that would erase data. Disruption: also those that would
-                    restart, stop or move an instance. Default: none. The previous commit stays applied meanwhile.
+                    restart, stop, cut off or move an instance. Default: none. The previous commit stays applied meanwhile.
+                    With either value, drift is not reverted if that would erase data.
                   type: string
                   enum: [DataLoss, Disruption]
                 approvedCommit:

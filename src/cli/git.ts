@@ -1,4 +1,4 @@
-import { shortenCommit, syncRequestAnnotation } from '../api/cluster/git.ts';
+import { erasureWithheldReason, shortenCommit, syncRequestAnnotation } from '../api/cluster/git.ts';
 import { findCondition, isTrue } from '../api/conditions.ts';
 import type { GitRepository } from '../api/generated/git-repository.ts';
 import { gitRepositories } from '../api/generated/resources.ts';
@@ -81,18 +81,26 @@ export async function showRepository(connection: ClusterConnection, name: string
   const drift = status.drift?.map(({ object, fields, managers }) => {
     return `${object}: ${fields?.join(', ') ?? 'deleted'}${managers === undefined ? '' : ` (by ${managers.join(', ')})`}`;
   });
+  const withheld = listWithheld(status);
   const warning = findCondition(status, 'ManifestProblems');
   const lists = {
     Plan: status.held && [...(status.held.plan ?? []), describeApproval(name, status.held.commit)],
     Problems: status.problems,
     Drifted: drift,
+    Withheld: withheld,
     'Removed from the repository, but not deleted': status.leftOver,
     Warnings: warning && [warning.message],
   };
   console.log(`${reason}: ${message}`);
   for (const [title, lines] of Object.entries(lists))
     if (lines !== undefined) console.log([`${title}:`, ...lines].join('\n  '));
-  if (!isTrue(status, 'Ready') || drift !== undefined || spec.suspend === true) process.exitCode = 1;
+  if (!isTrue(status, 'Ready') || (drift ?? withheld) !== undefined || spec.suspend === true)
+    process.exitCode = 1;
+}
+
+function listWithheld(status: GitRepository['status']): readonly string[] | undefined {
+  const drifted = findCondition(status, 'Drifted');
+  return drifted?.reason === erasureWithheldReason ? drifted.message.split('\n') : undefined;
 }
 
 export async function syncRepository(
@@ -192,6 +200,7 @@ async function waitForSync(
     commit === undefined
       ? [...(status?.problems?.slice(1) ?? []), ...advice]
       : [...plan, describeApproval(repository.metadata.name, commit)];
+  for (const line of listWithheld(status) ?? []) console.error(`Warning: ${line}`);
   if (isReady !== 'True') throw new Error([message, ...details].join('\n  '));
   console.log(`applied ${message}`);
 }

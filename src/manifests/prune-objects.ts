@@ -13,6 +13,8 @@ export interface PruneDeps {
   /** The prefix of the file name in its objects' annotation. */
   readonly source: string;
   readonly isSpared?: (live: KubernetesObject) => boolean;
+  /** Asked just before each deletion. */
+  readonly mayDelete?: ((live: KubernetesObject) => Promise<boolean>) | undefined;
 }
 
 export interface Pruning {
@@ -51,7 +53,7 @@ export function sourceOf(object: KubernetesObject | undefined): string | undefin
 }
 
 async function pruneOne(
-  { clusterApi, kinds, source, isSpared }: PruneDeps,
+  { clusterApi, kinds, source, isSpared, mayDelete }: PruneDeps,
   ref: ObjectRef,
   signal: AbortSignal,
 ): Promise<'deleted' | 'remaining' | undefined> {
@@ -61,7 +63,7 @@ async function pruneOne(
   const live = await clusterApi.get(resource, ref, signal);
   // The object is not pruned if another source or a user has taken it over.
   if (live === undefined || sourceOf(live) !== source) return undefined;
-  if (isSpared?.(live) === true) return 'remaining';
+  if (isSpared?.(live) === true || (await mayDelete?.(live)) === false) return 'remaining';
   const { uid } = live.metadata;
   await clusterApi.delete(resource, ref, uid === undefined ? {} : { uid }, signal);
   return 'deleted';

@@ -60,3 +60,6 @@ export class GitError extends Error {
 export function shortenCommit(id: string): string {
   return id.slice(0, 10);
 }
+
+/** The reason of `Drifted` while a revert or a pruning waits because it would erase data. The message has one line for each. */
+export const erasureWithheldReason = 'ErasureWithheld';

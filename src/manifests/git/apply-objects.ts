@@ -57,7 +57,7 @@ export function recall({ findings, watches }: ApplyDeps, planned: PlannedObject)
   return holds ? finding : undefined;
 }
 
-interface Manner {
+export interface Manner {
   /** Compares the objects without changing them. */
   readonly isDryRun: boolean;
   /** Called once for each object that differed. */

@@ -1,12 +1,13 @@
-import { shortenCommit, type GitCommit } from '../../api/cluster/git.ts';
+import { erasureWithheldReason, shortenCommit, type GitCommit } from '../../api/cluster/git.ts';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
-import type { GitRepositoryStatus } from '../../api/generated/git-repository.ts';
+import type { GitRepository, GitRepositoryStatus } from '../../api/generated/git-repository.ts';
 import type { Remark } from '../../documents/document-error.ts';
 import { describeRef } from '../object-ref.ts';
 import { formatBriefly, summarize } from '../problems-condition.ts';
 import { describeCommit } from './enforce-commit.ts';
 import type { Drift } from './find-drift.ts';
 import type { Fetched, Refusal, RepositoryState } from './repository-state.ts';
+import { describeWithheld, type Withheld } from './withhold-erasures.ts';
 
 export interface Pass {
   /** The fetch result for this generation. Absent while the fetch is in progress. */
@@ -25,28 +26,56 @@ export interface Report {
 }
 
 const maxListed = 50;
+const maxWithheld = 10;
+
+/**
+ * The `Drifted` condition from a suspension until the first fetch after the resume has ended. Any leader learns of the resume
+ * from it. `Ready` cannot show that, because a change of the spec resets it.
+ */
+export const uncheckedDrift: ConditionText = {
+  status: 'Unknown',
+  reason: 'Suspended',
+  message: 'nothing is compared or reverted until the repository is resumed and a fetch has ended',
+};
+
+export function wasSuspended({ status }: GitRepository): boolean {
+  return findCondition(status, 'Drifted')?.reason === uncheckedDrift.reason;
+}
+
+export function describeFetching({ url }: GitRepository['spec']): ConditionText {
+  return { status: 'False', reason: 'Fetching', message: `asking ${url}` };
+}
 
 export function describeStatus(state: RepositoryState, pass: Pass): Report {
   const { kept, findings, refusal } = state;
   const { fetched, problems } = pass;
   const drift = (kept?.plan.objects ?? []).flatMap(({ key }) => findings.get(key)?.drift ?? []);
-  const drifted = describeDrifted(drift);
+  const withheld = [...state.withheld.values()];
+  const drifted = withheld.length > 0 ? describeErasures(withheld) : describeDrifted(drift);
+  // A sync is not answered before the fetch that decides on its erasures has ended.
+  const isAwaiting = withheld.some(({ cause }) => cause === 'awaitsFetch');
   const ofKept = kept?.isApplied === true && {
     applied: { ...kept.stored.content.commit, path: kept.stored.path },
     objectCount: kept.plan.objects.length,
     leftOver: firstOf((kept.pruning?.remaining ?? []).map(describeRef)),
   };
   const ofFetch = fetched && {
-    syncRequest: fetched.syncRequest,
+    ...(!isAwaiting && { syncRequest: fetched.syncRequest }),
     held: refusal?.hold,
     problems: firstOf([...(refusal?.problems ?? []), ...problems])?.map(formatBriefly),
   };
   return {
-    ready: describeReady(state, pass),
+    ready: isAwaiting ? describeFetching(state.repository.spec) : describeReady(state, pass),
     drifted,
     warnings: kept?.plan.warnings ?? [],
     fields: { drift: firstOf(drift), ...ofKept, ...ofFetch },
   };
+}
+
+function describeErasures(withheld: readonly Withheld[]): ConditionText {
+  const more = withheld.length > maxWithheld ? [`and ${withheld.length - maxWithheld} more`] : [];
+  const lines = [...withheld.slice(0, maxWithheld).map(describeWithheld), ...more];
+  return { status: 'True', reason: erasureWithheldReason, message: lines.join('\n') };
 }
 
 function describeDrifted(drift: readonly Drift[]): ConditionText {
@@ -57,7 +86,7 @@ function describeDrifted(drift: readonly Drift[]): ConditionText {
 }
 
 function describeReady(
-  { repository, kept, refusal }: RepositoryState,
+  { repository, kept, refusal, withheld }: RepositoryState,
   { fetched, problems }: Pass,
 ): ConditionText | undefined {
   const commit = kept?.stored.content.commit;
@@ -65,7 +94,7 @@ function describeReady(
     // A new leader keeps the existing condition until its first fetch completes.
     const isSaid = repository.status?.observedGeneration === repository.metadata.generation;
     if (isSaid && findCondition(repository.status, 'Ready') !== undefined) return undefined;
-    return { status: 'False', reason: 'Fetching', message: `asking ${repository.spec.url}` };
+    return describeFetching(repository.spec);
   }
   const meanwhile = commit === undefined ? '' : `; ${shortenCommit(commit.id)} stays applied`;
   const { error, content } = fetched;
@@ -76,8 +105,10 @@ function describeReady(
   if (refusal !== undefined && content !== undefined)
     return describeRefusal(refusal, content.commit, meanwhile);
   if (commit === undefined) return undefined;
-  if (problems.length === 0) return { status: 'True', reason: 'Applied', message: describeCommit(commit) };
-  const message = `${shortenCommit(commit.id)} is partly applied: ${summarize(problems)}`;
+  const [unapplied] = kept?.isApplied === true ? [] : withheld.values();
+  const cause = problems.length > 0 ? summarize(problems) : unapplied && describeWithheld(unapplied);
+  if (cause === undefined) return { status: 'True', reason: 'Applied', message: describeCommit(commit) };
+  const message = `${shortenCommit(commit.id)} is partly applied: ${cause}`;
   return { status: 'False', reason: 'ApplyFailed', message, isStalled: true };
 }
 

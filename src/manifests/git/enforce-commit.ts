@@ -10,18 +10,24 @@ import { inventoryName, parseInventory, withVanished, writeInventory } from '../
 import { describeRef } from '../object-ref.ts';
 import { formatBriefly } from '../problems-condition.ts';
 import type { Pruning } from '../prune-objects.ts';
-import { applyObjects, type ApplyDeps } from './apply-objects.ts';
+import type { ApplyDeps } from './apply-objects.ts';
+import { ErasureGuard } from './erasure-guard.ts';
 import { describeDrift, type Drift } from './find-drift.ts';
 import { pruneRepository } from './list-pruned.ts';
 import { nameSource } from './plan-commit.ts';
 import type { Kept, RepositoryState } from './repository-state.ts';
 import { inventoryIdOf } from './stored-commit.ts';
+import { describeWithheld } from './withhold-erasures.ts';
 
 interface EnforceDeps extends ApplyDeps {
   readonly clusterApi: ClusterApi;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly clock: Clock;
   readonly logger: Logger;
+}
+
+interface GuardedDeps extends EnforceDeps {
+  readonly guard: ErasureGuard;
 }
 
 const maxNamed = 5;
@@ -35,6 +41,23 @@ export async function enforceCommit(
   kept: Kept,
   signal: AbortSignal,
 ): Promise<readonly Remark[]> {
+  const guard = new ErasureGuard(deps, state, kept);
+  const problems = await applyAndPrune({ ...deps, guard }, state, kept, signal);
+  for (const [key, one] of guard.withheld) {
+    if (one.cause !== 'awaitsFetch' && one.cause !== state.withheld.get(key)?.cause)
+      deps.events.record(state.repository, 'Warning', 'ErasureWithheld', describeWithheld(one));
+  }
+  state.withheld = guard.withheld;
+  return problems;
+}
+
+async function applyAndPrune(
+  deps: GuardedDeps,
+  state: RepositoryState,
+  kept: Kept,
+  signal: AbortSignal,
+): Promise<readonly Remark[]> {
+  const { guard } = deps;
   const { repository, fetched } = state;
   const { plan, stored, done, isApplied } = kept;
   const { commit } = stored.content;
@@ -44,16 +67,12 @@ export async function enforceCommit(
     else if (!isDryRun) state.healedAtMs = deps.clock.monotonicMs();
     reportObject(deps, state, kept, { drift, about });
   };
-  const problems = [
-    ...plan.problems,
-    ...(await applyObjects(deps, plan.objects, { isDryRun, found }, signal)),
-  ];
+  const problems = [...plan.problems, ...(await guard.apply({ isDryRun, found }, signal))];
   // Do not prune yet: the old objects may be needed until all of their replacements exist.
-  if (problems.length > 0 && !isApplied) return problems;
+  if (problems.length + guard.withheld.size > 0 && !isApplied) return problems;
   // A later release may be unable to parse a stored file. Its objects must not be pruned because of that.
   if (plan.problems.length > 0) return problems;
-  if (kept.pruning !== undefined && kept.pruning.after === fetched && kept.pruning.problems.length === 0)
-    return problems;
+  if (!isPruningDue(state, kept)) return problems;
 
   const pruning = await prune(deps, state, kept, signal);
   kept.pruning = { ...pruning, after: fetched };
@@ -66,6 +85,11 @@ export async function enforceCommit(
     deps.logger.info({ repository: nameSource(repository), commit: commit.id, deeds }, 'applied a commit');
   }
   return [...problems, ...pruning.problems];
+}
+
+function isPruningDue({ fetched, withheld }: RepositoryState, { pruning }: Kept): boolean {
+  if (pruning === undefined || pruning.after !== fetched || pruning.problems.length > 0) return true;
+  return withheld.values().some(({ action }) => action === 'Delete');
 }
 
 export function describeCommit({ id, author, subject }: GitCommit): string {
@@ -97,7 +121,7 @@ function reportObject(
 }
 
 async function prune(
-  { clusterApi, accountApi }: EnforceDeps,
+  { clusterApi, accountApi, guard }: GuardedDeps,
   { repository }: RepositoryState,
   { plan, kinds }: Kept,
   signal: AbortSignal,
@@ -106,7 +130,13 @@ async function prune(
   const stored = await clusterApi.get(configMaps, inventoryName(id), signal);
   const pruning = await pruneRepository(
     accountApi,
-    { repository, kinds, before: parseInventory(stored), after: plan.inventory },
+    {
+      repository,
+      kinds,
+      before: parseInventory(stored),
+      after: plan.inventory,
+      mayDelete: (live) => guard.mayDelete(live, signal),
+    },
     signal,
   );
   await writeInventory(

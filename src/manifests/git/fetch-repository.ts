@@ -18,13 +18,14 @@ export interface FetchDeps {
 /** Fetches from the Git server. A failure is returned in the result, not thrown. */
 export async function fetchRepository(
   { clusterApi, git }: FetchDeps,
-  { repository, fetched, kept }: RepositoryState,
+  { repository, fetched, fetchesBegun, kept }: RepositoryState,
   signal: AbortSignal,
 ): Promise<Fetched> {
   const { spec, metadata } = repository;
   const { url, branch, tag, commit, path, signedBy, secretName } = spec;
   const asked = sha256Hex(JSON.stringify([url, branch, tag, commit, path, signedBy]));
   const desired = {
+    serial: fetchesBegun,
     asked,
     path,
     generation: metadata.generation,

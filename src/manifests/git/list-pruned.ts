@@ -9,7 +9,7 @@ import { pruneObjects, type PruneDeps, type Pruning } from '../prune-objects.ts'
 import { isSpared } from './is-spared.ts';
 import { nameSource } from './plan-commit.ts';
 
-interface InventoryChange {
+interface InventoryChange extends Pick<PruneDeps, 'mayDelete'> {
   readonly repository: GitRepository;
   readonly kinds: Kinds;
   readonly before: Inventory;
@@ -19,13 +19,13 @@ interface InventoryChange {
 /** Deletes the objects that have left the repository, as far as its `spec.prune` allows. */
 export function pruneRepository(
   clusterApi: PruneDeps['clusterApi'],
-  { repository, kinds, before, after }: InventoryChange,
+  { repository, kinds, before, after, mayDelete }: InventoryChange,
   signal: AbortSignal,
 ): Promise<Pruning> {
   const vanished = listVanished(before, new Set([...after.values()].flat().map(formatRef)));
   const spares = (live: KubernetesObject): boolean => isSpared(repository.spec, live);
   return pruneObjects(
-    { clusterApi, kinds, source: nameSource(repository), isSpared: spares },
+    { clusterApi, kinds, source: nameSource(repository), isSpared: spares, mayDelete },
     vanished,
     signal,
   );

@@ -13,7 +13,7 @@ import { syncRepository, type SyncRepositoryDeps } from './sync-repository.ts';
 import { prepareCommit } from './take-commit.ts';
 import { watchObjects } from './watch-objects.ts';
 
-export interface RepositoriesDeps extends Omit<SyncRepositoryDeps, 'watches'> {
+export interface RepositoriesDeps extends Omit<SyncRepositoryDeps, 'requestFetch' | 'watches'> {
   readonly git: GitFetcher;
 }
 
@@ -56,12 +56,13 @@ export async function reconcileRepositories(
     // The new spec may name another ServiceAccount, with other permissions.
     if (before?.metadata.generation !== repository.metadata.generation) state.findings.clear();
     if (isNews(before, repository)) fetches.add(key);
-    return syncRepository({ ...deps, watches }, state, until);
+    return syncRepository({ ...deps, watches, requestFetch: () => fetches.add(key) }, state, until);
   }
 
   async function fetch(key: string, until: AbortSignal): Promise<WorkResult | undefined> {
     const state = states.get(key);
     if (state === undefined || state.repository.spec.suspend === true) return undefined;
+    state.fetchesBegun += 1;
     state.fetched = await fetchRepository(deps, state, until);
     passes.add(key);
     const maxMs = (state.repository.spec.intervalSeconds ?? defaultIntervalSeconds) * 1_000;
@@ -97,5 +98,6 @@ async function restoreState(
   const kept = stored && (await prepareCommit(clusterApi, repository, stored, signal));
   const { id, path } = repository.status?.applied ?? {};
   if (kept !== undefined) kept.isApplied = id === kept.stored.content.commit.id && path === kept.stored.path;
-  return { repository, kept, findings: new Map(), failures: { fetches: 0, passes: 0 } };
+  const failures = { fetches: 0, passes: 0 };
+  return { repository, kept, findings: new Map(), withheld: new Map(), fetchesBegun: 0, failures };
 }

@@ -6,9 +6,12 @@ import type { Pruning } from '../prune-objects.ts';
 import type { Finding } from './apply-objects.ts';
 import type { CommitPlan } from './plan-commit.ts';
 import type { StoredCommit } from './stored-commit.ts';
+import type { Withheld } from './withhold-erasures.ts';
 
 /** The result of the last fetch. */
 export interface Fetched extends Omit<StoredCommit, 'content'> {
+  /** The value of `fetchesBegun` once this fetch had begun. */
+  readonly serial: number;
   readonly generation: number | undefined;
   readonly syncRequest: string | undefined;
   /** The newest known commit. Absent if that is the stored one. */
@@ -48,6 +51,9 @@ export interface RepositoryState {
   kept: Kept | undefined;
   readonly findings: Map<string, Finding>;
   fetched?: Fetched;
+  fetchesBegun: number;
+  /** The writes that the last pass withheld because they would erase data, by object key. */
+  withheld: ReadonlyMap<string, Withheld>;
   refusal?: Refusal | undefined;
   healedAtMs?: number;
   /** The number of consecutive failures. */

@@ -13,7 +13,13 @@ import type { ClusterApiConnection } from '../../runtime/create-cluster-api.ts';
 import type { EventRecorder } from '../../runtime/record-event.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { reportFindings } from '../problems-condition.ts';
-import { describeStatus, type Report } from './describe-status.ts';
+import {
+  describeFetching,
+  describeStatus,
+  uncheckedDrift,
+  wasSuspended,
+  type Report,
+} from './describe-status.ts';
 import { enforceCommit } from './enforce-commit.ts';
 import { gitFieldManager } from './find-drift.ts';
 import { createOwnerFinder } from './find-owner.ts';
@@ -27,6 +33,7 @@ export interface SyncRepositoryDeps {
   readonly clusterApi: ClusterApi;
   readonly connectAs: (user: string) => ClusterApiConnection;
   readonly watches: ObjectWatches;
+  readonly requestFetch: () => void;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly clock: Clock;
   readonly random: Random;
@@ -78,6 +85,9 @@ async function work(
     findOwner: createOwnerFinder(clusterApi, nameSource(repository)),
   };
   const fetched = state.fetched?.generation === metadata.generation ? state.fetched : undefined;
+  // Changes by hand are expected during a suspension, and the commits that match them are not known before a fetch.
+  if (fetched === undefined && wasSuspended(repository))
+    return { ready: describeFetching(spec), isTroubled: false };
   state.refusal = fetched && (await takeCommit(acting, state, fetched, signal));
   const { kept } = state;
   const objects = kept?.plan.objects ?? [];
@@ -85,6 +95,8 @@ async function work(
   const keys = new Set(objects.map(({ key }) => key));
   for (const key of findings.keys()) if (!keys.has(key)) findings.delete(key);
   const problems = kept === undefined ? [] : await enforceCommit(acting, state, kept, signal);
+  if (state.withheld.values().some(({ seenAfterFetch }) => seenAfterFetch === state.fetchesBegun))
+    deps.requestFetch();
   return { ...describeStatus(state, { fetched, problems }), isTroubled: problems.length > 0 };
 }
 
@@ -99,7 +111,7 @@ function describeRest({ metadata, spec }: GitRepository): Report & { readonly is
         isStalled: true,
       } as const);
   const fields = { syncRequest: metadata.annotations?.[syncRequestAnnotation] };
-  return { ready, fields, isTroubled: !isSuspended };
+  return { ready, fields, ...(isSuspended && { drifted: uncheckedDrift }), isTroubled: !isSuspended };
 }
 
 /** Writes the status. Returns when to recheck a failure that is not yet reported as `Stalled`. */

@@ -44,7 +44,10 @@ export async function takeCommit(
     return { about, ...obstacle, tries, retryAtMs: deps.clock.monotonicMs() + waitMs };
   }
   // A commit that changes only other directories must not revert drift that is only to be reported.
-  next.isApplied = kept?.isApplied === true && isDeepStrictEqual(kept.stored.content.files, content.files);
+  const isSame = kept?.isApplied === true && isDeepStrictEqual(kept.stored.content.files, content.files);
+  // The plan of an approved commit includes the withheld reverts, so they are applied with it.
+  next.isApplied =
+    isSame && !(state.withheld.size > 0 && repository.spec.approvedCommit === content.commit.id);
   state.kept = next;
   return undefined;
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
+import type { ServerResponse } from 'node:http';
 import { connect } from 'node:http2';
 
 import {
@@ -18,6 +19,7 @@ import {
   clusters,
   gitRepositories,
   instances,
+  instanceSets,
   notifiers,
   storageVolumes,
 } from '../../../src/api/generated/resources.ts';
@@ -508,6 +510,138 @@ describe('daemon: a Git repository', function () {
       session.destroy();
       await stranger.close();
     }
+  });
+
+  describe('a write that would erase data', () => {
+    const volume = build('StorageVolume', 'data', { pool: 'local' });
+    const set = (replicas: number) =>
+      build('InstanceSet', 'web', { replicas, template: { spec: { image: 'a' } } });
+    const fail: GitServer['intercept'] = (_, response) => Boolean(response.writeHead(503).end());
+    const readDrifted = async () => findCondition((await read()).status, 'Drifted');
+    const waitForWithheld = (pattern: RegExp): Promise<void> =>
+      eventually('the withheld write', 10_000, async () =>
+        assert.match((await readDrifted())?.message ?? '', pattern),
+      );
+    const uidOfReplica = async () => (await api.get(instances, at('web-1'), signal))?.metadata.uid;
+    const readReplicas = async () => (await api.get(instanceSets, at('web'), signal))?.spec.replicas;
+    const scale = (replicas: number) =>
+      api.mergePatch(instanceSets, at('web'), { spec: { replicas } }, {}, signal);
+
+    /** Scales to 2 without a revert, and gives the replica a disk. Returns its UID. */
+    async function scaleWhileSuspended(
+      spec: Partial<GitRepository['spec']> = {},
+    ): Promise<string | undefined> {
+      await add({ 'x/s.yaml': set(1), 'x/a.yaml': buildConfigMap('a') }, { path: 'x', ...spec });
+      await change({ suspend: true });
+      await scale(2);
+      await editByHand('a');
+      await eventually('the replica', 10_000, () =>
+        api.mergePatch(
+          instances,
+          at('web-1'),
+          { status: { member: 'n1' } },
+          { subresource: 'status' },
+          signal,
+        ),
+      );
+      return uidOfReplica();
+    }
+
+    it('is not sent after a resume if the newest commit matches the cluster', async () => {
+      const uid = await scaleWhileSuspended();
+      await repository.commit({ 'x/s.yaml': set(2) });
+      assert.match(await change({ suspend: false }), /^Applied/);
+      assert.deepEqual([await uidOfReplica(), await valueOf('a')], [uid, '1']);
+    });
+
+    it('waits while the server is down, or the newest commit is refused, and holds up no other', async () => {
+      const uid = await scaleWhileSuspended();
+      server.intercept = fail;
+      assert.match(await change({ suspend: false }), /^FetchFailed/);
+      await waitForWithheld(/^InstanceSet t\d+\/web is not .*web-1: erase.* the fetch has failed$/);
+      await waitForEvent(/ErasureWithheld: InstanceSet/);
+      assert.equal(await valueOf('a'), '1');
+      await repository.commit({ 'x/z.yaml': 'broken: [' });
+      server.intercept = undefined;
+      assert.match(await sync(), /^CommitRefused/);
+      await waitForWithheld(/the commit is not the newest$/);
+      assert.match(await change({ branch: 'gone' }), /^(?!Applied)/);
+      assert.deepEqual([await uidOfReplica(), await readReplicas()], [uid, 2]);
+
+      await repository.commit({ 'x/z.yaml': undefined });
+      await api.mergePatch(gitRepositories, at('main'), { spec: { branch: null } }, {}, signal);
+      assert.match(await sync(), /^Applied/);
+      assert.deepEqual([await readReplicas(), (await readDrifted())?.status], [1, 'False']);
+    });
+
+    it('waits for a fetch that begins after the change by hand', async () => {
+      await add({ 's.yaml': set(1) }, { intervalSeconds: 3_600 });
+      const { id } = (await read()).status?.applied ?? assert.fail();
+      await repository.commit({ 's.yaml': set(2) });
+      await scale(2);
+      await eventually('the commit', 10_000, async () =>
+        assert.notEqual((await read()).status?.applied?.id, id),
+      );
+      const { items } = await api.list(events, { namespace }, signal);
+      assert.deepEqual(
+        items.filter(
+          ({ reason, message = '' }) => reason === 'DriftHealed' && message.startsWith('InstanceSet'),
+        ),
+        [],
+      );
+    });
+
+    it('waits under hold until a commit with it is approved', async () => {
+      const uid = await scaleWhileSuspended({ hold: 'DataLoss' });
+      assert.match(await change({ suspend: false }), /^Applied/);
+      await waitForWithheld(/spec.hold is set; commit the change, or undo it by hand$/);
+      const kubectlEnv = { ...process.env, KUBECONFIG: `${cluster.dataDir('n1')}/admin.kubeconfig` };
+      const { code, stdout } = await tryMuster({ kubectlEnv }, ['git', 'status', 'main', '-n', namespace]);
+      assert.deepEqual([code, /Withheld:\n {2}InstanceSet/.test(stdout)], [1, true], stdout);
+      assert.match(await push({ README: 'no manifest' }), /^CommitHeld/);
+      assert.deepEqual([await uidOfReplica(), await valueOf('a')], [uid, '1']);
+      assert.match(await change({ approvedCommit: (await read()).status?.held?.commit }), /^Applied/);
+      assert.equal(await readReplicas(), 1);
+    });
+
+    it('is not pruned from a commit that may be outdated', async () => {
+      await add({ 'a.yaml': buildConfigMap('a'), 'v.yaml': volume });
+      await push({ 'v.yaml': undefined });
+      server.intercept = fail;
+      await change({ prune: 'All' });
+      await waitForWithheld(/^StorageVolume t\d+\/data is not pruned/);
+      await repository.commit({ 'v.yaml': volume });
+      const { uid } = (await api.get(storageVolumes, at('data'), signal))?.metadata ?? assert.fail();
+      server.intercept = undefined;
+      assert.match(await sync(), /^Applied/);
+      const { metadata } = (await api.get(storageVolumes, at('data'), signal)) ?? assert.fail();
+      assert.deepEqual([metadata.uid, metadata.deletionTimestamp], [uid, undefined]);
+    });
+
+    it('is not sent by a new leader, which reverts nothing before the fetch of a resume has ended', async function () {
+      this.timeout(120_000);
+      const uid = await scaleWhileSuspended();
+      await repository.commit({ 'x/s.yaml': set(2), 'x/a.yaml': buildConfigMap('a', 'mine') });
+      const waiting: ServerResponse[] = [];
+      server.intercept = (request, response) =>
+        request.url?.includes(`/${namespace}`) === true && waiting.push(response) > 0;
+      const waitForFetch = (number: number) =>
+        eventually('the fetch', 60_000, () => Promise.resolve().then(() => assert(waiting.length >= number)));
+      await api.mergePatch(gitRepositories, at('main'), { spec: { suspend: false } }, {}, signal);
+      await waitForFetch(1);
+      await cluster.stop('n1');
+      await cluster.start('n1', [], 'sim');
+      api = cluster.api('n1');
+      await waitForFetch(2);
+      assert.deepEqual(
+        [await valueOf('a'), await uidOfReplica(), (await readDrifted())?.status],
+        ['mine', uid, 'Unknown'],
+      );
+      server.intercept = undefined;
+      for (const response of waiting) response.writeHead(503).end();
+      await eventually('the commit', 20_000, async () => assert.match(await sync(), /^Applied/));
+      assert.equal(await uidOfReplica(), uid);
+    });
   });
 
   it('heals from the last good commit after a restart, though the repository is gone', async () => {

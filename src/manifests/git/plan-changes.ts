@@ -1,0 +1,45 @@
+import {
+  describeEffect,
+  effectLabels,
+  effectTypes,
+  plans,
+  type EffectType,
+  type Plan,
+  type PlanChange,
+  type PlanSpec,
+} from '../../api/plan.ts';
+import { briefLine } from '../../base/plain-line.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { describeRef } from '../object-ref.ts';
+import { gitFieldManager } from './find-drift.ts';
+
+const maxLines = 50;
+export const longestLine = 400;
+
+/** Asks the API what these changes would do if a repository sent them. */
+export async function planChanges(
+  accountApi: Pick<ClusterApi, 'create'>,
+  changes: readonly PlanChange[],
+  signal: AbortSignal,
+): Promise<Plan> {
+  const spec: PlanSpec = { changes, serverSide: { fieldManager: gitFieldManager, force: true } };
+  const request = { apiVersion: plans.apiVersion, kind: plans.kind, metadata: { name: 'commit' }, spec };
+  return (await accountApi.create(plans, request, signal)) as unknown as Plan; // the response is a Plan
+}
+
+export function listLines({ objects }: Plan): string[] {
+  return objects
+    .flatMap((object) => object.effects.map((effect) => ({ object, effect })))
+    .toSorted((a, b) => rankOf(b.effect.type) - rankOf(a.effect.type))
+    .slice(0, maxLines)
+    .map(
+      ({ object, effect }) =>
+        `${describeRef(object)}: ${effectLabels[effect.type]}: ${describeEffect(effect)}`,
+    )
+    .map((line) => briefLine(line, longestLine));
+}
+
+/** Ranks erasures first, so that blocked or unplaceable objects cannot push them out of the truncated list. */
+function rankOf(type: EffectType): number {
+  return type === 'Erase' ? effectTypes.length : effectTypes.indexOf(type);
+}

@@ -1,0 +1,64 @@
+import type { KubernetesObject } from '../../api/meta.ts';
+import type { Kept, RepositoryState } from './repository-state.ts';
+import { isAsBefore } from './watch-objects.ts';
+
+/** What a write would erase. */
+export interface Loss {
+  readonly text: string;
+  /** It deletes an unplaced instance, which may get its disk at any moment. Such a write waits only until the fetch has ended. */
+  readonly hasNoDiskYet?: true;
+}
+
+/** A write that would erase data. */
+export interface Erasure {
+  readonly action: 'Apply' | 'Delete';
+  /** The kind, namespace and name of the object to write. */
+  readonly object: string;
+  readonly live: KubernetesObject | undefined;
+  readonly loss: Loss;
+}
+
+export interface Withheld extends Erasure {
+  /** The number of fetches that had begun when the object was first seen in this state. */
+  readonly seenAfterFetch: number;
+  readonly cause: 'awaitsFetch' | 'fetchFailed' | 'held' | 'notNewest';
+}
+
+/**
+ * Returns the erasure if it has to wait. A change by hand may match a commit that is not fetched yet, so only a fetch that
+ * began after the change was seen can confirm that the enforced commit is still the desired state.
+ */
+export function withholdErasure(
+  state: Pick<RepositoryState, 'fetched' | 'fetchesBegun' | 'repository'>,
+  kept: Kept,
+  erasure: Erasure,
+  earlier: Withheld | undefined,
+): Withheld | undefined {
+  const { fetched, fetchesBegun, repository } = state;
+  const isKnown = earlier !== undefined && isAsBefore(earlier.live, erasure.live);
+  const seenAfterFetch = isKnown ? earlier.seenAfterFetch : fetchesBegun;
+  const because = (cause: Withheld['cause']): Withheld => ({ ...erasure, seenAfterFetch, cause });
+  const { id } = kept.stored.content.commit;
+  if (fetched === undefined || fetched.generation !== repository.metadata.generation)
+    return because('awaitsFetch');
+  if (fetched.serial <= seenAfterFetch) return because('awaitsFetch');
+  if (erasure.loss.hasNoDiskYet === true) return undefined;
+  if (fetched.error !== undefined) return because('fetchFailed');
+  if (fetched.asked !== kept.stored.asked || (fetched.content?.commit.id ?? id) !== id)
+    return because('notNewest');
+  // An approval stays in the spec, but covers only the plan that was reviewed, and no later drift.
+  const { hold, approvedCommit } = repository.spec;
+  const isApproved = !kept.isApplied && approvedCommit === id;
+  return hold === undefined || isApproved || erasure.action === 'Delete' ? undefined : because('held');
+}
+
+const causes: Readonly<Record<Withheld['cause'], string>> = {
+  awaitsFetch: 'a fetch has yet to confirm that the commit is the newest',
+  fetchFailed: 'the commit may not be the newest, because the fetch has failed',
+  notNewest: 'the commit is not the newest',
+  held: 'spec.hold is set; commit the change, or undo it by hand',
+};
+
+export function describeWithheld({ action, object, loss, cause }: Withheld): string {
+  return `${object} is not ${action === 'Delete' ? 'pruned' : 'set to the commit'}, because that may erase data (${loss.text}) and ${causes[cause]}`;
+}
