@@ -1,6 +1,7 @@
 import { findCondition } from '../api/conditions.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource } from '../api/generated/resources.ts';
+import { straysOf } from '../api/healing/strays.ts';
 import { findHostAccess } from '../api/instance/host-access.ts';
 import { isHeirOf } from '../api/placement/is-heir-of.ts';
 import type { KubernetesObject } from '../api/meta.ts';
@@ -69,6 +70,10 @@ export function createInstanceController(world: World, tools: ControllerTools): 
         onChange(informers.members, instances, clock, {
           when: (change) => change.after?.spec.evacuated === true && isOtherSpec(change),
           concerns: ({ status }, { key }) => status?.move?.live === true && status.member === key,
+        }),
+        onChange(informers.members, instances, clock, {
+          when: ({ before, after }) => straysOf(after ?? {}).length < straysOf(before ?? {}).length,
+          concerns: (instance) => findDesiredMember(instance) !== undefined,
         }),
         onChange(images, instances, clock, {
           when: isNewsToUsers,

@@ -25,6 +25,7 @@ import {
   type Sifted,
   type Verdict,
 } from './sieve.ts';
+import { buildStrayFilter } from './stray-filter.ts';
 
 export interface PlacementRequest {
   /** Any reason but `new` requires a different member from the current one, whatever the spec names. */
@@ -119,7 +120,7 @@ function checkNamed(
     return { kind: 'none', reason: 'MemberNotFound', message: `member "${member}" does not exist` };
   const trouble =
     unfitness(host.member, { ...need, isNamed: true }, partsOf) ??
-    listCapacityFilters(instance, desired, situation)
+    listDiskFilters(instance, desired, situation)
       .map((filter) => filter(host))
       .find((found) => found !== undefined);
   if (trouble === undefined) return { kind: 'found', member, message: describePlacement({ member }) };
@@ -151,7 +152,7 @@ function choose(instance: Instance, desired: PlacementRequest, situation: Situat
   const speed = need.isMachine === true ? [acceleration] : [];
   const filters = [
     ...listRequestFilters(instance, desired),
-    ...listCapacityFilters(instance, desired, situation),
+    ...listDiskFilters(instance, desired, situation),
     ...rules.flatMap((rule) => rule.filters),
     ...(desired.reason === 'rebalance'
       ? keepPreferences(instance, [...own, { filters: [], scores: speed }], ledger)
@@ -171,6 +172,19 @@ function keepPreferences({ status }: Instance, rules: readonly Rules[], ledger: 
   const present = ledger.getHost(status?.member ?? '');
   const scores = rules.flatMap((rule) => rule.scores);
   return present === undefined ? [] : [buildNoWorseFilter(present, scores)];
+}
+
+/** A new instance waits for the stray of its name, and a standby copy reports it, so only moves avoid its member. */
+function listDiskFilters(
+  instance: Instance,
+  desired: PlacementRequest,
+  situation: Situation,
+): readonly Filter[] {
+  const isMove = desired.reason !== 'new' && desired.reason !== 'healing';
+  return [
+    ...(isMove ? [buildStrayFilter(instance, situation.attachedVolumes)] : []),
+    ...listCapacityFilters(instance, desired, situation),
+  ];
 }
 
 function listCapacityFilters(

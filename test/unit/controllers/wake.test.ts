@@ -149,6 +149,25 @@ describe('controllers: who is woken', () => {
       woken: 1,
     },
     {
+      name: 'the instance that waits to move, when a stray is discarded',
+      create: createInstanceController,
+      prepare: ({ instances, members }) => {
+        const stray = {
+          id: 'x',
+          namespace: 'default',
+          name: 'one',
+          state: 'Disk',
+          reason: 'Unknown',
+        } as const;
+        members.put(buildMember('two', { status: { ...buildMember('two').status, strays: [stray] } }));
+        instances.put(
+          buildInstance('one', { spec: { placement: { member: 'two' } }, status: { member: 'one' } }),
+        );
+      },
+      change: ({ members }) => members.put(buildMember('two')),
+      woken: 1,
+    },
+    {
       name: 'the volume of an instance that has changed',
       create: createStorageVolumeController,
       change: ({ instances }) => instances.put(buildSettled('one', { generation: 2 })),
