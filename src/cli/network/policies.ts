@@ -76,7 +76,8 @@ function openKind<T extends Policy>(
       name: string,
       edit: (spec: T['spec']) => object,
     ): Promise<void> {
-      const { clusterApi, signal } = connection;
+      const { signal } = connection;
+      using clusterApi = openWarningApi(connection);
       await retryOnConflict(async () => {
         const { metadata, spec } = await get(connection, name);
         const patch = { metadata: { resourceVersion: metadata.resourceVersion }, spec: edit(spec) };
