@@ -20,7 +20,6 @@ import type { InformerChange } from '../runtime/informer.ts';
 import { differsIn, isOtherSpec } from '../runtime/what-changed.ts';
 import { withoutPort } from '../base/net/without-port.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import type { ControllerInformers } from './informers.ts';
 import { isOtherLayout } from './views/network-changes.ts';
 import { partHolders } from './views/part-holders.ts';
 import { onAvailability, onChange, onUserCount, onRelief } from './views/wakers.ts';
@@ -48,9 +47,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
     getNetwork: (name) => networks.get(name),
     hasAcl: (name) => informers.acls.get(`${systemNamespace}/${name}`) !== undefined,
     hasMember: world.hasMember,
-    listNetworks: () => networks.list(),
-    listForeignSubnets: () => hostAddresses(informers).map((address) => `${address}/16`),
-    listHostAddresses: () => hostAddresses(informers),
+    ...buildAllocationDeps(informers),
     listUsers: () => [
       ...references.listUsers(resource, network.metadata),
       ...listRouted(network, networks.list()),
@@ -138,8 +135,21 @@ function lacksNodeAddress({ status }: Network): boolean {
   return status?.ipv4Address !== undefined && status.nodes?.some((node) => !node.ipv4Address) === true;
 }
 
+interface AddressSources {
+  readonly members: { list(): readonly Member[] };
+  readonly networks: { list(): readonly Network[] };
+}
+
+export function buildAllocationDeps(sources: AddressSources): AllocationDeps {
+  return {
+    listNetworks: () => sources.networks.list(),
+    listForeignSubnets: () => hostAddresses(sources).map((address) => `${address}/16`),
+    listHostAddresses: () => hostAddresses(sources),
+  };
+}
+
 /** Members report their addresses without prefix lengths. Avoiding a /16 around each keeps a new subnet clear of most sites. */
-function hostAddresses({ members }: ControllerInformers): readonly string[] {
+function hostAddresses({ members }: AddressSources): readonly string[] {
   return members
     .list()
     .flatMap(({ spec, status }) => [withoutPort(spec.address), ...(status?.addresses ?? [])]);

@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { apiError, isApiError } from '../api/api-error.ts';
 import { customResourceDefinitions } from '../api/builtin.ts';
+import { instances } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { controllerComponent, controllersGroup, manifestAnnotation } from '../api/names.ts';
+import { manifestAnnotation } from '../api/names.ts';
 import type { Effect, Plan } from '../api/plan.ts';
 import type { User } from '../apiserver/authn/user.ts';
 import { readObject } from '../apiserver/decode/decode-body.ts';
@@ -11,6 +12,7 @@ import { lastAppliedAnnotation } from '../apiserver/managed-fields/last-applied.
 import type { DispatchDeps } from '../apiserver/verbs/dispatch.ts';
 import { applyMergePatch } from '../base/merge-patch.ts';
 import { formatBriefly } from '../manifests/problems-condition.ts';
+import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
 import { requestOf } from '../runtime/commit.ts';
 import type { ApiRequest } from '../runtime/request.ts';
 import { buildRequest } from './build-request.ts';
@@ -21,8 +23,6 @@ import { readPlanSpec } from './read-spec.ts';
 import { Sandbox } from './sandbox.ts';
 import { Scenario } from './scenario.ts';
 import { summarize } from './summarize.ts';
-
-const controller: User = { name: controllerComponent, groups: [controllersGroup] };
 
 /** Sends the caller's changes to a sandbox, and then forecasts their effects. */
 export async function answerPlan(deps: DispatchDeps, exchange: Exchange, user: User): Promise<Plan> {
@@ -44,13 +44,16 @@ export async function answerPlan(deps: DispatchDeps, exchange: Exchange, user: U
     if (effect !== undefined) scenario.note(object, effect);
   }
   const warnings = [...list.warnings.map(formatBriefly), ...sandbox.warnings];
-  const send = async (request: ApiRequest): Promise<void> => {
-    await sandbox.takeTurn();
-    await sandbox.send(controller, request);
-  };
-  if (sandbox.store.entries.size > 0)
+  const send = (request: ApiRequest): Promise<void> => sandbox.sendAsController(request);
+  if (sandbox.store.entries.size > 0 || list.changes.some(({ object }) => awaitsMove(sandbox, object)))
     await forecastAll(scenario, { send, registry: sandbox.registry, clock: deps.clock, signal });
   return summarize(scenario, { ...deps, user }, warnings);
+}
+
+/** An unchanged manifest may still ask for a move that is not carried out. */
+function awaitsMove(sandbox: Sandbox, { kind, metadata }: KubernetesObject): boolean {
+  const instance = kind === instances.kind ? sandbox.peek(instances, metadata) : undefined;
+  return instance !== undefined && findDesiredMember(instance) !== undefined;
 }
 
 /** Returns the direct effect, if there is one. */

@@ -1,17 +1,17 @@
 import type { Instance } from '../api/generated/instance.ts';
-import { clusters, images, instances, members, profiles } from '../api/generated/resources.ts';
-import { mentions } from '../apiserver/builtin-controllers/ownership-index.ts';
+import { clusters, instances, members } from '../api/generated/resources.ts';
 import type { KindRegistry } from '../apiserver/registry/kind-registry.ts';
-import { prefixOf } from '../apiserver/registry/storage-key.ts';
-import { decodeStoredJson } from '../apiserver/schema/decode-json.ts';
 import type { Clock } from '../base/clock.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
 import { assumeReady } from './effects/assume-ready.ts';
 import { ControllerForecast } from './effects/controllers.ts';
 import { followDeletions } from './effects/deletions.ts';
+import { listFollowers } from './effects/followers.ts';
+import { followForwards } from './effects/forwards.ts';
 import { followHosts } from './effects/hosts.ts';
-import { followSets, type SendAsController } from './effects/replicas.ts';
+import type { SendAsController } from './effects/refused-replicas.ts';
+import { followSets } from './effects/replicas.ts';
 import { followRequests } from './effects/requests.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -39,48 +39,42 @@ export async function forecastAll(
   const candidates = namespaces.has(undefined)
     ? view.list(instances)
     : [...namespaces].flatMap((namespace) => view.list(instances, namespace));
-  await followHosts(scenario, candidates.filter(isLasting), inPlace);
+  const outages = await followHosts(scenario, candidates.filter(isLasting), inPlace);
   signal.throwIfAborted();
   using controllers = new ControllerForecast(scenario, clock);
   controllers.checkReferences(listWritten(scenario));
   await controllers.followMoves();
   await controllers.placeWaiting();
+  followForwards(scenario, outages);
 }
 
 /**
- * Records only restarts and erasures. This runs for single writes, so it skips placement, and reads other instances only where
- * the write can restart them.
+ * Records only outages and erasures. This runs for single writes, so it skips placement, and reads other instances only where
+ * the write can disrupt them.
  */
 export async function forecastDisruptions(
   scenario: Scenario,
   { clock, registry }: Pick<ForecastDeps, 'clock' | 'registry'>,
+  send?: SendAsController,
 ): Promise<void> {
   followDeletions(scenario, registry);
   followRequests(scenario);
   assumeReady(scenario);
-  const inPlace = await followSets(scenario, undefined);
+  const inPlace = await followSets(scenario, send);
   const written = listWritten(scenario);
-  await followHosts(scenario, [...written, ...listFollowers(scenario)], inPlace);
+  const outages = await followHosts(scenario, [...written, ...listFollowers(scenario)], inPlace);
   const mayMove =
     written.some((instance) => findDesiredMember(instance) !== undefined) ||
     scenario.listTransitions(members).length + scenario.listTransitions(clusters).length > 0;
-  if (!mayMove) return;
-  using controllers = new ControllerForecast(scenario, clock);
-  await controllers.followMoves();
+  if (mayMove) {
+    using controllers = new ControllerForecast(scenario, clock);
+    await controllers.followMoves();
+  }
+  followForwards(scenario, outages);
 }
 
 function listWritten(scenario: Scenario): readonly Instance[] {
   return scenario.listTransitions(instances).flatMap(({ after }) => after ?? []);
-}
-
-/** The instances that a change of an Image or a Profile can rebuild or move to another pool. */
-function listFollowers(scenario: Scenario): readonly Instance[] {
-  return [...scenario.listTransitions(images), ...scenario.listTransitions(profiles)]
-    .flatMap(({ after }) => after?.metadata.namespace ?? [])
-    .flatMap((namespace) => scenario.store.range(`${prefixOf(instances)}${namespace}/`).entries)
-    .filter((entry) => ['"rebuild', '"Rebuild"', '"moveToPool"'].some((text) => mentions(entry, text)))
-    .map(({ value }) => decodeStoredJson(value) as Instance) // validated when written
-    .filter(isLasting);
 }
 
 function isLasting({ metadata }: Instance): boolean {

@@ -2,6 +2,7 @@ import { Readable } from 'node:stream';
 import { setImmediate as letOthersWork } from 'node:timers/promises';
 import { apiError } from '../api/api-error.ts';
 import type { KubernetesObject } from '../api/meta.ts';
+import { controllerComponent, controllersGroup } from '../api/names.ts';
 import { resourcePath, type ObjectName, type Resource } from '../api/resource.ts';
 import { asStateChange } from '../apiserver/admission/state-change.ts';
 import type { User } from '../apiserver/authn/user.ts';
@@ -24,6 +25,7 @@ import { withQuery, type ApiRequest } from '../runtime/request.ts';
 import { OverlayStore } from './overlay-store.ts';
 
 const changesPerTurn = 10;
+const controller: User = { name: controllerComponent, groups: [controllersGroup] };
 
 /** Runs API requests through the server's own verbs and admission, on a store whose writes stay in memory. */
 export class Sandbox implements Disposable {
@@ -114,6 +116,11 @@ export class Sandbox implements Disposable {
       term: undefined,
       isStillAllowed: () => Promise.resolve(true),
     });
+  }
+
+  async sendAsController(request: ApiRequest): Promise<void> {
+    await this.takeTurn();
+    await this.send(controller, request);
   }
 
   #authorize(user: User, { method, path, query = {} }: ApiRequest) {

@@ -57,6 +57,10 @@ export class Scenario {
     return this.store.entries.has(storageKey(prefixOf(resource), name));
   }
 
+  isRequested(resource: Resource<KubernetesObject>, name: ObjectName): boolean {
+    return this.#find(resource, name)?.isRequested === true;
+  }
+
   /** Writes without admission, for what controllers and members would do. */
   put<T extends KubernetesObject>(resource: Resource<T>, object: T): void {
     const key = storageKey(prefixOf(resource), object.metadata);
@@ -82,11 +86,21 @@ export class Scenario {
     const { effects } = affected;
     const index = effects.findIndex(({ type }) => type === effect.type);
     const earlier = effects[index];
+    // Another obstacle must not be attributed to the cause of the first.
+    if (earlier?.type === 'Blocked' && earlier.cause !== undefined) return;
     if (earlier !== undefined) effects[index] = { ...earlier, ...effect };
     else effects.push(cause === undefined ? effect : { ...effect, cause: describeRef(refOf(cause)) });
   }
 
+  effectsOf(resource: Resource<KubernetesObject>, name: ObjectName): readonly Effect[] {
+    return this.#find(resource, name)?.effects ?? [];
+  }
+
   listAffected(): readonly Affected[] {
     return [...this.#affected.values()];
+  }
+
+  #find({ apiVersion, kind }: Resource<KubernetesObject>, metadata: ObjectName): Affected | undefined {
+    return this.#affected.get(formatRef(refOf({ apiVersion, kind, metadata })));
   }
 }

@@ -1,24 +1,27 @@
 import { isDeepStrictEqual } from 'node:util';
-import { instances } from '../api/generated/resources.ts';
+import { resourceQuotas } from '../api/builtin.ts';
+import { instances, instanceSets, networks } from '../api/generated/resources.ts';
 import { retryAnnotation } from '../api/instance/instance-set.ts';
 import { musterGroup } from '../api/meta.ts';
-import type { EffectType } from '../api/plan.ts';
+import type { Effect, EffectType } from '../api/plan.ts';
 import type { PendingWrite, WriteDeps } from '../apiserver/admission/admission-rule.ts';
 import type { User } from '../apiserver/authn/user.ts';
 import { metadataOf } from '../apiserver/registry/metadata-of.ts';
 import { encodeJson } from '../apiserver/schema/encode-json.ts';
+import type { DispatchDeps } from '../apiserver/verbs/dispatch.ts';
 import { asText, valueAt, type JsonObject } from '../base/json-object.ts';
 import { enumerate } from '../reconcilers/in-use.ts';
 import { forecastDisruptions } from './forecast.ts';
 import { OverlayStore } from './overlay-store.ts';
+import { Sandbox } from './sandbox.ts';
 import { Scenario, type Affected } from './scenario.ts';
 import { isVisible } from './summarize.ts';
 
 /** The types are ordered by severity, because a client shows only a limited number of warnings. */
-const warnedTypes: readonly EffectType[] = ['Erase', 'Restart', 'Stop'];
+const warnedTypes: readonly EffectType[] = ['Erase', 'Refused', 'Restart', 'Stop', 'Blocked', 'DoesNotFit'];
 const maxWarnings = 10;
 
-/** Returns a Warning for each way in which the write erases data or interrupts instances. */
+/** Returns a Warning for each way in which the write erases data, or interrupts instances or their traffic. */
 export async function listWarnings(
   deps: WriteDeps,
   user: User,
@@ -26,16 +29,17 @@ export async function listWarnings(
 ): Promise<readonly string[]> {
   if (!mayDisrupt(write)) return [];
   const { key, object } = write;
-  const store = new OverlayStore(deps.store);
+  using sandbox = openQuotaSandbox(deps, write);
+  const store = sandbox?.store ?? new OverlayStore(deps.store);
   store.write([{ kind: 'put', key, value: Buffer.from(encodeJson(object)) }]);
   const scenario = new Scenario(store);
-  await forecastDisruptions(scenario, deps);
+  await forecastDisruptions(scenario, deps, sandbox && ((request) => sandbox.sendAsController(request)));
   const lines = warnedTypes.flatMap((type) =>
     scenario.listAffected().flatMap((affected) => {
       const effect = affected.effects.find((one) => one.type === type);
-      // A stop that the write itself requests needs no warning.
-      if (effect === undefined || (type === 'Stop' && effect.cause === undefined)) return [];
-      return [{ affected, message: effect.message }];
+      return effect !== undefined && isWarned(affected, effect)
+        ? [{ affected, message: effect.message }]
+        : [];
     }),
   );
   const groups = Map.groupBy(lines, ({ affected, message }) => `${affected.kind} ${message}`);
@@ -46,12 +50,39 @@ export async function listWarnings(
   });
 }
 
+function isWarned({ kind }: Affected, { type, cause, network }: Effect): boolean {
+  // A stop that the write itself requests needs no warning.
+  if (type === 'Stop') return cause !== undefined || network !== undefined;
+  // An object may name one that is written after it. Its own status reports what is still missing then.
+  if (type === 'Blocked') return cause !== undefined || kind === networks.kind;
+  return true;
+}
+
+/**
+ * Returns a sandbox if a quota decides how far a rollout gets. Only then do the writes of a set have to pass admission, which
+ * is too costly for every write.
+ */
+function openQuotaSandbox(deps: WriteDeps, { exchange, stored, object }: PendingWrite): Sandbox | undefined {
+  const isRollout =
+    object['kind'] === instanceSets.kind &&
+    ['template', 'paused'].some(
+      (field) => !isDeepStrictEqual(valueAt(stored, ['spec', field]), valueAt(object, ['spec', field])),
+    );
+  if (exchange === undefined || !(isRollout || isQuota(object))) return undefined;
+  if (deps.quotas.of(metadataOf(object).namespace ?? '').length === 0) return undefined;
+  return new Sandbox(deps as DispatchDeps, exchange); // a write with an exchange comes from `dispatch`, with its deps
+}
+
+function isQuota(object: JsonObject): boolean {
+  return object['apiVersion'] === resourceQuotas.apiVersion && object['kind'] === resourceQuotas.kind;
+}
+
 /** Rules out the common writes before anything is read. */
 function mayDisrupt({ stored, object }: PendingWrite): boolean {
   const { deletionTimestamp } = metadataOf(object);
   if (deletionTimestamp !== undefined)
     return stored !== undefined && metadataOf(stored).deletionTimestamp === undefined;
-  if (!asText(object['apiVersion']).startsWith(`${musterGroup}/`)) return false;
+  if (!asText(object['apiVersion']).startsWith(`${musterGroup}/`) && !isQuota(object)) return false;
   if (stored === undefined)
     return object['kind'] !== instances.kind || valueAt(object, ['spec', 'renamedFrom']) !== undefined;
   if (isUnplaced(stored) && isUnplaced(object)) return false;

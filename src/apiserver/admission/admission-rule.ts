@@ -2,6 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Condition, WriteOperation } from '../../consensus/store/store.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
 import type { User } from '../authn/user.ts';
+import type { Exchange } from '../http/exchange.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { PolicyCache } from '../authz/policy-cache.ts';
 import type { OwnerLimits } from '../flow/owner-limits.ts';
@@ -27,6 +28,8 @@ export interface WriteDeps {
 export type ForecastWrite = (deps: WriteDeps, user: User, write: PendingWrite) => Promise<readonly string[]>;
 
 export interface PendingWrite {
+  /** Absent for the server's own writes. */
+  readonly exchange?: Exchange | undefined;
   readonly key: string;
   readonly stored: JsonObject | undefined;
   /** Has a deletion timestamp if the write is a deletion. */

@@ -4,6 +4,7 @@ import type { Image } from '../../api/generated/image.ts';
 import { images, members, networks, storagePools } from '../../api/generated/resources.ts';
 import { holdersOf } from '../../api/image/image-source.ts';
 import type { Scenario } from '../scenario.ts';
+import { assumeSubnets } from './assume-subnets.ts';
 
 /** A placeholder for the digest of a file that has not been fetched. It differs from the image digest of every disk. */
 const unknownDigest = 'sha256:unknown';
@@ -19,6 +20,7 @@ export function assumeReady(scenario: Scenario): void {
   for (const { before, after } of scenario.listTransitions(networks))
     if (before === undefined && after !== undefined)
       scenario.put(networks, { ...after, status: { members: listParts() } });
+  assumeSubnets(scenario);
   for (const { before, after } of scenario.listTransitions(images)) {
     if (after === undefined || isDeepStrictEqual(before && readOrigin(before), readOrigin(after))) continue;
     const digest = after.spec.digest ?? unknownDigest;

@@ -29,7 +29,7 @@ import { orderWaiting } from '../../reconcilers/placement/waiting-order.ts';
 import type { Scenario } from '../scenario.ts';
 import { StoredInformer } from '../stored-informer.ts';
 import { assumeImported } from './assume-ready.ts';
-import { findHostProblem, readOnHost } from './host-view.ts';
+import { findHostProblem, findNicProblem, readOnHost } from './host-view.ts';
 import { findInputProblem, readInputs } from './input-effects.ts';
 import { isRunning, restartFor } from './instance-effects.ts';
 
@@ -130,7 +130,8 @@ export class ControllerForecast implements Disposable {
     if (existed) scenario.note(instance, { type: 'Start', to, message: `it now fits on ${to}` });
     else scenario.note(instance, { type: 'Create', to, message: `created on ${to}` });
     const host = readOnHost(draft, this.#view);
-    const hostProblem = findHostProblem(host) ?? findInputProblem(readInputs(host, this.#view));
+    const hostProblem =
+      findHostProblem(host) ?? findNicProblem(host) ?? findInputProblem(readInputs(host, this.#view));
     if (hostProblem !== undefined) scenario.note(instance, hostProblem);
   }
 
@@ -143,8 +144,10 @@ export class ControllerForecast implements Disposable {
       for (const instance of waiting) {
         const draft = toDraft(instance);
         await move.run(draft, this.#depsFor(instance), neverAborted);
-        if (draft.status.move !== undefined) this.#noteMove(draft, draft.status.move);
-        else if (findDesiredMember(draft) !== undefined) stuck.push(draft);
+        if (draft.status.move !== undefined) {
+          this.#noteFailedMove(instance, draft.status.move);
+          this.#noteMove(draft, draft.status.move);
+        } else if (findDesiredMember(draft) !== undefined) stuck.push(draft);
       }
       const isOver = stuck.length === waiting.length;
       if (isOver) this.#noteStuck(stuck);
@@ -152,8 +155,22 @@ export class ControllerForecast implements Disposable {
     }
   }
 
+  #isConcerned({ metadata }: Instance): boolean {
+    return this.#scenario.isWritten(instances, metadata) || this.#scenario.isRequested(instances, metadata);
+  }
+
+  /** Any change of the spec retries a move that has failed, whether or not it removes the cause. */
+  #noteFailedMove(instance: Instance, { to }: Move): void {
+    const earlier = this.#scenario.before.get(instances, instance.metadata);
+    const { lastMove } = instance.status ?? {};
+    if (lastMove?.result !== 'Failed' || lastMove.to !== to || !this.#isConcerned(instance)) return;
+    if (earlier === undefined || findDesiredMember(earlier) !== findDesiredMember(instance)) return;
+    const message = `its last move to ${to} has failed, and the next may fail too: ${lastMove.message ?? ''}`;
+    this.#scenario.note(instance, { type: 'DoesNotFit', message });
+  }
+
   #noteStuck(stuck: readonly Instance[]): void {
-    for (const instance of stuck.filter(({ metadata }) => this.#scenario.isWritten(instances, metadata))) {
+    for (const instance of stuck.filter((one) => this.#isConcerned(one))) {
       const target = findTarget(toDraft(instance), this.#depsFor(instance));
       const why = typeof target === 'object' ? target.message : instance.status?.lastMove?.message;
       const message = `it cannot move to ${findDesiredMember(instance) ?? ''} now: ${why ?? 'its last move failed'}`;

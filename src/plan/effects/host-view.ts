@@ -16,11 +16,14 @@ import {
 import { worldOf } from '../../hostagent/instance/spec/world-of.ts';
 import { findHold } from '../../hostagent/instance/start/find-hold.ts';
 import { StoredInformer } from '../stored-informer.ts';
+import { assumePorts } from './assume-ports.ts';
+import { readNics, type NicView } from './nic-view.ts';
 
 /** A placed instance as its host agent sees it. */
 export interface HostView {
   readonly instance: Instance;
   readonly expanded: ExpandedInstance;
+  readonly nics: ReadonlyMap<string, NicView>;
   readonly resolution: Resolution;
   readonly parts: InstanceParts | undefined;
   readonly isWantedUp: boolean;
@@ -42,15 +45,19 @@ export function readOnHost(instance: Instance, view: StoreView): HostView {
     volumes: open(kinds.storageVolumes),
   };
   const memberName = instance.status?.member ?? '';
-  return viewOnHost(instance, worldOf({ informers, memberName }, instance.metadata));
-}
-
-function viewOnHost(instance: Instance, world: InstanceWorld): HostView {
+  const stored = worldOf({ informers, memberName }, instance.metadata);
+  const ports = assumePorts(instance, stored, view);
+  const world: InstanceWorld = {
+    ...stored,
+    getPort: (name) => ports.find(({ metadata }) => metadata.name === name),
+  };
+  const expanded = expandPresent(instance, world.getProfile);
   const resolution = resolveInstance(instance, world);
   return {
     instance,
     resolution,
-    expanded: expandPresent(instance, world.getProfile),
+    expanded,
+    nics: readNics(instance, expanded, world, view),
     parts: resolution.kind === 'resolved' ? resolution.parts : resolution.meanwhile?.parts,
     isWantedUp: isWantedUp({ stored: instance, hold: findHold(instance, world) }),
   };
@@ -60,4 +67,12 @@ function viewOnHost(instance: Instance, world: InstanceWorld): HostView {
 export function findHostProblem({ resolution }: HostView): Effect | undefined {
   if (resolution.kind === 'resolved' || resolution.reason.endsWith('NotReady')) return undefined;
   return { type: 'Blocked', message: resolution.message };
+}
+
+/** Returns the first NIC that cannot work, and had no problem before. */
+export function findNicProblem(after: HostView, before?: HostView): Effect | undefined {
+  for (const [name, { problem }] of after.nics)
+    if (problem !== undefined && before?.nics.get(name)?.problem === undefined)
+      return { type: 'Blocked', message: `NIC ${name}: ${problem}` };
+  return undefined;
 }

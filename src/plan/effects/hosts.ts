@@ -1,4 +1,5 @@
 import { setImmediate as letOthersWork } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { namespaces } from '../../api/builtin.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import * as kinds from '../../api/generated/resources.ts';
@@ -6,13 +7,19 @@ import type { KubernetesObject } from '../../api/meta.ts';
 import type { Effect } from '../../api/plan.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
+import type { ResolvedInputs } from '../../hostagent/instance/inputs/resolve-inputs.ts';
+import { isDeleting } from '../../reconcilers/finalizers.ts';
 import type { Scenario } from '../scenario.ts';
 import { compareInputs, listNewProblem, readInputs } from './input-effects.ts';
-import { readOnHost } from './host-view.ts';
-import { compareOnHost } from './instance-effects.ts';
+import { readOnHost, type HostView } from './host-view.ts';
+import { compareOnHost, listNicOutages } from './instance-effects.ts';
+import type { NicOutage } from './nic-outages.ts';
 
 /** The InstanceSet that changes each instance in place, by the key of the instance. It also restarts them where that is needed. */
 export type InPlaceUpdates = ReadonlyMap<string, KubernetesObject>;
+
+/** By the key of the instance. */
+export type NicOutages = ReadonlyMap<string, readonly NicOutage[]>;
 
 const instancesPerTurn = 200;
 
@@ -21,12 +28,14 @@ export async function followHosts(
   scenario: Scenario,
   candidates: readonly Instance[],
   inPlace: InPlaceUpdates,
-): Promise<void> {
+): Promise<NicOutages> {
+  const outages = new Map<string, readonly NicOutage[]>();
   const view = scenario.viewAfter();
   for (const [index, instance] of candidates.entries()) {
     if (index % instancesPerTurn === instancesPerTurn - 1) await letOthersWork();
-    followHost(scenario, view, instance, inPlace.get(keyOf(instance)));
+    outages.set(keyOf(instance), followHost(scenario, view, instance, inPlace.get(keyOf(instance))));
   }
+  return outages;
 }
 
 function followHost(
@@ -34,23 +43,75 @@ function followHost(
   view: StoreView,
   instance: Instance,
   set: KubernetesObject | undefined,
-): void {
+): readonly NicOutage[] {
   const earlier = scenario.before.get(kinds.instances, instance.metadata);
-  if (earlier?.status?.member === undefined || earlier.metadata.uid !== instance.metadata.uid) return;
+  if (earlier?.status?.member === undefined || earlier.metadata.uid !== instance.metadata.uid) return [];
   const [settings, sources] = [new Array<KubernetesObject>(), new Array<KubernetesObject>()];
   const after = readOnHost(instance, trackWritten(scenario, view, settings));
   const inputs = readInputs(after, trackWritten(scenario, view, sources));
   const isWritten = scenario.isWritten(kinds.instances, instance.metadata);
-  if (!isWritten && settings.length + sources.length === 0) return;
+  if (!isWritten && settings.length + sources.length === 0) return [];
   const before = readOnHost(earlier, scenario.before);
-  const ofInputs = [
-    ...compareInputs(readInputs(after, scenario.before), inputs, after),
-    ...listNewProblem(readInputs(before, scenario.before), inputs),
+  const listEffects = (resolved: ResolvedInputs): readonly Effect[] => [
+    ...compareInputs(readInputs(after, scenario.before), resolved, after),
+    ...listNewProblem(readInputs(before, scenario.before), resolved),
   ];
-  for (const effect of ofInputs) scenario.note(instance, effect, sources[0]);
+  const leadsTo = (effect: Effect, source?: KubernetesObject): boolean =>
+    listEffects(readInputs(after, viewWithOnly(source, scenario.before, view))).some((one) =>
+      isDeepStrictEqual(one, effect),
+    );
+  for (const effect of listEffects(inputs)) {
+    // The cause is the source that has this effect on its own. There is none if the spec alone has it.
+    const source = leadsTo(effect) ? undefined : (sources.find((one) => leadsTo(effect, one)) ?? sources[0]);
+    scenario.note(instance, effect, source);
+  }
   const cause = set ?? (isWritten ? undefined : pickCause(settings));
-  for (const effect of compareOnHost(before, after))
-    scenario.note(instance, set === undefined ? effect : asRolledOut(effect), cause);
+  const effects = compareOnHost(before, after).map((one) => (set === undefined ? one : asRolledOut(one)));
+  for (const effect of effects) scenario.note(instance, effect, cause);
+  noteAwaitedNetworks(scenario, after);
+  // A guest that boots again requests its addresses again.
+  return effects.some(({ type }) => type === 'Restart') ? [] : noteOutages(scenario, before, after, cause);
+}
+
+function noteOutages(
+  scenario: Scenario,
+  before: HostView,
+  after: HostView,
+  cause: KubernetesObject | undefined,
+): readonly NicOutage[] {
+  const outages = listNicOutages(before, after);
+  const [first] = outages;
+  if (first === undefined) return [];
+  const { network: name } = first;
+  const network = scenario.isWritten(kinds.networks, { name })
+    ? scenario.before.get(kinds.networks, { name })
+    : undefined;
+  const message = outages.map((one) => one.message).join('; ');
+  scenario.note(after.instance, { type: 'Stop', network: name, message }, network ?? cause);
+  return outages;
+}
+
+/** A deleted network keeps serving its instances. */
+function noteAwaitedNetworks(scenario: Scenario, { nics }: HostView): void {
+  const message =
+    'instances use it, so it is deleted only after the last has left; no new instance can use it';
+  for (const { network } of nics.values()) {
+    if (network === undefined || !isDeleting(network.metadata)) continue;
+    if (scenario.isWritten(kinds.networks, network.metadata))
+      scenario.note(network, { type: 'Blocked', message });
+  }
+}
+
+/** Returns the view before the writes, with only one object as it is after them. */
+function viewWithOnly(written: KubernetesObject | undefined, before: StoreView, after: StoreView): StoreView {
+  return {
+    list: before.list,
+    get: (resource, place) =>
+      (resource.kind === written?.kind && place.name === written.metadata.name ? after : before).get(
+        resource,
+        place,
+      ),
+  };
 }
 
 /** Wraps the view, and adds each object that is read through it to `written` if the scenario has written that object. */

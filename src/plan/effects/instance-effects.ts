@@ -12,7 +12,8 @@ import { findChanges } from '../../hostagent/instance/spec/spec-changes.ts';
 import { decideLifecycle } from '../../hostagent/instance/start/decide-lifecycle.ts';
 import { describeChange } from '../describe-change.ts';
 import { compareDiskRequests } from './disk-effects.ts';
-import { findHostProblem, type HostView } from './host-view.ts';
+import { findHostProblem, findNicProblem, type HostView } from './host-view.ts';
+import { findNicOutage, type NicOutage } from './nic-outages.ts';
 
 /** Also true for an instance that is about to start, because it will run by the time of the apply. */
 export function isRunning(instance: Instance): boolean {
@@ -34,8 +35,22 @@ export function compareOnHost(before: HostView, after: HostView): readonly Effec
     erasure,
     poolMove,
     staysUp ? (reason === undefined ? findPendingRestart(before, after) : restartFor(reason)) : undefined,
-    findHostProblem(before) === undefined ? findHostProblem(after) : undefined,
+    findNicProblem(after, before) ??
+      (findHostProblem(before) === undefined ? findHostProblem(after) : undefined),
   ].filter((effect) => effect !== undefined);
+}
+
+/** Returns the connectivity that the instance loses if it keeps running. */
+export function listNicOutages(before: HostView, after: HostView): readonly NicOutage[] {
+  const { status = {} } = before.instance;
+  const isDown = ['Error', 'Pending', 'Stopped'].includes(status.state ?? 'Pending');
+  if (isDown || !before.isWantedUp || !after.isWantedUp) return [];
+  const { plugged = [], unplugged = [] } = compareSpecs(before, after) ?? {};
+  return [...before.nics].flatMap(([device, had]) => {
+    const isThis = ({ id }: { readonly id: string }): boolean => id === had.resolved?.spec.id;
+    const isReplugged = unplugged.some(isThis) && plugged.some(isThis);
+    return findNicOutage({ device, before: had, after: after.nics.get(device), isReplugged, status }) ?? [];
+  });
 }
 
 function findSettingChange(before: HostView, after: HostView): Effect | undefined {

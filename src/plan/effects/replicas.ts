@@ -17,9 +17,7 @@ import type { Scenario } from '../scenario.ts';
 import { noteErasure } from './deletions.ts';
 import type { InPlaceUpdates } from './hosts.ts';
 import { isRunning, restartFor } from './instance-effects.ts';
-
-/** Passes a write of a controller through admission. Rejects with its refusal. */
-export type SendAsController = (request: ApiRequest) => Promise<void>;
+import { createRefusedReplicas, listSetsWithOtherQuota, type SendAsController } from './refused-replicas.ts';
 
 // The number of replicas is limited, because each is an object in the plan's memory.
 const maxReplicas = 10_000;
@@ -30,7 +28,13 @@ export async function followSets(
   send: SendAsController | undefined,
 ): Promise<InPlaceUpdates> {
   const inPlace = new Map<string, InstanceSet>();
-  const sets = listConcernedSets(scenario);
+  const sets = [...listConcernedSets(scenario)];
+  // A rollout that waits for a replica that the quota has refused continues once that fits.
+  for (const set of listSetsWithOtherQuota(scenario)) {
+    if (send === undefined || sets.some((one) => keyOf(one) === keyOf(set))) continue;
+    const plan = planReplicas(set, listOwned(scenario, set));
+    if (await createRefusedReplicas(scenario, set, plan, send)) sets.push(set);
+  }
   if (sets.reduce((sum, { spec }) => sum + spec.replicas, 0) > maxReplicas)
     throw apiError(
       'BadRequest',

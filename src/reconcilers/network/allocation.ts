@@ -20,26 +20,28 @@ export interface AllocationDeps {
 /** Allocates a network's subnets, which must not overlap another network's. With `auto`, it keeps those that it has. */
 export const allocation: Step<Draft<Network>, AllocationDeps> = {
   condition: 'Allocated',
-  run(draft, deps) {
-    const { metadata, status } = draft;
-    const others = deps
-      .listNetworks()
-      .flatMap((one) => (one.metadata.name === metadata.name ? [] : claimsOf(one)));
-    giveUpLost(draft, others, deps);
-    const ipv4 = chooseIpv4(draft, others, deps);
-    const ipv6 = chooseIpv6(draft);
-    if (ipv4 === undefined) return exhausted;
-    const refusal =
-      refuseMisfit(draft, ipv4) ??
-      (status.ipv4Address === ipv4 ? undefined : refuse(draft, 'ipv4', ipv4, others, deps)) ??
-      (status.ipv6Address === ipv6 ? undefined : refuse(draft, 'ipv6', ipv6, others, deps));
-    if (refusal !== undefined) return refusal;
-    status.ipv4Address = isNone(ipv4) ? undefined : ipv4;
-    status.ipv6Address = isNone(ipv6) ? undefined : ipv6;
-    const addresses = [status.ipv4Address, status.ipv6Address].filter((address) => address !== undefined);
-    return { kind: 'settled', message: addresses.join(', ') };
-  },
+  run: allocateSubnets,
 };
+
+export function allocateSubnets(draft: Draft<Network>, deps: AllocationDeps): Outcome {
+  const { metadata, status } = draft;
+  const others = deps
+    .listNetworks()
+    .flatMap((one) => (one.metadata.name === metadata.name ? [] : claimsOf(one)));
+  giveUpLost(draft, others, deps);
+  const ipv4 = chooseIpv4(draft, others, deps);
+  const ipv6 = chooseIpv6(draft);
+  if (ipv4 === undefined) return exhausted;
+  const refusal =
+    refuseMisfit(draft, ipv4) ??
+    (status.ipv4Address === ipv4 ? undefined : refuse(draft, 'ipv4', ipv4, others, deps)) ??
+    (status.ipv6Address === ipv6 ? undefined : refuse(draft, 'ipv6', ipv6, others, deps));
+  if (refusal !== undefined) return refusal;
+  status.ipv4Address = isNone(ipv4) ? undefined : ipv4;
+  status.ipv6Address = isNone(ipv6) ? undefined : ipv6;
+  const addresses = [status.ipv4Address, status.ipv6Address].filter((address) => address !== undefined);
+  return { kind: 'settled', message: addresses.join(', ') };
+}
 
 /**
  * Releases a subnet that another network has won. Two can get the same one if both are reconciled before either write is

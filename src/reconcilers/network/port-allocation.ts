@@ -37,29 +37,31 @@ type Choice = Outcome | string | undefined;
 export const portAllocation: Step<Draft<NetworkPort>, PortAllocationDeps> = {
   condition: 'Allocated',
   isBookkeeping: true,
-  run(port, deps) {
-    const { spec, status } = port;
-    const { claims } = deps;
-    const network = deps.getNetwork(spec.network);
-    if (network === undefined) return blocked('NetworkNotFound', `network ${spec.network} does not exist`);
-    const gateways = [network.status?.ipv4Address, network.status?.ipv6Address].map(
-      (one) => one && hostOfCidr(one),
-    );
-    const isFree = (value: string): boolean =>
-      !gateways.includes(value) && claims.isFreeFor(keyOf(port), { scope: spec.network, value });
-    const asking = { port, network, isFree };
-    status.routes = chooseRoutes(port, deps);
-    // If two ports were stored with the same address, as after a restore, the one without the claim gives it up.
-    for (const field of ['hwaddr', 'ipv4Address', 'ipv6Address'] as const)
-      if (!isFree(status[field] ?? '')) status[field] = undefined;
-    const refusal = takeAddresses(port, asking, deps.listSeenAddresses());
-    claims.add(keyOf(port), claimsOfPort(port));
-    const trouble = refusal ?? findLostRoute(port);
-    if (trouble === undefined) return { kind: 'settled', message: addressesOfPort(port).join(', ') };
-    // The message names the NIC, because the instance repeats it and may have several NICs.
-    return { ...trouble, message: `NIC ${spec.device}: ${trouble.message ?? ''}` };
-  },
+  run: allocatePort,
 };
+
+export function allocatePort(port: Draft<NetworkPort>, deps: PortAllocationDeps): Outcome {
+  const { spec, status } = port;
+  const { claims } = deps;
+  const network = deps.getNetwork(spec.network);
+  if (network === undefined) return blocked('NetworkNotFound', `network ${spec.network} does not exist`);
+  const gateways = [network.status?.ipv4Address, network.status?.ipv6Address].map(
+    (one) => one && hostOfCidr(one),
+  );
+  const isFree = (value: string): boolean =>
+    !gateways.includes(value) && claims.isFreeFor(keyOf(port), { scope: spec.network, value });
+  const asking = { port, network, isFree };
+  status.routes = chooseRoutes(port, deps);
+  // If two ports were stored with the same address, as after a restore, the one without the claim gives it up.
+  for (const field of ['hwaddr', 'ipv4Address', 'ipv6Address'] as const)
+    if (!isFree(status[field] ?? '')) status[field] = undefined;
+  const refusal = takeAddresses(port, asking, deps.listSeenAddresses());
+  claims.add(keyOf(port), claimsOfPort(port));
+  const trouble = refusal ?? findLostRoute(port);
+  if (trouble === undefined) return { kind: 'settled', message: addressesOfPort(port).join(', ') };
+  // The message names the NIC, because the instance repeats it and may have several NICs.
+  return { ...trouble, message: `NIC ${spec.device}: ${trouble.message ?? ''}` };
+}
 
 function takeAddresses({ spec, status }: Draft<NetworkPort>, asking: Asking, seen: readonly string[]) {
   if (!asking.isFree(spec.hwaddr)) return taken(spec.hwaddr, spec.network);

@@ -39,7 +39,7 @@ export const acceptance: Step<Draft<NetworkForward>, AcceptanceDeps> = {
   },
 };
 
-function findRefusal(forward: NetworkForward, deps: AcceptanceDeps): Outcome | undefined {
+export function findRefusal(forward: NetworkForward, deps: AcceptanceDeps): Outcome | undefined {
   const { namespace = defaultNamespace } = forward.metadata;
   const { healthCheck, listenAddress, network: name } = forward.spec;
   const network = deps.listNetworks().find(({ metadata }) => metadata.name === name);

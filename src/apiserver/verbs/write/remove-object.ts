@@ -1,3 +1,4 @@
+import type { Exchange } from '../../http/exchange.ts';
 import type { User } from '../../authn/user.ts';
 import { apiError } from '../../../api/api-error.ts';
 import type { WriteDeps } from '../../admission/admission-rule.ts';
@@ -23,6 +24,7 @@ interface Removal {
   readonly term?: number | undefined;
   /** Receives the Warnings about the data that the deletion erases. Absent for the server's own deletions. */
   readonly warnings?: Set<string>;
+  readonly exchange?: Exchange;
 }
 
 interface Removed {
@@ -50,7 +52,7 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
   }
   const conditions = [{ key: entry.key, revision: entry.revision }];
   const write = { ...replacement, conditions, isDryRun: options.isDryRun, term };
-  const pending = { key: entry.key, stored, object };
+  const pending = { exchange: removal.exchange, key: entry.key, stored, object };
   const warnings = removal.warnings === undefined ? [] : await forecastWarnings(deps, user, pending);
   const result = await commitWrite(deps, write, signal);
   if (result.kind === 'conflict') throw new LostRace(conflict(kind, place.name));

@@ -78,7 +78,7 @@ export async function replaceObject(
   };
   const charged = { write, kind, place, user, object, stored: { entry, object: stored } };
   deps.ownerLimits.check(context, charged);
-  const warnings = await forecastWarnings(deps, user, { key: entry.key, stored, object });
+  const warnings = await forecastWarnings(deps, user, { exchange, key: entry.key, stored, object });
   const result = await commitWithinQuotas(deps, charged, exchange.signal);
   if (result.kind === 'conflict') {
     const isShared = companions.some(({ key }) => key === result.key);
