@@ -4,12 +4,12 @@ import { isRestoreFinished } from '../../../api/cluster/backup.ts';
 import { setCondition } from '../../../api/conditions.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import type { BackupRestore } from '../../../api/generated/backup-restore.ts';
+import type { Instance } from '../../../api/generated/instance.ts';
 import type { Operation } from '../../../api/generated/operation.ts';
 import { backupRestores, instances, operations, storageVolumes } from '../../../api/generated/resources.ts';
+import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { findDueRequests } from '../../../api/storage/disk-requests.ts';
 import type { WriteOperation } from '../../../consensus/store/store.ts';
-import { cleanupMs } from '../../../operations/plan-operation.ts';
-import { hasDisk, type Target } from '../../../operations/step.ts';
 import type { Revise } from './create-reviser.ts';
 
 const causes = {
@@ -22,6 +22,9 @@ const causes = {
     message: 'the cluster was restored from a backup, so its result is unknown',
   },
 };
+
+/** Longer than the time in which an Operation cleans up, which would delete a copy that may be in use by now. */
+const backdateMs = 120_000;
 
 type Cause = keyof typeof causes;
 
@@ -47,16 +50,17 @@ export function abandonRestores(revise: Revise, cause: Cause, nowMs: number): re
 function failOperation(operation: Operation, cause: Cause, nowMs: number): Operation {
   const { status } = operation;
   if (status?.outcome !== undefined) return operation;
-  // The time for a cleanup has passed, because that would delete a copy that may be in use by now.
-  const finishedAt = formatTimestamp(nowMs - 2 * cleanupMs);
+  const finishedAt = formatTimestamp(nowMs - backdateMs);
   return { ...operation, status: { ...status, outcome: { phase: 'Failed', ...causes[cause] }, finishedAt } };
 }
 
 /** Marks `spec.rebuild` and `spec.restore` as done instead of removing them, because a manifest would set them again. */
-function withdrawRequests<T extends Target>(target: T): T {
+function withdrawRequests<T extends Instance | StorageVolume>(target: T): T {
+  const { imageDigest, path }: { imageDigest?: string | undefined; path?: string | undefined } =
+    target.status ?? {};
+  const hasDisk = (imageDigest ?? path) !== undefined;
   // A Transfer waits for the restores of an object that it holds.
-  const { rebuild, restore } =
-    hasDisk(target) && target.spec.hold === undefined ? findDueRequests(target) : {};
+  const { rebuild, restore } = hasDisk && target.spec.hold === undefined ? findDueRequests(target) : {};
   if ((rebuild ?? restore ?? target.status?.operation) === undefined) return target;
   const done = { ...(rebuild !== undefined && { rebuilt: rebuild }), ...(restore && { restored: restore }) };
   return { ...target, status: { ...target.status, ...done, operation: undefined } };
