@@ -124,6 +124,11 @@ describe('cluster: the subresources export and import', function () {
 
   it('refuses bad requests and damaged files, and leaves nothing', async () => {
     const torn = Buffer.from(file).fill('x', 10_000_000, 10_000_100);
+    const withIndexFirst = rewrite(torn, (files) => {
+      const disks = [...files].filter(([name]) => name !== 'backup/index.json');
+      for (const [name] of disks) files.delete(name);
+      for (const [name, content] of disks) files.set(name, content);
+    });
     const change = (name: string, content?: string) =>
       rewrite(file, (files) =>
         content === undefined ? files.delete(name) : files.set(name, Buffer.from(content)),
@@ -139,12 +144,14 @@ describe('cluster: the subresources export and import', function () {
         change('backup/index.json', '{"format":"muster-export/1"}'),
         /^400 .*index is incomplete/,
       ],
+      ['instances/bad/import', withIndexFirst, /^400 .*it is damaged: the digest of backup\/disk differs/],
       ['instances/bad/import', change('backup/disk'), /^400 .*backup\/disk is missing/],
       ['instances/bad/import', Buffer.alloc(2_000, 'x'), /^400 .*wrong checksum/],
       ['storagevolumes/bad/import?type=iso&pool=local', Buffer.alloc(40_000), /^400 .*not an ISO image/],
     ] as const)
       assert.match(await put(route, body), want);
     await assert.rejects(cluster().kubectl(['get', '--raw', `${root}/instances/none/export`]), /NotFound/);
+    assert.doesNotMatch(JSON.stringify(await cluster().kubectl(['get', 'events'])), /FileNotFound/);
     await onlyOriginal();
   });
 

@@ -5,6 +5,7 @@ import { images as resource } from '../../api/generated/resources.ts';
 import { nameSource } from '../../api/image/image-source.ts';
 import { pickRequirements } from '../../api/image/requirements.ts';
 import { keyOf } from '../../api/resource.ts';
+import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -71,7 +72,8 @@ interface Failure {
 
 // A missing file is checked again soon, because the user may be about to copy it there.
 const missingFileRecheckMs = 5_000;
-const uploadGraceMs = 5_000;
+// An import always uploads its disks. Any other file may really be missing, which the user should learn soon.
+const uploadGraceMs = { ofImport: 60_000, other: 3_000 };
 // An import that finishes within this time reports no progress.
 const firstLookMs = 1_000;
 const progressEveryMs = 10_000;
@@ -132,10 +134,10 @@ export async function importImage(
 
 /** A client creates the Image before it uploads the content, so the file of a new Image is not reported as missing. */
 function mayAwaitUpload({ clock, hasUpload }: ImportDeps, stored: Image): boolean {
+  const isOfImport = stored.metadata.annotations?.[exportedAnnotation] !== undefined;
+  const graceMs = isOfImport ? uploadGraceMs.ofImport : uploadGraceMs.other;
   const ageMs = clock.now() - Date.parse(stored.metadata.creationTimestamp ?? '');
-  return (
-    stored.spec.source.file !== undefined && (Math.abs(ageMs) < uploadGraceMs || hasUpload(keyOf(stored)))
-  );
+  return stored.spec.source.file !== undefined && (Math.abs(ageMs) < graceMs || hasUpload(keyOf(stored)));
 }
 
 function noteFailure({ clock, failures }: ImportDeps, stored: Image, error: unknown): number {

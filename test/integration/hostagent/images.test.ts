@@ -302,7 +302,10 @@ describe('hostagent/image', () => {
 
     it('reports no missing file while the upload for a new image may still come', async () => {
       const agent = build('m1', noPeer);
-      const metadata = { creationTimestamp: new Date(systemClock.now() + 4_000).toISOString() };
+      const metadata = {
+        creationTimestamp: new Date(systemClock.now()).toISOString(),
+        annotations: { 'muster.dev/exported': 'true' },
+      };
       await agent.clusterApi.mergePatch(
         images,
         { namespace: 'default', name: 'small' },
