@@ -5,9 +5,10 @@ import type { Remark } from '../../documents/document-error.ts';
 import { describeRef } from '../object-ref.ts';
 import { formatBriefly, summarize } from '../problems-condition.ts';
 import { describeCommit } from './enforce-commit.ts';
+import type { Withheld } from './erasure.ts';
 import type { Drift } from './find-drift.ts';
 import type { Fetched, Refusal, RepositoryState } from './repository-state.ts';
-import { describeWithheld, type Withheld } from './withhold-erasures.ts';
+import { describeWithheld } from './withhold-erasures.ts';
 
 export interface Pass {
   /** The fetch result for this generation. Absent while the fetch is in progress. */

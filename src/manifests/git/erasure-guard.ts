@@ -7,10 +7,11 @@ import { briefLine } from '../../base/plain-line.ts';
 import type { Remark } from '../../documents/document-error.ts';
 import { describeRef, formatRef, refOf } from '../object-ref.ts';
 import { applyObjects, recall, type ApplyDeps, type Manner } from './apply-objects.ts';
+import type { Erasure, Loss, Withheld } from './erasure.ts';
 import { listLines, longestLine, planChanges } from './plan-changes.ts';
 import type { PlannedObject } from './plan-commit.ts';
 import type { Kept, RepositoryState } from './repository-state.ts';
-import { withholdErasure, type Erasure, type Loss, type Withheld } from './withhold-erasures.ts';
+import { withholdErasure } from './withhold-erasures.ts';
 
 interface Forecast {
   /** What the changes would erase. */
@@ -90,13 +91,13 @@ export class ErasureGuard {
     return withheld === undefined;
   }
 
-  /** Changes that are too large to plan count as erasing. Any other failure ends the pass, which is then retried. */
+  /** Changes that cannot be planned count as erasing. A temporary failure ends the pass, which is then retried. */
   async #forecast(changes: readonly PlanChange[], signal: AbortSignal): Promise<Forecast> {
     try {
       const plan = await planChanges(this.#deps.accountApi, changes, signal);
       return { loss: findLoss(plan), isIncomplete: plan.counts.Refused !== undefined };
     } catch (error) {
-      if (!isApiError(error, 'BadRequest', 'Invalid', 'RequestEntityTooLarge')) throw error;
+      if (!isApiError(error, 'BadRequest', 'InternalError', 'Invalid', 'RequestEntityTooLarge')) throw error;
       const text = briefLine(`its plan cannot be computed: ${describeError(error)}`, longestLine);
       return { loss: { text }, isIncomplete: true };
     }

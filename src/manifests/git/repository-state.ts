@@ -4,9 +4,9 @@ import type { Remark } from '../../documents/document-error.ts';
 import type { Kinds } from '../kinds.ts';
 import type { Pruning } from '../prune-objects.ts';
 import type { Finding } from './apply-objects.ts';
+import type { Withheld } from './erasure.ts';
 import type { CommitPlan } from './plan-commit.ts';
 import type { StoredCommit } from './stored-commit.ts';
-import type { Withheld } from './withhold-erasures.ts';
 
 /** The result of the last fetch. */
 export interface Fetched extends Omit<StoredCommit, 'content'> {

@@ -1,28 +1,6 @@
-import type { KubernetesObject } from '../../api/meta.ts';
+import type { Erasure, Withheld } from './erasure.ts';
 import type { Kept, RepositoryState } from './repository-state.ts';
 import { isAsBefore } from './watch-objects.ts';
-
-/** What a write would erase. */
-export interface Loss {
-  readonly text: string;
-  /** It deletes an unplaced instance, which may get its disk at any moment. Such a write waits only until the fetch has ended. */
-  readonly hasNoDiskYet?: true;
-}
-
-/** A write that would erase data. */
-export interface Erasure {
-  readonly action: 'Apply' | 'Delete';
-  /** The kind, namespace and name of the object to write. */
-  readonly object: string;
-  readonly live: KubernetesObject | undefined;
-  readonly loss: Loss;
-}
-
-export interface Withheld extends Erasure {
-  /** The number of fetches that had begun when the object was first seen in this state. */
-  readonly seenAfterFetch: number;
-  readonly cause: 'awaitsFetch' | 'fetchFailed' | 'held' | 'notNewest';
-}
 
 /**
  * Returns the erasure if it has to wait. A change by hand may match a commit that is not fetched yet, so only a fetch that

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { GitError } from '../../../src/api/cluster/git.ts';
 import type { GitRepository } from '../../../src/api/generated/git-repository.ts';
+import type { Erasure } from '../../../src/manifests/git/erasure.ts';
 import type { Fetched, Kept } from '../../../src/manifests/git/repository-state.ts';
-import { withholdErasure, type Erasure } from '../../../src/manifests/git/withhold-erasures.ts';
+import { withholdErasure } from '../../../src/manifests/git/withhold-erasures.ts';
 import { buildConfigMap, buildRepository } from '../../support/workloads/git-objects.ts';
 
 interface Case {
