@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { apiError } from '../api/api-error.ts';
+import { carryMarks } from '../api/carry-marks.ts';
 import { isTrue } from '../api/conditions.ts';
 import { diskEntry, snapshotEntry, type ExportIndex } from '../api/formats/export-index.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
@@ -54,14 +55,17 @@ export async function* exportArchive(
 async function readSubject(client: Client, of: SnapshotOf): Promise<Subject> {
   const { kind, name } = of;
   const instance = kind === 'Instance' ? await read(client, instances, name) : undefined;
-  if (instance?.status?.imageDigest !== undefined) return { instance: { name, spec: instance.spec } };
+  if (instance?.status?.imageDigest !== undefined)
+    return { instance: { name, spec: instance.spec, ...carryMarks(instance.metadata) } };
   if (instance !== undefined)
     throw apiError('Conflict', `${name} has no disk yet; "muster info ${name}" shows what it is waiting for`);
   const volume = kind === 'Instance' ? undefined : await read(client, storageVolumes, name);
   if (volume === undefined) throw apiError('NotFound', `${nameSource(of)} not found`);
   const problem = explainNotCreated(volume);
   if (problem !== undefined) throw apiError('Conflict', problem);
-  return { volume: { name: volume.spec.volumeName ?? name, spec: volume.spec } };
+  return {
+    volume: { name: volume.spec.volumeName ?? name, spec: volume.spec, ...carryMarks(volume.metadata) },
+  };
 }
 
 async function listTaken(

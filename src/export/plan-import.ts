@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { apiError, ignoreReasons } from '../api/api-error.ts';
+import { carryMarks } from '../api/carry-marks.ts';
 import {
   fitExpiry,
   specForImport,
@@ -103,7 +104,7 @@ async function draftInstance(client: Client, order: ImportOrder, { instance }: E
     : await withFreeAddresses(client, specForImport(instance.spec, 'import'));
   const placement = target === undefined ? spec.placement : { member: target };
   const { apiVersion, kind } = instances;
-  const metadata = { name, namespace: client.namespace };
+  const metadata = { name, namespace: client.namespace, ...carryMarks(instance) };
   return {
     subject: { apiVersion, kind, metadata, spec: { ...spec, placement } },
     member: placement?.member,
@@ -119,7 +120,11 @@ async function draftVolume(client: Client, order: ImportOrder, { volume }: Expor
   const { items } = await outlastElection(() => clusterApi.list(storageVolumes, { namespace }, signal));
   const subject = buildNewVolume({ name, namespace }, spec, member, items);
   if (typeof subject === 'string') throw apiError('AlreadyExists', subject);
-  return { subject, member, notes: [] };
+  return {
+    subject: { ...subject, metadata: { ...subject.metadata, ...carryMarks(volume) } },
+    member,
+    notes: [],
+  };
 }
 
 export async function requireFreeName(client: Client, name: string): Promise<void> {

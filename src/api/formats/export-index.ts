@@ -1,4 +1,5 @@
 import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
+import type { Marks } from '../carry-marks.ts';
 import type { InstanceSpec } from '../generated/instance.ts';
 import type { StorageVolumeSpec } from '../generated/storage-volume.ts';
 import { withOwnHardware } from '../instance/machines.ts';
@@ -16,8 +17,8 @@ export interface ExportIndex {
   readonly format: typeof format;
   readonly createdAt: string;
   /** An index has either an instance or a volume. */
-  readonly instance?: { readonly name: string; readonly spec: InstanceSpec };
-  readonly volume?: { readonly name: string; readonly spec: StorageVolumeSpec };
+  readonly instance?: Marks & { readonly name: string; readonly spec: InstanceSpec };
+  readonly volume?: Marks & { readonly name: string; readonly spec: StorageVolumeSpec };
   readonly disk: ExportedDisk;
   /** Oldest first. */
   readonly snapshots: readonly ExportedSnapshot[];
@@ -72,7 +73,10 @@ export function parseIndex(text: string): ExportIndex {
   const subject = instance ?? volume;
   const hasDisks =
     isDisk(disk) && Array.isArray(snapshots) && snapshots.every((one) => isNamed(one) && isDisk(one));
-  if (hasDisks && isNamed(subject) && isJsonObject(subject['spec'])) return index as ExportIndex; // the API validates the rest
+  const isWhole = (one: JsonObject): boolean =>
+    isJsonObject(one['spec']) &&
+    [one['labels'], one['annotations']].every((marks) => marks === undefined || isJsonObject(marks));
+  if (hasDisks && isNamed(subject) && isWhole(subject)) return index as ExportIndex; // the API validates the rest
   throw new Error('it is damaged: its index is incomplete');
 }
 

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { carryMarks } from '../../api/carry-marks.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import {
@@ -7,7 +8,7 @@ import {
   replicatedAtAnnotation,
   standbySinceAnnotation,
 } from '../../api/link/replica.ts';
-import { carryInstance, carryMarks, carryVolume } from '../../reconcilers/transfer/carry-over.ts';
+import { carryInstance, carryVolume } from '../../reconcilers/transfer/carry-over.ts';
 import { isAtRest, isInstance, describeDisk, type Disk } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { namePassSnapshot } from './fetch-disks.ts';
 import {

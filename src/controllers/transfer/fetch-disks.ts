@@ -1,9 +1,9 @@
+import { carryMarks } from '../../api/carry-marks.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { transferLabel } from '../../api/link/replica.ts';
-import { carryMarks } from '../../reconcilers/transfer/carry-over.ts';
 import {
   createCopyNames,
   digestOf,

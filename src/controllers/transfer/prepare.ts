@@ -1,10 +1,11 @@
+import { carryMarks } from '../../api/carry-marks.ts';
 import { instanceProfiles } from '../../api/defaults.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { profiles, snapshots } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isMereReplica, replicaOfAnnotation, standbySinceAnnotation } from '../../api/link/replica.ts';
-import { carryInstance, carryMarks, carryVolume, findRoot } from '../../reconcilers/transfer/carry-over.ts';
+import { carryInstance, carryVolume, findRoot } from '../../reconcilers/transfer/carry-over.ts';
 import {
   isAtRest,
   isInstance,

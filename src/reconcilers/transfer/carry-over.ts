@@ -3,24 +3,10 @@ import type { Profile } from '../../api/generated/profile.ts';
 import type { StorageVolume, StorageVolumeSpec } from '../../api/generated/storage-volume.ts';
 import type { TransferSpec } from '../../api/generated/transfer.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import { musterGroup, type ObjectMeta } from '../../api/meta.ts';
 
 /** The location of the copy, from the Transfer or from an existing copy. */
 export interface Destination<T> extends Pick<TransferSpec, 'member' | 'pool'> {
   readonly existing: T | undefined;
-}
-
-type Marks = Pick<ObjectMeta, 'annotations' | 'labels'>;
-
-/** Labels and annotations, but none that Muster or kubectl act on. Owners and finalizers mean nothing in another cluster. */
-export function carryMarks({ labels = {}, annotations = {} }: Marks): Required<Marks> {
-  const keep = (marks: Readonly<Record<string, string>>) =>
-    Object.fromEntries(
-      Object.entries(marks).filter(
-        ([key]) => !key.includes(`${musterGroup}/`) && !key.startsWith('kubectl.kubernetes.io/'),
-      ),
-    );
-  return { labels: keep(labels), annotations: keep(annotations) };
 }
 
 /** Returns the copy's spec: the original's settings, but the copy's own placement and one-shot disk requests. */

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
+import { carryMarks } from '../../../../src/api/carry-marks.ts';
 import type { Instance, InstanceSpec } from '../../../../src/api/generated/instance.ts';
 import type { Snapshot } from '../../../../src/api/generated/snapshot.ts';
 import type { TransferSpec } from '../../../../src/api/generated/transfer.ts';
-import { carryInstance, carryMarks, carryVolume } from '../../../../src/reconcilers/transfer/carry-over.ts';
+import { carryInstance, carryVolume } from '../../../../src/reconcilers/transfer/carry-over.ts';
 import {
   isAtRest,
   evaluateExisting,
