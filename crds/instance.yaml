@@ -2525,6 +2525,9 @@ spec:
                         two cases, the failed member keeps the disk that the instance ran on, as a stray.
                       type: string
                       enum: [Image, Shared, Standby, Source]
+                    promoted:
+                      description: Internal. The member has turned the standby copy into the disk, and never does so again.
+                      type: boolean
                     copiedAt:
                       description: The point in time of the standby copy.
                       type: string
@@ -2830,6 +2833,52 @@ spec:
                     Identifies the current content of the root disk. It changes with each restore or rebuild. An Operation that
                     erases the disk must name it.
                   type: string
+                claim:
+                  description: >-
+                    The disruption that is under way. An instance has one at a time: others wait for it, or are refused with its
+                    holder. Only deletion and healing do not wait. Needs feature level 5.
+                  type: object
+                  required: [action, holder]
+                  properties:
+                    action:
+                      description: >-
+                        What is being done. Overwrite is the restore of a backup in place. ReplaceDisk is a change of pool, an
+                        automatic rebuild or the recovery of a lost disk.
+                      type: string
+                      enum:
+                        [
+                          Delete,
+                          Overwrite,
+                          Heal,
+                          Move,
+                          Evacuate,
+                          Rename,
+                          Transfer,
+                          Restart,
+                          Restore,
+                          Rebuild,
+                          ReplaceDisk,
+                        ]
+                    holder:
+                      description: Who holds the claim, for display.
+                      type: string
+                      maxLength: 600
+                    uid:
+                      description: Internal. The uid of the BackupRestore that holds the claim.
+                      type: string
+                    keepsStopped:
+                      description: Whether the instance is kept stopped, regardless of spec.running.
+                      type: boolean
+                    since:
+                      description: When the claim was taken.
+                      type: string
+                      format: date-time
+                    deadline:
+                      description: >-
+                        When the disruption is given up. Absent for one that must not be abandoned, such as a Transfer that may
+                        have started the instance elsewhere, and for disk work, which fails by its member's own timeouts.
+                      type: string
+                      format: date-time
                 operation:
                   description: Internal. The Operation that the member has to carry out now. The member sets phase.
                   type: object
@@ -2893,8 +2942,9 @@ spec:
                   description: >-
                     The controller sets Resolved (everything that the instance refers to exists) and Placed (it has a member). The
                     member sets Prepared (its disk exists), Running, and Ready (it matches its spec: stopped, or running with an
-                    address on every network). While the instance has no member, Ready explains why. While its member is offline,
-                    Running and Ready are Unknown.
+                    address on every network). From feature level 5 it also sets Serving: the instance runs, is reachable on its
+                    networks and passes its readiness checks, even if its spec is not carried out yet. While the instance has no
+                    member, Ready explains why. While its member is offline, Running, Serving and Ready are Unknown.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

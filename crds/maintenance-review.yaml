@@ -117,7 +117,9 @@ spec:
                     description: The number of instances.
                     type: integer
                 obstacles:
-                  description: What blocks the removal, and is lost if the removal is forced.
+                  description: >-
+                    What blocks a removal, and is lost if the removal is forced. For an evacuation, the instances that it leaves
+                    down or on the member, unless their evacuation mode asks for that.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:

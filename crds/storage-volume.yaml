@@ -281,6 +281,9 @@ spec:
                       description: The epoch that began with the healing.
                       type: integer
                       format: int64
+                    promoted:
+                      description: Internal. The member has turned the copy into the volume, and never does so again.
+                      type: boolean
                 diskBytes:
                   description: The actual size of a block volume.
                   type: integer

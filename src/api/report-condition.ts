@@ -1,4 +1,4 @@
-import { setCondition, type ConditionChange, type ConditionText } from './conditions.ts';
+import { setCondition, type ConditionChange, type ConditionText, findCondition } from './conditions.ts';
 import type { Condition, ObjectMeta } from './meta.ts';
 
 export interface Reporting {
@@ -7,6 +7,7 @@ export interface Reporting {
 }
 
 export const readyCondition = 'Ready';
+export const servingCondition = 'Serving';
 
 /**
  * How long a problem must last before an object is `Stalled`. Clients give up permanently on `Stalled`, and an apply
@@ -28,6 +29,12 @@ export function reportCondition(
 ): ConditionChange | undefined {
   const update = { ...saying, observedGeneration: generation };
   const change = setCondition(status, { type, ...update }, nowMs);
+  // Many writers report that an instance stops, and none of them must leave it `Serving`.
+  const isDown = type === 'Running' && (saying.status !== 'True' || saying.reason !== 'Running');
+  if (isDown && findCondition(status, servingCondition) !== undefined) {
+    const known = saying.status === 'Unknown' ? 'Unknown' : 'False';
+    setCondition(status, { type: servingCondition, ...update, status: known }, nowMs);
+  }
   if (type !== readyCondition) return change;
   if (generation !== undefined) status.observedGeneration = generation;
   const outlook = isStalled && hasLasted(status, generation, nowMs) ? 'Stalled' : 'Reconciling';

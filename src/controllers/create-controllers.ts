@@ -11,6 +11,7 @@ import type { WorkQueueCounts } from '../runtime/work-queue.ts';
 import type { AuthorityControl } from '../reconcilers/cluster/ca-rotation.ts';
 import { createBackupRestoreController } from './backup-restore.ts';
 import { createCephClusterController, createCephDiskController } from './ceph.ts';
+import { createClaimController } from './claims.ts';
 import { createClusterController } from './cluster.ts';
 import { createClusterGroupController } from './cluster-group.ts';
 import type { ControllerTools } from './controller.ts';
@@ -122,6 +123,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createInstanceSetController(world, clusterApi, tools),
     createEphemeralInstancesController(informers.instances, clusterApi, tools),
     createRenameController(world, clusterApi, tools),
+    createClaimController(world, tools),
     createOperationController(informers, { ...deps, events }),
     createSpecRequestController(informers, { ...deps, events }),
     createMaintenanceController(world, tools),

@@ -13,7 +13,7 @@ import { keyBeside, keyOf, type Resource } from '../api/resource.ts';
 import { replicas, type ReplicasDeps } from '../reconcilers/instanceset/replicas.ts';
 import { rolloutSnapshotLabel } from '../reconcilers/instanceset/rollout-record.ts';
 import type { Write } from '../reconcilers/instanceset/rollout-step.ts';
-import type { ClusterWriter } from '../runtime/cluster-api.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
 import { commitDraft } from './commit-draft.ts';
@@ -21,7 +21,7 @@ import { createController, type Controller, type ControllerTools } from './contr
 import { keyOfSet } from './views/indexes.ts';
 import type { World } from './views/world.ts';
 
-type Writer = Pick<ClusterWriter, 'create' | 'delete' | 'mergePatch'>;
+type Writer = Pick<ClusterApi, 'create' | 'delete' | 'get' | 'mergePatch'>;
 
 const quietMs = 100;
 const otherResources: readonly Resource<KubernetesObject>[] = [operations, snapshots, storageVolumes];
@@ -35,6 +35,14 @@ export function createInstanceSetController(
   const depsFor = (set: InstanceSet): ReplicasDeps => ({
     listOwned: () =>
       indexes.instancesBySet.of(keyOf(set)).filter((one) => findOwningSet(one)?.uid === set.metadata.uid),
+    listOrphans: () => indexes.orphansBySet.of(keyOf(set)),
+    async isCurrent(signal) {
+      const { uid, generation, deletionTimestamp } =
+        (await clusterApi.get(resource, set.metadata, signal))?.metadata ?? {};
+      return (
+        uid === set.metadata.uid && generation === set.metadata.generation && deletionTimestamp === undefined
+      );
+    },
     hasInstance: (name) => informers.instances.get(keyBeside(set, name)) !== undefined,
     hasVolume: (name) => informers.storageVolumes.get(keyBeside(set, name)) !== undefined,
     listSnapshots: (name) =>
@@ -63,7 +71,7 @@ export function createInstanceSetController(
       deletionSteps: [],
       depsFor,
       alsoOn: [
-        on(informers.instances, keyOfSet),
+        on(informers.instances, (one) => keyOfSet(one) ?? keyInLabel(one, instanceSetLabel)),
         on(informers.snapshots, (one) => keyInLabel(one, rolloutSnapshotLabel)),
         on(informers.operations, (one) => keyInLabel(one, instanceSetLabel)),
       ],
@@ -84,8 +92,11 @@ function send(clusterApi: Writer, write: Write, signal: AbortSignal): Promise<un
   switch (write.verb) {
     case 'create':
       return clusterApi.create(target, object, signal);
-    case 'delete':
-      return clusterApi.delete(target, object.metadata, { uid: object.metadata.uid ?? '' }, signal);
+    case 'delete': {
+      const { uid = '', resourceVersion = '' } = object.metadata;
+      const options = write.isConditional === true ? { uid, resourceVersion } : { uid };
+      return clusterApi.delete(target, object.metadata, options, signal);
+    }
     case 'update':
       return commitDraft(clusterApi, { resource: target, stored: write.before, draft: object }, signal);
   }

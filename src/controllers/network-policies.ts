@@ -2,13 +2,14 @@ import { clusterSettings } from '../api/defaults.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { NetworkForward } from '../api/generated/network-forward.ts';
 import { networkACLs, networkAddressSets, networkForwards } from '../api/generated/resources.ts';
+import { isServing } from '../api/instance/is-ready.ts';
 import { clusterName } from '../api/names.ts';
 import { addressesOfPort, spansMembers } from '../api/network/network.ts';
 import { keyBeside, keyOf } from '../api/resource.ts';
 import { canonicalIp } from '../base/net/canonical-ip.ts';
 import { acceptance, type AcceptanceDeps } from '../reconcilers/policy/acceptance.ts';
 import { aclReady, addressSetReady } from '../reconcilers/policy/completeness.ts';
-import { takesConnections, targets, type TargetsDeps } from '../reconcilers/policy/targets.ts';
+import { targets, type TargetsDeps } from '../reconcilers/policy/targets.ts';
 import { bothSides, differsIn, isOtherSpec } from '../runtime/what-changed.ts';
 import { withoutPort } from '../base/net/without-port.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
@@ -151,7 +152,7 @@ function listClusterAddresses({ clusters, members }: ControllerInformers) {
 }
 
 const isOtherTarget = differsIn((one: Instance) =>
-  takesConnections(one) ? [one.metadata.labels, one.status?.member, one.status?.addresses] : isUp(one),
+  isServing(one) ? [one.metadata.labels, one.status?.member, one.status?.addresses] : isUp(one),
 );
 const holdsOtherAddresses = differsIn(({ metadata, status }: Network) => [
   ...[metadata.uid, metadata.generation],

@@ -8,8 +8,10 @@ import { isWrittenOff } from '../api/healing/outage.ts';
 import { isCreatedOn } from '../api/is-created-on.ts';
 import { clusterName } from '../api/names.ts';
 import { cannotMoveReason, isOnOrBoundFor } from '../api/placement/move.ts';
-import { formatKey, keyBeside } from '../api/resource.ts';
+import { formatKey, keyBeside, keyOf } from '../api/resource.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
+import type { MaintenanceDeps } from '../reconcilers/maintenance/plan.ts';
+import { planStranded } from '../reconcilers/maintenance/stranded.ts';
 import { unavailability } from '../reconcilers/member/availability.ts';
 import { following, type FollowingDeps } from '../reconcilers/storagevolume/following.ts';
 import { isLost, lost } from '../reconcilers/storagevolume/lost.ts';
@@ -21,6 +23,7 @@ import { relatedKeys } from '../runtime/key-stream.ts';
 import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listNamesakes } from './views/carried-volumes.ts';
+import { viewMaintenance } from './views/maintenance-view.ts';
 import { findAllowedGroups } from './views/place-finder.ts';
 import { nameInstance } from './views/references.ts';
 import { findSharedPool } from './views/shared-storage.ts';
@@ -34,6 +37,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
   const { informers, references, hasMember } = world;
   const { instances, profiles, snapshots, storageVolumes } = informers;
   const { clock } = tools;
+  const maintenance = viewMaintenance(world, clock);
   const depsFor = ({ metadata, spec }: StorageVolume): StorageVolumeDeps => ({
     hasMember,
     getMember: (name) => informers.members.get(name),
@@ -43,6 +47,7 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
     findNamesake: (member) =>
       listNamesakes({ metadata, spec }, informers).find((other) => isOnOrBoundFor(other, member))?.metadata
         .name,
+    findRefuge: () => findRefuge(world, maintenance, formatKey(metadata)),
     memberOfSnapshot: (name) =>
       snapshots.get(formatKey({ namespace: metadata.namespace ?? 'default', name }))?.status?.member,
     findAnyMember: () => findAnyMember(informers, { metadata, spec }),
@@ -75,7 +80,8 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
           when: (change) =>
             change.before !== undefined &&
             (isOtherSpec(change) || change.before.status?.member !== change.after?.status?.member),
-          waits: (volume) => volume.status?.member === undefined || cannotMove(volume),
+          waits: (volume) =>
+            volume.status?.member === undefined || cannotMove(volume) || isEvacuated(world, volume),
         }),
         relatedKeys(instances, ({ before, after }) => [before, after].flatMap(listCarriedKeys)),
         onChange(informers.members, storageVolumes, clock, {
@@ -106,6 +112,18 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
     },
     tools,
   );
+}
+
+function isEvacuated({ informers }: World, volume: StorageVolume | undefined): boolean {
+  return informers.members.get(volume?.status?.member ?? '')?.spec.evacuated === true;
+}
+
+function findRefuge(world: World, maintenance: MaintenanceDeps, key: string): string | undefined {
+  const volume = world.informers.storageVolumes.get(key);
+  const member = world.informers.members.get(volume?.status?.member ?? '');
+  if (member?.spec.evacuated !== true) return undefined;
+  const stranded = maintenance.listStranded(member.metadata.name).find((one) => keyOf(one.volume) === key);
+  return stranded && planStranded(stranded, member, maintenance).to;
 }
 
 function findAnyMember(

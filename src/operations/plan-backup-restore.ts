@@ -9,8 +9,9 @@ import type { BackupRestore } from '../api/generated/backup-restore.ts';
 import type { Operation } from '../api/generated/operation.ts';
 import { backupRestores } from '../api/generated/resources.ts';
 import type { RestorePoint } from '../api/generated/restore-point.ts';
+import { findDeadlineMs } from '../api/operation-deadline.ts';
 import { readyCondition } from '../api/report-condition.ts';
-import { cleanupMs, findDeadlineMs } from './plan-operation.ts';
+import { cleanupMs } from './plan-operation.ts';
 import { fail, succeed, type Step } from './step.ts';
 
 export interface RestoreFacts {

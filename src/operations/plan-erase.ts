@@ -1,3 +1,4 @@
+import { restoredByAnnotation } from '../api/cluster/backup.ts';
 import { findCondition, isTrue } from '../api/conditions.ts';
 import type { InstanceStatusOperation } from '../api/generated/instance.ts';
 import { classifyProgress } from '../api/instance/instance-progress.ts';
@@ -14,6 +15,7 @@ import {
   type Facts,
   type Step,
   type Target,
+  planClaimWait,
 } from './step.ts';
 
 /** Plans the actions Restore and Rebuild. */
@@ -30,7 +32,9 @@ export function planErase(facts: Facts): Step {
   const [due] = hasDisk(target) ? Object.keys(findDueRequests(target)) : [];
   if (due !== undefined)
     return fail('RequestPending', `spec.${due} is pending; wait for it, or remove that field`);
-  if (request !== undefined) return followMember(target, request);
+  if (request !== undefined) return followMember(facts, request);
+  const wait = planClaimWait(facts);
+  if (wait !== undefined) return wait;
   return spec.action === 'Rebuild'
     ? beginRebuild(facts)
     : (planSnapshotWait(facts) ??
@@ -53,12 +57,15 @@ function beginRebuild(facts: Facts): Step {
     : { kind: 'patch', object: target, patch: { spec: { image } } };
 }
 
-function followMember(target: Target, { image, phase }: InstanceStatusOperation): Step {
+function followMember({ operation, target }: Facts, { image, phase }: InstanceStatusOperation): Step {
   if (image !== undefined && image !== readImage(target))
     return { kind: 'patch', object: target, patch: { spec: { image } } };
-  const { message = '' } =
+  const { message = '', reason } =
     findCondition(target.status, target.kind === 'Instance' ? 'Prepared' : 'Ready') ?? {};
   if (phase === 'Blocked') return fail('Blocked', message);
+  // The user of the volume is writing data that the safety snapshot of the BackupRestore lacks.
+  const isOverwrite = operation.metadata.annotations?.[restoredByAnnotation] !== undefined;
+  if (isOverwrite && phase === 'Waiting' && reason === 'InUse') return fail('InUse', message);
   const progress = classifyProgress(target);
   // Until the member has seen the request, a stall may be one that the request fixes.
   if (phase !== undefined && isTrue(target.status, 'Stalled') && progress.kind === 'waiting')

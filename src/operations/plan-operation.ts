@@ -1,6 +1,6 @@
 import { findCondition } from '../api/conditions.ts';
 import type { Instance } from '../api/generated/instance.ts';
-import type { Operation } from '../api/generated/operation.ts';
+import { findDeadlineMs } from '../api/operation-deadline.ts';
 import { findDueRequests } from '../api/storage/disk-requests.ts';
 import { nameSource } from '../api/storage/snapshot-source.ts';
 import { followCreated, isCreatedBy, planCopy } from './plan-copy.ts';
@@ -19,7 +19,6 @@ import {
 
 type AnyFacts = Facts<Target | undefined>;
 
-const defaultTimeoutSeconds = 86_400;
 /** A step that has begun takes effect anyway, so its result is awaited beyond the timeout. */
 const overtimeMs = 3_600_000;
 /** A cleanup that is refused, or waits for an offline member, must not keep the operation running. */
@@ -44,13 +43,6 @@ export function planOperation(facts: AnyFacts): Step | undefined {
   }
   if (nowMs < findDeadlineMs(operation) + (hasBegun(facts) ? overtimeMs : 0)) return step;
   return fail('TimedOut', `timed out${step.kind === 'wait' ? `: ${step.message}` : ''}`);
-}
-
-export function findDeadlineMs({ metadata, spec }: Operation): number {
-  if (spec.request !== undefined) return Infinity;
-  return (
-    Date.parse(metadata.creationTimestamp ?? '') + (spec.timeoutSeconds ?? defaultTimeoutSeconds) * 1_000
-  );
 }
 
 function planAction({ target, ...rest }: AnyFacts): Step {

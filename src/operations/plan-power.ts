@@ -2,13 +2,24 @@ import type { Instance } from '../api/generated/instance.ts';
 import { isStopForced, nameRun } from '../api/instance/force-stop.ts';
 import { classifyProgress, evaluateRunning, findUnresolved } from '../api/instance/instance-progress.ts';
 import { buildRunPatch } from '../api/instance/run-patch.ts';
-import { fail, findHandedOver, follow, handOver, waitForMember, type Facts, type Step } from './step.ts';
+import {
+  fail,
+  findHandedOver,
+  follow,
+  handOver,
+  waitForMember,
+  type Facts,
+  type Step,
+  planClaimWait,
+} from './step.ts';
 import { hasExited, shouldRun } from '../api/instance/should-run.ts';
 
 /** The member ends the named run, and then starts the instance as usual. The spec stays `running` throughout. */
 export function planRestart(facts: Facts<Instance>): Step {
   const { operation, target } = facts;
   const { force = false } = operation.spec;
+  const wait = planClaimWait(facts);
+  if (wait !== undefined) return wait;
   if (hasExited(target))
     return operation.status?.applied === true || findHandedOver(facts) !== undefined
       ? follow(evaluateRunning(target, true))
@@ -24,8 +35,6 @@ export function planRestart(facts: Facts<Instance>): Step {
   const problem = force ? undefined : findUnresolved(target);
   if (problem !== undefined)
     return fail('Unresolved', `it was not restarted, because it might not start again: ${problem}`);
-  // A live move also ends the run, without a reboot.
-  if (target.status?.move !== undefined) return { kind: 'wait', message: 'waiting for its move to end' };
   // Clears `frozen` and `statefulStop` first, because with either setting the instance would not boot again.
   if (target.spec.frozen === true || target.spec.statefulStop === true)
     return { kind: 'patch', object: target, patch: { spec: { frozen: null, statefulStop: null } } };

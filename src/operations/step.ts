@@ -1,9 +1,11 @@
+import { restoredByAnnotation } from '../api/cluster/backup.ts';
 import type { Image } from '../api/generated/image.ts';
 import type { Instance, InstanceStatusOperation } from '../api/generated/instance.ts';
 import type { Operation, OperationStatusOutcome } from '../api/generated/operation.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import type { Progress } from '../api/instance/instance-progress.ts';
+import { claimedReason, describeClaim, findClaim, isFinalClaim } from '../api/instance/claim.ts';
+import { classifyProgress, type Progress } from '../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 
 export type Target = Instance | StorageVolume;
@@ -79,6 +81,20 @@ export function findHandedOver({
 }: Facts<Target | undefined>): InstanceStatusOperation | undefined {
   const request = target?.status?.operation;
   return request?.uid === operation.metadata.uid ? request : undefined;
+}
+
+/** Returns undefined once the operation may take the instance's claim, or already has it. */
+export function planClaimWait(facts: Facts): Step | undefined {
+  const { operation, target } = facts;
+  const claim = isInstance(target) && findHandedOver(facts) === undefined ? findClaim(target) : undefined;
+  if (claim === undefined || operation.status?.applied === true) return undefined;
+  if (claim.uid !== undefined && claim.uid === operation.metadata.annotations?.[restoredByAnnotation])
+    return undefined;
+  if (isFinalClaim(claim)) return fail(claimedReason, describeClaim(claim));
+  const progress = classifyProgress(target);
+  return progress.kind === 'waiting' && progress.isMemberOffline
+    ? follow(progress)
+    : { kind: 'wait', message: describeClaim(claim) };
 }
 
 /** A member carries out one request per instance or volume at a time. */

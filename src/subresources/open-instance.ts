@@ -1,5 +1,6 @@
 import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
+import { findOverwrite } from '../api/instance/claim.ts';
 import { isHeldStill } from '../api/placement/move.ts';
 import { isHostError } from '../hostagent/exec/host-error.ts';
 import type { InstanceDriver, InstanceObservation } from '../hostagent/instance/driver.ts';
@@ -18,6 +19,9 @@ export async function openInstance<T>(
   // Writes to the disk would now be lost, because it is being moved or renamed.
   if (isHeldStill({ status }) && when !== 'in any state')
     throw apiError('Conflict', `instance ${name} is being moved or renamed; try again when that is done`);
+  const claim = findOverwrite({ status });
+  if (claim?.keepsStopped === true && when !== 'in any state')
+    throw apiError('Conflict', `instance ${name} is claimed by ${claim.holder}; try again when that is done`);
   const observed = await driver.observe(hostName, new AbortController().signal);
   // A recreated instance has the name of the deleted one, which may still exist on this host.
   if (observed === undefined || observed.uid !== uid) throw notRunning();

@@ -105,7 +105,9 @@ describe('long: evacuation, restore and rebalancing', function () {
     it(`keeps to a placement group: ${policy}, ${rigor}`, async () => {
       await apply('PlacementGroup', 'rule', { policy, rigor });
       await launch(3, { placement: { placementGroup: 'rule' } });
-      await muster('cluster evacuate n3 -y');
+      if (wanted.source.includes('stopped'))
+        await refused('cluster evacuate n3 -y', /default\/c\d does not leave n3/);
+      else await muster('cluster evacuate n3 -y');
       assert.match(await readPlaces(), wanted);
     });
   }

@@ -66,16 +66,15 @@ describe('smoke: backups of real disks', function () {
       { metadata, spec, status },
       {
         metadata: { labels: { app: 'shop' }, annotations: { note: 'kept' } },
-        spec: {
-          image: 'busybox',
-          description: 'the shop',
-          devices: { eth0: { nic: { hwaddr: nicHwaddr(held.uid, 'eth0') } } },
-        },
+        spec: { image: 'busybox', description: 'the shop' },
         status: { state: 'Running', member: 'n2' },
       },
     );
     assert.deepEqual(await describeDisks('web'), held.disks);
-    assert.equal(await runInside(cluster(), 'web', 'cat /etc/hostname'), 'shop\n');
+    assert.equal(
+      await runInside(cluster(), 'web', 'cat /etc/hostname /sys/class/net/eth0/address'),
+      `shop\n${nicHwaddr(held.uid, 'eth0')}\n`,
+    );
     await eventually('the staged images are gone', 30_000, async () =>
       assert.equal(await listNames(), 'instance/web storagevolume/data image/busybox'),
     );

@@ -10,7 +10,10 @@ export interface FeatureLevels {
 }
 
 /** The levels of this release. `apiserver/admission/feature-level.ts` lists what each level added. */
-export const ownFeatureLevels: FeatureLevels = { newest: 4, oldest: 1 };
+export const ownFeatureLevels: FeatureLevels = { newest: 5, oldest: 1 };
+
+/** From this level on, every member honors `status.claim`, reports `Serving` and applies the MAC address seed. */
+export const claimsLevel = 5;
 
 /** Why a release with these levels cannot work in a cluster of that level; completes "Muster 1.2 …". */
 export function findLevelProblem(levels: FeatureLevels, clusterLevel: number): string | undefined {

@@ -1415,6 +1415,7 @@ export interface InstanceStatus {
    * Identifies the current content of the root disk. It changes with each restore or rebuild. An Operation that erases the disk must name it.
    */
   diskID?: string | undefined;
+  claim?: InstanceStatusClaim | undefined;
   operation?: InstanceStatusOperation | undefined;
   /**
    * Internal. Hashes of the last 100 former values of spec.restore and spec.rebuild, which the API server does not accept again.
@@ -1422,7 +1423,7 @@ export interface InstanceStatus {
   pastRequests?: string[] | undefined;
   restored?: InstanceStatusRestored | undefined;
   /**
-   * The controller sets Resolved (everything that the instance refers to exists) and Placed (it has a member). The member sets Prepared (its disk exists), Running, and Ready (it matches its spec: stopped, or running with an address on every network). While the instance has no member, Ready explains why. While its member is offline, Running and Ready are Unknown.
+   * The controller sets Resolved (everything that the instance refers to exists) and Placed (it has a member). The member sets Prepared (its disk exists), Running, and Ready (it matches its spec: stopped, or running with an address on every network). From feature level 5 it also sets Serving: the instance runs, is reachable on its networks and passes its readiness checks, even if its spec is not carried out yet. While the instance has no member, Ready explains why. While its member is offline, Running, Serving and Ready are Unknown.
    */
   conditions?: Condition[] | undefined;
 }
@@ -1646,6 +1647,10 @@ export interface InstanceStatusHealed {
    * The disk that the instance continued with. Image, the default: a new disk. Shared: its own, in a shared pool. Standby: its standby copy. Source: the disk that it had left on the source of a move. In the last two cases, the failed member keeps the disk that the instance ran on, as a stray.
    */
   disk?: ('Image' | 'Shared' | 'Standby' | 'Source') | undefined;
+  /**
+   * Internal. The member has turned the standby copy into the disk, and never does so again.
+   */
+  promoted?: boolean | undefined;
   /**
    * The point in time of the standby copy.
    */
@@ -1878,6 +1883,46 @@ export interface InstanceStatusRecovery {
    * The digest of the disk in the backup, which is transferred to the member like the content of an Image.
    */
   digest: string;
+}
+/**
+ * The disruption that is under way. An instance has one at a time: others wait for it, or are refused with its holder. Only deletion and healing do not wait. Needs feature level 5.
+ */
+export interface InstanceStatusClaim {
+  /**
+   * What is being done. Overwrite is the restore of a backup in place. ReplaceDisk is a change of pool, an automatic rebuild or the recovery of a lost disk.
+   */
+  action:
+    | 'Delete'
+    | 'Overwrite'
+    | 'Heal'
+    | 'Move'
+    | 'Evacuate'
+    | 'Rename'
+    | 'Transfer'
+    | 'Restart'
+    | 'Restore'
+    | 'Rebuild'
+    | 'ReplaceDisk';
+  /**
+   * Who holds the claim, for display.
+   */
+  holder: string;
+  /**
+   * Internal. The uid of the BackupRestore that holds the claim.
+   */
+  uid?: string | undefined;
+  /**
+   * Whether the instance is kept stopped, regardless of spec.running.
+   */
+  keepsStopped?: boolean | undefined;
+  /**
+   * When the claim was taken.
+   */
+  since?: string | undefined;
+  /**
+   * When the disruption is given up. Absent for one that must not be abandoned, such as a Transfer that may have started the instance elsewhere, and for disk work, which fails by its member's own timeouts.
+   */
+  deadline?: string | undefined;
 }
 /**
  * Internal. The Operation that the member has to carry out now. The member sets phase.

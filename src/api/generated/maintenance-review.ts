@@ -51,7 +51,7 @@ export interface MaintenanceReviewStatus {
       }
     | undefined;
   /**
-   * What blocks the removal, and is lost if the removal is forced.
+   * What blocks a removal, and is lost if the removal is forced. For an evacuation, the instances that it leaves down or on the member, unless their evacuation mode asks for that.
    */
   obstacles?: string[] | undefined;
   /**

@@ -177,6 +177,10 @@ export interface StorageVolumeStatusHealed {
    * The epoch that began with the healing.
    */
   epoch: number;
+  /**
+   * Internal. The member has turned the copy into the volume, and never does so again.
+   */
+  promoted?: boolean | undefined;
 }
 /**
  * Internal. The Operation that the member has to carry out now. The member sets phase.

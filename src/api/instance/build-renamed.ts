@@ -2,24 +2,14 @@ import { UsageError } from '../../base/usage-error.ts';
 import { gitRepositoryLabel } from '../cluster/git.ts';
 import type { Instance } from '../generated/instance.ts';
 import { findDueRequests } from '../storage/disk-requests.ts';
+import { findClaim, findOverwrite } from './claim.ts';
 import { withoutHistory } from './without-history.ts';
 
 /** Returns the Instance whose creation renames `former`. Throws if the rename would lose something. */
 export function buildRenamed(former: Instance, name: string): Instance {
-  const {
-    name: from,
-    namespace = '',
-    labels: allLabels = {},
-    annotations: all = {},
-    ownerReferences: [owner] = [],
-  } = former.metadata;
-  if (owner !== undefined)
-    throw new UsageError(`${from} belongs to ${owner.kind} ${owner.name}, which tracks it by name`);
-  const [due] = former.status?.imageDigest === undefined ? [] : Object.keys(findDueRequests(former));
-  if (due !== undefined)
-    throw new UsageError(
-      `a ${due} of ${from} is pending and would be lost; wait for it, or remove spec.${due}`,
-    );
+  const { name: from, namespace = '', labels: allLabels = {}, annotations: all = {} } = former.metadata;
+  const problem = findRenameLoss(former);
+  if (problem !== undefined) throw new UsageError(problem);
   // kubectl's annotation describes the object under its old name.
   const { 'kubectl.kubernetes.io/last-applied-configuration': _applied, ...annotations } = all;
   const { [gitRepositoryLabel]: _repository, ...labels } = allLabels;
@@ -30,4 +20,15 @@ export function buildRenamed(former: Instance, name: string): Instance {
     metadata: { namespace, name, labels, annotations },
     spec,
   };
+}
+
+/** Returns what a rename of the instance would lose. */
+export function findRenameLoss(former: Instance): string | undefined {
+  const { name, ownerReferences: [owner] = [] } = former.metadata;
+  if (owner !== undefined) return `${name} belongs to ${owner.kind} ${owner.name}, which tracks it by name`;
+  // The new instance would have the spec from before the restore, or no longer be held.
+  const claim = findOverwrite(former) ?? (former.spec.hold === undefined ? undefined : findClaim(former));
+  if (claim !== undefined) return `${name} is claimed by ${claim.holder}`;
+  const [due] = former.status?.imageDigest === undefined ? [] : Object.keys(findDueRequests(former));
+  return due && `a ${due} of ${name} is pending and would be lost; wait for it, or remove spec.${due}`;
 }

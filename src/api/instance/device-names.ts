@@ -1,4 +1,5 @@
 import { sha256Hex } from '../../base/sha256-hex.ts';
+import type { ObjectMeta } from '../meta.ts';
 
 /**
  * Also used as the name of a NIC's host-side interface, which the kernel limits to 15 characters. The hash gives each
@@ -15,6 +16,13 @@ export function deviceId(instanceUid: string, device: string): string {
 export function nicHwaddr(instanceUid: string, device: string): string {
   const [a, b, c] = digest(instanceUid, device, 'hwaddr').match(/../g) ?? [];
   return `00:16:3e:${a ?? '00'}:${b ?? '00'}:${c ?? '00'}`;
+}
+
+/** The uid from which an instance's default MAC addresses derive, if it continues an instance that had another one. */
+export const hwaddrSeedAnnotation = 'muster.dev/hwaddr-seed';
+
+export function readHwaddrSeed({ annotations, uid = '' }: ObjectMeta): string {
+  return annotations?.[hwaddrSeedAnnotation] ?? uid;
 }
 
 function digest(...parts: readonly string[]): string {

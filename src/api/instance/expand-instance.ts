@@ -15,6 +15,7 @@ import type {
   InstanceSnapshots,
 } from '../generated/instance.ts';
 import type { Profile } from '../generated/profile.ts';
+import { hwaddrSeedAnnotation, nicHwaddr } from './device-names.ts';
 import { mixInputLists, seedFields, type InputFields } from './inputs.ts';
 import { machineDefaults } from './machines.ts';
 import { withoutContainerSettings } from './container-settings.ts';
@@ -61,13 +62,18 @@ export function expandInstance(
 
 /** Skips missing profiles, because an instance still reserves resources and refers to objects while one is missing. */
 export function expandPresent(
-  { spec }: Pick<Instance, 'spec'>,
+  { metadata, spec }: Partial<Pick<Instance, 'metadata'>> & Pick<Instance, 'spec'>,
   getProfile: (name: string) => Profile | undefined,
 ): ExpandedInstance {
   const isMachine = spec.type === 'virtual-machine';
   const inherited = instanceProfiles(spec).flatMap((name) => getProfile(name)?.spec ?? []);
   const layers = [...(isMachine ? inherited.map(withoutContainerSettings) : inherited), spec];
   const devices = new Map(layers.flatMap((layer) => Object.entries(layer.devices ?? {})));
+  // The addresses count as reserved, so that a chosen seed cannot take those of another instance.
+  const seed = metadata?.annotations?.[hwaddrSeedAnnotation];
+  for (const [name, { nic, ...rest }] of seed === undefined ? [] : devices)
+    if (nic !== undefined)
+      devices.set(name, { ...rest, nic: { hwaddr: nicHwaddr(seed ?? '', name), ...nic } });
   const usual = isMachine
     ? { cpus: machineDefaults.cpus, memory: `${machineDefaults.memoryBytes}` }
     : undefined;

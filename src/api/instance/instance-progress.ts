@@ -62,6 +62,9 @@ export function evaluateRunning(instance: Instance, running: boolean): Progress 
 export function evaluateChange(instance: Instance): Progress {
   const refusal = findCurrent(instance, 'Resolved');
   if (refusal?.status === 'False') return { kind: 'done', lacks: refusal.message };
+  const ready = findCurrent(instance, readyCondition);
+  if (ready?.reason === 'AddressChanged' || ready?.reason === 'AddressOutside')
+    return { kind: 'done', lacks: ready.message };
   const progress = classifyProgress(instance);
   if (progress.kind === 'waiting') {
     return progress.isStalled ? { kind: 'done', lacks: progress.message } : progress;

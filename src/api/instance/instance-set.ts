@@ -102,3 +102,22 @@ export function findOwningSet({ metadata }: Instance): OwnerReference | undefine
     ({ kind, controller }) => kind === instanceSets.kind && controller === true,
   );
 }
+
+/**
+ * Returns the instance as a replica if the set adopts it: it has the name of one, the set's label and no controller. That is
+ * what an orphaning deletion and a restore leave. Unlike a StatefulSet, a set adopts nothing that it would have to delete.
+ */
+export function asAdopted(set: InstanceSet, orphan: Instance): Instance | undefined {
+  const { name, labels, ownerReferences = [], deletionTimestamp } = orphan.metadata;
+  if (labels?.[instanceSetLabel] !== set.metadata.name || deletionTimestamp !== undefined) return undefined;
+  if (!hasReplica(set, name) || ownerReferences.some(({ controller }) => controller === true))
+    return undefined;
+  const owners = [...ownerReferences, ...(buildReplica(set, name).metadata.ownerReferences ?? [])];
+  return { ...orphan, metadata: { ...orphan.metadata, ownerReferences: owners } };
+}
+
+/** Whether the name is that of one of the set's `spec.replicas` replicas. */
+export function hasReplica(set: InstanceSet, name: string): boolean {
+  const ordinal = Number(/\d+$/.exec(name)?.[0]);
+  return ordinal < set.spec.replicas && nameReplica(set, ordinal) === name;
+}

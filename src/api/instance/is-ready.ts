@@ -1,11 +1,30 @@
-import { isTrue } from '../conditions.ts';
+import { findCondition, isTrue } from '../conditions.ts';
 import type { Instance } from '../generated/instance.ts';
 import { isHeld } from '../placement/evacuation.ts';
-import { readyCondition } from '../report-condition.ts';
+import { readyCondition, servingCondition } from '../report-condition.ts';
+import { findClaim } from './claim.ts';
 
-/** Whether the instance is Ready for its current spec, and is not being deleted, moved or held. */
-export function isReady({ metadata, status }: Instance): boolean {
-  if (metadata.deletionTimestamp !== undefined || status?.move !== undefined || isHeld({ status }))
-    return false;
-  return isTrue(status, readyCondition) && status?.observedGeneration === metadata.generation;
+/** Whether the instance is Ready for its current spec, and nothing is disrupting it. */
+export function isReady(instance: Instance): boolean {
+  return isTrue(instance.status, readyCondition) && isUndisturbed(instance);
+}
+
+/** Whether the instance answers requests now, even if its spec is not carried out or it is about to be disrupted. */
+export function isServing({ metadata, status }: Instance): boolean {
+  // Below feature level 5, members do not report `Serving`.
+  const said = findCondition(status, servingCondition) ?? findCondition(status, readyCondition);
+  return metadata.deletionTimestamp === undefined && status?.state === 'Running' && said?.status === 'True';
+}
+
+/** Whether the instance serves and will go on doing so, so that budgets and rollouts can count on it. */
+export function keepsServing(instance: Instance): boolean {
+  return findCondition(instance.status, servingCondition) === undefined
+    ? isReady(instance)
+    : isServing(instance) && isUndisturbed(instance);
+}
+
+function isUndisturbed(instance: Instance): boolean {
+  const { metadata, status } = instance;
+  const isCurrent = status?.observedGeneration === metadata.generation;
+  return isCurrent && !isHeld(instance) && findClaim(instance) === undefined;
 }

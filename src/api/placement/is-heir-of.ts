@@ -14,3 +14,9 @@ export function isHeirOf({ metadata, spec, status }: Instance, former: Instance)
   const promised = former.status?.renamedTo;
   return promised === undefined ? status?.imageDigest === undefined : promised.uid === metadata.uid;
 }
+
+/** Whether the two are the old and the new name of one instance, which count as one user of its volumes. */
+export function isOtherName(instance: Instance, other: Instance): boolean {
+  const { uid } = instance.metadata;
+  return isHeirOf(other, instance) || (uid !== undefined && other.status?.renamedTo?.uid === uid);
+}

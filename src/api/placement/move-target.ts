@@ -1,15 +1,30 @@
 import { findCondition } from '../conditions.ts';
 import type { Instance } from '../generated/instance.ts';
+import { describeClaim, findClaim, isFinalClaim } from '../instance/claim.ts';
+import { describeMove } from './move.ts';
 
 /** `target` is a member, or a cluster group with a leading `@`. */
 export function isAtTarget({ status }: Instance, target: string): boolean {
   return target.startsWith('@') ? status?.clusterGroup === target.slice(1) : status?.member === target;
 }
 
-/** Returns why a requested move has not started. */
-export function findMoveHindrance({ metadata, status }: Instance): string | undefined {
+/** Describes a requested move that has no hindrance. */
+export function describeMoveProgress(instance: Instance): string | undefined {
+  const { move } = instance.status ?? {};
+  const claim = findClaim(instance);
+  return move === undefined ? claim && describeClaim(claim) : describeMove(move);
+}
+
+/** Returns why a requested move has not started, unless it only waits for its turn. */
+export function findMoveHindrance(instance: Instance): string | undefined {
+  const { metadata, status } = instance;
+  const claim = findClaim(instance);
+  if (claim !== undefined && status?.state !== 'Unknown')
+    return isFinalClaim(claim) ? describeClaim(claim) : undefined;
   if (status?.move !== undefined) return status.move.phase === 'Pending' ? status.move.message : undefined;
   const resolved = findCondition(status, 'Resolved');
   const said = resolved?.status === 'False' ? resolved : findCondition(status, 'Placed');
+  // The claim has just ended, and the controller has not seen that yet.
+  if (said?.reason === 'MoveQueued') return undefined;
   return said?.observedGeneration === metadata.generation ? said?.message : undefined;
 }

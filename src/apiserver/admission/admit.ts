@@ -6,6 +6,7 @@ import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule, Admitted, ObjectRule, WriteDeps } from './admission-rule.ts';
 import { admitBackupRestore } from './backup-restore.ts';
 import { admitBackupSchedule } from './backup-schedule.ts';
+import { admitClaim } from './claim.ts';
 import { admitExcusedSnapshot } from './excused-snapshot.ts';
 import { admitDefinition } from './definition.ts';
 import { admitDevices } from './devices.ts';
@@ -72,6 +73,7 @@ const rules: readonly AdmissionRule[] = [
   admitRename,
   admitStaleRequest,
   admitRepeatedRequest,
+  admitClaim,
   admitOperation,
   admitDefinition,
   admitPolicy,

@@ -1,3 +1,4 @@
+import { findRenameLoss } from '../../api/instance/build-renamed.ts';
 import { isStopStateful } from '../../api/placement/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { controllersGroup } from '../../api/names.ts';
@@ -71,6 +72,8 @@ function findShrinking({ metadata }: Instance, heir: string, { quotas }: WriteDe
 
 function findObstacle(former: Instance, { quotas, store }: WriteDeps): string | undefined {
   const { name, namespace = '' } = former.metadata;
+  const loss = findRenameLoss(former);
+  if (loss !== undefined) return loss;
   const overrun = findOverrun(quotas, namespace);
   if (overrun !== undefined)
     return `a rename recreates the instance's snapshots, which would exceed quota ${overrun.name}; delete some first`;

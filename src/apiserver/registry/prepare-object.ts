@@ -1,6 +1,7 @@
 import { randomInt, randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { apiError, type StatusCause } from '../../api/api-error.ts';
+import { hwaddrSeedAnnotation } from '../../api/instance/device-names.ts';
 import { type Condition, musterGroup, type ObjectMeta } from '../../api/meta.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import { isJsonObject, knownOf, type JsonObject } from '../../base/json-object.ts';
@@ -106,7 +107,10 @@ function doubtReady({ group }: ServedKind, object: JsonObject): JsonObject {
 /** Returns the parts whose change increments the generation: everything except metadata, and except a status subresource. */
 function content(served: ServedKind, object: JsonObject): JsonObject {
   const { metadata: _metadata, apiVersion: _apiVersion, status, ...rest } = object;
-  return served.statusSubresource ? rest : { ...rest, status };
+  // This annotation changes an instance's devices, which the controllers check once for each generation.
+  const seed =
+    served.group === musterGroup ? metadataOf(object).annotations?.[hwaddrSeedAnnotation] : undefined;
+  return served.statusSubresource ? { ...rest, metadata: { seed } } : { ...rest, status };
 }
 
 function clientMeta(metadata: ObjectMeta): ObjectMeta {

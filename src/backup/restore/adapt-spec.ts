@@ -67,10 +67,7 @@ function isExclusive({ type, proxy, disk }: InstanceDevice, spec: InstanceSpec):
   );
 }
 
-/**
- * Pins the original's MAC addresses in an instance that replaces it. A default MAC address derives from the UID, which changes,
- * and the guest's network configuration and DHCP lease depend on the former address.
- */
+/** Pins the MAC addresses that derive from `uid`. A NIC from a profile is copied into the spec for that. */
 export function withFormerHwaddrs(spec: InstanceSpec, getProfile: GetProfile, uid: string): InstanceSpec {
   return changeDevices(spec, getProfile, (device, name) =>
     device.nic === undefined ? device : { ...device, nic: { hwaddr: nicHwaddr(uid, name), ...device.nic } },

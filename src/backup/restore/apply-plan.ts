@@ -3,12 +3,20 @@ import { wantsRunning } from '../../api/defaults.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { images, instances, instanceSets, storageVolumes } from '../../api/generated/resources.ts';
-import { buildReplica, findOwningSet, nameReplica } from '../../api/instance/instance-set.ts';
+import {
+  buildReplica,
+  findOwningSet,
+  hasReplica,
+  instanceSetLabel,
+  restartedAnnotation,
+  templateHashLabel,
+} from '../../api/instance/instance-set.ts';
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { read } from '../../export/client.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
+import { releaseClaims } from './claim-instances.ts';
 import { createInstance, createVolume } from './create-disks.ts';
 import { findResource } from './kinds.ts';
 import { describeDisk, nameFormerSnapshot, overwriteDisks, replaceSpec } from './overwrite-disks.ts';
@@ -60,7 +68,7 @@ export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Pr
     await advance(`instance ${planned.object.metadata.name}`);
     await createInstance(job, source, planned);
   }
-  await overwriteDisks(job, source, disks);
+  await overwriteDisks(job, source, plan);
   for (const planned of plan.instances) await replaceSpec(job, planned, false);
   for (const object of plan.last) await createDependency(job, object);
   for (const { object, specAfterwards } of plan.images)
@@ -70,6 +78,7 @@ export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Pr
   const { lasting: signal } = job.own;
   const committed = { ...job, user: { ...job.user, signal }, own: { ...job.own, signal } };
   for (const { object, original } of plan.instances) await release(committed, object, original);
+  await releaseClaims(committed);
   const count = (length: number, { kind }: { readonly kind: string }): string =>
     `${length} ${kind}${length === 1 ? '' : 's'}`;
   return `restored ${count(plan.instances.length, instances)} and ${count(plan.volumes.length, storageVolumes)}`;
@@ -88,15 +97,30 @@ async function createDependency(job: Job, object: KubernetesObject): Promise<voi
 async function release(job: Job, { metadata, spec }: Instance, original: Instance): Promise<void> {
   const current = await read(job.own, instances, metadata.name);
   if (current === undefined) throw new Error(`instance ${metadata.name} was deleted meanwhile`);
-  if (wantsRunning(spec)) await patch(job.user, instances, current, buildRunPatch(current, true));
-  const owner = job.restore.spec.isolated === true ? undefined : findOwningSet(original);
-  const set = owner && (await read(job.own, instanceSets, owner.name));
-  if (set === undefined || findOwningSet(current) !== undefined || !hasReplica(set, metadata.name)) return;
-  // The replica gets the set's current template hash, because the set would otherwise replace the restored disk at once.
-  await patch(job.user, instances, current, { metadata: buildReplica(set, metadata.name).metadata });
+  if (wantsRunning(spec)) {
+    // `spec.running` gets the backup's own value, which is usually none.
+    const start: { readonly spec?: object } = buildRunPatch(current, true);
+    await patch(job.user, instances, current, {
+      ...start,
+      spec: { ...start.spec, running: spec.running ?? null },
+    });
+  }
+  const setName =
+    job.restore.spec.isolated === true ? undefined : original.metadata.labels?.[instanceSetLabel];
+  if (setName === undefined || findOwningSet(current) !== undefined) return;
+  const marks = markAsReplica(await read(job.own, instanceSets, setName), metadata.name, original);
+  if (marks !== undefined) await patch(job.user, instances, current, { metadata: marks });
 }
 
-/** Whether the name belongs to one of the set's `spec.replicas` replicas. A set deletes its instances beyond that number. */
-function hasReplica(set: InstanceSet, name: string): boolean {
-  return Array.from({ length: set.spec.replicas }, (_, ordinal) => nameReplica(set, ordinal)).includes(name);
+/** Returns the metadata that makes the instance a replica now, or once a set with that many replicas adopts it. */
+function markAsReplica(set: InstanceSet | undefined, name: string, original: Instance): object | undefined {
+  // The replica gets the set's current template hash, because the set would otherwise replace the restored disk at once.
+  const replica = set === undefined ? original : buildReplica(set, name);
+  if (set !== undefined && hasReplica(set, name)) return replica.metadata;
+  if (name !== original.metadata.name) return undefined;
+  const { labels = {}, annotations = {} } = replica.metadata;
+  return {
+    labels: { [instanceSetLabel]: labels[instanceSetLabel], [templateHashLabel]: labels[templateHashLabel] },
+    annotations: { [restartedAnnotation]: annotations[restartedAnnotation] },
+  };
 }

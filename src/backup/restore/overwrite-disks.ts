@@ -5,10 +5,10 @@ import { wantsRunning } from '../../api/defaults.ts';
 import type { BackupRestoreStatusRestored } from '../../api/generated/backup-restore.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { images, instances, operations, snapshots } from '../../api/generated/resources.ts';
+import { images, instances, operations, snapshots, profiles } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
-import { evaluateRunning } from '../../api/instance/instance-progress.ts';
-import { buildRunPatch } from '../../api/instance/run-patch.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
 import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
 import { nameSource } from '../../api/storage/snapshot-source.ts';
@@ -16,14 +16,15 @@ import { isJsonObject, parseJson } from '../../base/json-object.ts';
 import { read, waitFor, type Client } from '../../export/client.ts';
 import { isInstance, type Subject } from '../../export/plan-import.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
-import { findResource } from './kinds.ts';
-import { createMarked, patch, remove, reread, waitUntil, type Job } from './restore-job.ts';
-import type { PlannedDisk } from './restore-plan.ts';
+import { listVolumeNames, type GetProfile } from './adapt-spec.ts';
+import { isClaimedBy, keepStopped, requireKeptStopped } from './claim-instances.ts';
+import { findResource, findObject, selectKind } from './kinds.ts';
+import { createMarked, patch, remove, reread, waitUntil, type Job, listPresent } from './restore-job.ts';
+import type { PlannedDisk, RestorePlan } from './restore-plan.ts';
 import { stageItem, type Source } from './supply-content.ts';
 
 /** An annotation on the Snapshot of an overwritten instance, with the instance's former spec as JSON. */
 const formerSpecAnnotation = 'muster.dev/former-spec';
-const shutdownMs = 15 * 60_000;
 
 type Entry = BackupRestoreStatusRestored;
 
@@ -31,8 +32,26 @@ export function describeDisk({ object }: Pick<PlannedDisk, 'object'>): SnapshotO
   return { kind: isInstance(object) ? 'Instance' : 'StorageVolume', name: object.metadata.name };
 }
 
+/** Returns the instances that must not run while the disks are overwritten: their owners, and the users of the volumes. */
+export function listAffected(
+  present: readonly KubernetesObject[],
+  plan: Pick<RestorePlan, 'instances' | 'volumes'>,
+): readonly Instance[] {
+  const [roots, volumes] = [plan.instances, plan.volumes].map(
+    (disks: readonly PlannedDisk[]) =>
+      new Set(disks.flatMap(({ existing }) => existing?.metadata.name ?? [])),
+  );
+  const getProfile: GetProfile = (name) => findObject(present, profiles, name);
+  return selectKind(present, instances).filter(
+    ({ metadata, spec }) =>
+      roots?.has(metadata.name) === true ||
+      listVolumeNames(spec, getProfile).some((name) => volumes?.has(name)),
+  );
+}
+
 /** Stages all content first, so that the instances stop only once the backup is known to be readable. */
-export async function overwriteDisks(job: Job, source: Source, disks: readonly PlannedDisk[]): Promise<void> {
+export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan): Promise<void> {
+  const disks = [...plan.volumes, ...plan.instances];
   const staged: { readonly subject: Subject; readonly image: Image }[] = [];
   for (const { existing, item, member } of disks)
     if (existing && item)
@@ -48,7 +67,8 @@ export async function overwriteDisks(job: Job, source: Source, disks: readonly P
     };
   });
   await job.report('stopping what is overwritten', { restored: entries });
-  for (const { subject } of staged) if (isInstance(subject)) await stop(job.user, job.own, subject);
+  const stopped: Instance[] = [];
+  for (const instance of await readAffected(job, plan)) stopped.push(await keepStopped(job, instance));
   for (const { subject } of staged) {
     const of = describeDisk({ object: subject });
     await job.report(`taking a snapshot of ${nameSource(of)}`);
@@ -66,10 +86,30 @@ export async function overwriteDisks(job: Job, source: Source, disks: readonly P
       image: name,
       expiresAt,
     });
+    await requireUnchanged(job, plan, stopped);
     await restoreSnapshot(job, job.user, subject, snapshot.metadata.name);
     await remove(job.own, snapshots, snapshot);
     await remove(job.own, images, image);
   }
+}
+
+async function readAffected(job: Job, plan: RestorePlan): Promise<readonly Instance[]> {
+  return listAffected([...(await listPresent(job, instances)), ...(await listPresent(job, profiles))], plan);
+}
+
+/** The last check before a disk is erased: the safety snapshots have everything only if nothing has run since. */
+async function requireUnchanged(job: Job, plan: RestorePlan, stopped: readonly Instance[]): Promise<void> {
+  for (const now of await readAffected(job, plan)) {
+    const before = stopped.find(({ metadata }) => metadata.uid === now.metadata.uid);
+    if (before === undefined)
+      throw new Error(`instance ${now.metadata.name} began to use an overwritten volume during the restore`);
+    requireKeptStopped(job, before, now);
+  }
+}
+
+/** A claim keeps an instance stopped by itself. */
+function stopUnlessClaimed(job: Job, instance: Instance): { readonly running?: false } {
+  return isClaimedBy(job, instance) ? {} : { running: false };
 }
 
 export function nameFormerSnapshot({ restore }: Job, of: SnapshotOf): string {
@@ -86,7 +126,7 @@ export async function replaceSpec(
   if (existing === undefined) return;
   const { labels, annotations } = object.metadata;
   const current = await reread(job.own, instances, existing);
-  const spec = mergeDiff(current.spec, { ...object.spec, running: false });
+  const spec = mergeDiff(current.spec, { ...object.spec, ...stopUnlessClaimed(job, current) });
   await patch(job.user, instances, current, { metadata: { labels, annotations }, spec }, isDryRun);
 }
 
@@ -107,6 +147,10 @@ export async function revertDisk(job: Job, { kind, name, former }: Entry): Promi
     ({ status }) => status?.operation?.diskID === undefined,
   );
   if (readDiskID(settled) !== former.diskID) {
+    if (isInstance(settled) && !isClaimedBy(job, settled) && shouldRun(settled))
+      throw new Error(
+        `instance ${name} has been started on the disk of the backup, which a revert would erase`,
+      );
     // A pool with a fault reports the snapshot as not ready. The undo must fail then, because the snapshot is the
     // only copy of the former disk.
     await waitUntil(own, snapshots, snapshot, ({ status }) => isTrue(status, 'Ready'));
@@ -114,18 +158,9 @@ export async function revertDisk(job: Job, { kind, name, former }: Entry): Promi
   }
   const spec = parseJson(snapshot.metadata.annotations[formerSpecAnnotation] ?? '');
   if (isInstance(settled) && isJsonObject(spec))
-    await patch(job.user, instances, settled, { spec: mergeDiff(settled.spec, { ...spec, running: false }) });
-}
-
-async function stop(user: Client, own: Client, instance: Instance): Promise<void> {
-  await patch(user, instances, instance, buildRunPatch(await reread(own, instances, instance), false));
-  await waitUntil(
-    own,
-    instances,
-    instance,
-    (seen) => evaluateRunning(seen, false).kind === 'done',
-    shutdownMs,
-  );
+    await patch(job.user, instances, settled, {
+      spec: mergeDiff(settled.spec, { ...spec, ...stopUnlessClaimed(job, settled) }),
+    });
 }
 
 async function takeSnapshot(

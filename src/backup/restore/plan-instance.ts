@@ -1,12 +1,22 @@
+import { isDeepStrictEqual } from 'node:util';
 import { configMaps, secrets } from '../../api/builtin.ts';
 import { restoredFromAnnotation } from '../../api/cluster/backup.ts';
+import { claimsLevel } from '../../api/cluster/feature-level.ts';
 import { instanceProfiles, instanceType } from '../../api/defaults.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
-import { instances, networks, placementGroups, profiles } from '../../api/generated/resources.ts';
+import {
+  instances,
+  networks,
+  placementGroups,
+  profiles,
+  instanceSets,
+} from '../../api/generated/resources.ts';
 import { cloudInitIdAnnotation } from '../../api/instance/adoption.ts';
+import { findClaim, isFinalClaim } from '../../api/instance/claim.ts';
+import { hwaddrSeedAnnotation, readHwaddrSeed } from '../../api/instance/device-names.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { listReferences } from '../../api/instance/inputs.ts';
-import { findOwningSet } from '../../api/instance/instance-set.ts';
+import { findOwningSet, hasReplica, instanceSetLabel } from '../../api/instance/instance-set.ts';
 import { withOwnHardware } from '../../api/instance/machines.ts';
 import { withoutHistory } from '../../api/instance/without-history.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
@@ -63,8 +73,13 @@ export function planInstance(
   if (pool === undefined)
     throw new Error(`instance ${name} would have no root disk: none of its profiles has one`);
   const metadata = buildMetadata(facts, original, name, expandPresent({ spec }, getProfile).cloudInit);
+  const seed = chooseHwaddrSeed(facts, original, name);
+  if (seed !== undefined && facts.featureLevel >= claimsLevel)
+    metadata.annotations = { ...metadata.annotations, [hwaddrSeedAnnotation]: seed };
   const object = { apiVersion: original.apiVersion, kind: original.kind, metadata, spec };
-  const notes = [...adapted.notes, ...placed.notes].map((note) => `instance ${name}: ${note}`);
+  const notes = [...adapted.notes, ...placed.notes, ...noteOwner(facts, original, name)].map(
+    (note) => `instance ${name}: ${note}`,
+  );
   return { object, original, item: findItem(facts, original), existing, pool, member, notes };
 }
 
@@ -73,14 +88,46 @@ function adaptIdentity(facts: Facts, original: Instance, name: string, getProfil
     const notes = original.spec.security?.privileged === true ? ['it is not privileged while isolated'] : [];
     return { spec: isolateSpec(original, selectKind(facts.contents.objects, profiles)), notes };
   }
-  const { uid = '' } = original.metadata;
   const spec = withOwnHardware(withoutHistory(original.spec));
   const key = `${facts.namespace}/${name}`;
   const others = facts.instances.filter((one) => keyOf(one) !== key);
   if (others.some((one) => keyOf(one) === keyOf(original))) return withoutClaims(spec, getProfile);
-  const isSuccessor =
-    key === keyOf(original) && !facts.instances.some(({ metadata }) => metadata.uid === uid);
-  return withoutTaken(isSuccessor ? withFormerHwaddrs(spec, getProfile, uid) : spec, others);
+  // Members of an earlier release ignore the annotation, and need the addresses in the spec.
+  const seed = facts.featureLevel < claimsLevel ? chooseHwaddrSeed(facts, original, name) : undefined;
+  if (seed === undefined) return withoutTaken(spec, others);
+  const free = withoutTaken(withFormerHwaddrs(spec, getProfile, seed), others);
+  const note = 'its NICs no longer follow its profiles; upgrade all members before a restore to avoid that';
+  return isDeepStrictEqual(Object.keys(free.spec.devices ?? {}), Object.keys(spec.devices ?? {}))
+    ? free
+    : { ...free, notes: [...free.notes, note] };
+}
+
+/**
+ * Returns the uid from which the original's default MAC addresses derive, if this instance replaces it. The guest's network
+ * configuration and its DHCP lease depend on them.
+ */
+function chooseHwaddrSeed(facts: Facts, original: Instance, name: string): string | undefined {
+  const key = `${facts.namespace}/${name}`;
+  if (facts.request.isolated === true || key !== keyOf(original)) return undefined;
+  const seed = readHwaddrSeed(original.metadata);
+  return facts.instances.some((one) => readHwaddrSeed(one.metadata) === seed) ? undefined : seed;
+}
+
+function noteOwner(
+  { contents, present, request }: Facts,
+  original: Instance,
+  name: string,
+): readonly string[] {
+  const owner = original.metadata.labels?.[instanceSetLabel];
+  if (owner === undefined || request.isolated === true || name !== original.metadata.name) return [];
+  const set = findObject(
+    [...present, ...(request.of.kind === 'Namespace' ? contents.objects : [])],
+    instanceSets,
+    owner,
+  );
+  return set !== undefined && hasReplica(set, name)
+    ? []
+    : [`it runs by itself until a set ${owner} has a replica of that name, which then adopts it`];
 }
 
 function place({ request: { to }, members }: Facts, spec: InstanceSpec): Adapted {
@@ -107,6 +154,13 @@ function keepFixed(spec: InstanceSpec, existing: Instance, getProfile: GetProfil
   const [before, after] = [existing.spec, spec].map(
     (one) => expandPresent({ spec: one }, getProfile).security,
   );
+  const claim = findClaim(existing);
+  if (claim !== undefined && isFinalClaim(claim))
+    throw new Error(`instance ${existing.metadata.name} is claimed by ${claim.holder}`);
+  if (existing.status?.imageDigest === undefined && findOwningSet(existing) !== undefined)
+    throw new Error(
+      `instance ${existing.metadata.name} cannot be overwritten: its set has recreated it, and it has no disk yet; if it waits for a lost volume, run "muster backup restore" without a selection`,
+    );
   if (existing.status?.imageDigest === undefined) fail('it has no disk yet');
   if (existing.spec.ephemeral === true) fail('it is ephemeral, so stopping it would delete it');
   if (instanceType(existing.spec) !== instanceType(spec)) fail(`it is a ${instanceType(existing.spec)}`);

@@ -1,4 +1,5 @@
 import { isInGroups } from '../../api/access/restriction.ts';
+import { findCondition } from '../../api/conditions.ts';
 import { volumeSpecForImport } from '../../api/formats/export-index.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { instances, profiles, restrictions, storageVolumes } from '../../api/generated/resources.ts';
@@ -159,8 +160,18 @@ export class VolumePlanner {
     if ((original.spec.contentType ?? 'filesystem') !== (existing.spec.contentType ?? 'filesystem'))
       fail('its content type differs from the backup');
     if (existing.status?.path === undefined) fail('it has no content yet; delete it first');
+    const isMemberGone = !this.#facts.members.some(
+      ({ metadata }) => metadata.name === existing.status?.member,
+    );
+    if (
+      findCondition(existing.status, 'Ready')?.reason === 'Gone' ||
+      (isMemberGone && existing.status?.scope !== 'Cluster')
+    )
+      fail(
+        'its content is lost; run "muster backup restore" without a selection, which brings back lost disks',
+      );
     const others = this.#listUsers(name).filter(({ metadata }) => !this.#overwritten.has(metadata.name));
-    const running = others.find(shouldRun);
+    const running = others.find((one) => shouldRun(one) && one.status?.member !== undefined);
     if (this.#facts.request.of.kind !== 'StorageVolume' && others[0] !== undefined)
       fail(
         `instance ${others[0].metadata.name} also uses it; pass --keep-volumes, or restore it with --volume`,

@@ -24,6 +24,7 @@ import { createInformer } from '../../runtime/create-informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import { longestRunMs } from './claim-instances.ts';
 import { nameContentsSecret } from './read-contents.ts';
 import type { Job } from './restore-job.ts';
 import { runRestore, type Outcome, type RunDeps } from './run-restore.ts';
@@ -43,7 +44,6 @@ export interface RestoreDeps extends RunDeps {
 }
 
 const fieldManager = 'muster-restore';
-const longestRunMs = 7 * 24 * 3_600_000;
 const maxAttempts = 3;
 const watchEveryMs = 500;
 const recheckMs = 5_000;

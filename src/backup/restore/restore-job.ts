@@ -1,7 +1,9 @@
 import { isApiError } from '../../api/api-error.ts';
+import { namespaces } from '../../api/builtin.ts';
 import { restoredByAnnotation } from '../../api/cluster/backup.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { BackupRestore, BackupRestoreStatus } from '../../api/generated/backup-restore.ts';
+import { networks } from '../../api/generated/resources.ts';
 import type { Condition, KubernetesObject } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { Resource } from '../../api/resource.ts';
@@ -115,4 +117,17 @@ export function waitUntil<T extends Reported>(
       `${resource.kind} ${object.metadata.name}: ${message || 'its member has reported nothing'}`,
     );
   });
+}
+
+export async function listPresent<T extends KubernetesObject>(
+  { own }: Job,
+  resource: Resource<T>,
+): Promise<readonly T[]> {
+  const { clusterApi, namespace, signal } = own;
+  const isClusterScoped = [namespaces.kind, networks.kind].includes(resource.kind);
+  const { items } = await outlastElection(() =>
+    clusterApi.list(resource, isClusterScoped ? {} : { namespace }, signal),
+  );
+  const { apiVersion, kind } = resource;
+  return items.map((one) => ({ ...one, apiVersion, kind }));
 }

@@ -25,6 +25,7 @@ export interface Facts {
   readonly instances: readonly Instance[];
   readonly members: readonly Member[];
   readonly pools: readonly StoragePool[];
+  readonly featureLevel: number;
 }
 
 export interface PlannedDisk<T extends Instance | StorageVolume = Instance | StorageVolume> {

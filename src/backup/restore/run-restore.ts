@@ -1,5 +1,6 @@
 import { isApiError } from '../../api/api-error.ts';
 import { isRestoreFinished, restoreRefusedReason, restoreRejectedReason } from '../../api/cluster/backup.ts';
+import { claimsLevel } from '../../api/cluster/feature-level.ts';
 import type { BackupRestoreOf } from '../../api/generated/backup-restore.ts';
 import {
   backupRestores,
@@ -7,6 +8,7 @@ import {
   instances,
   members,
   storagePools,
+  clusters,
 } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
@@ -16,13 +18,14 @@ import { outlastElection } from '../../runtime/outlast-election.ts';
 import { openPlace, openPlacedBackup, type PlaceDeps } from '../open-place.ts';
 import { applyPlan, tryPlan } from './apply-plan.ts';
 import { checkSpace } from './check-space.ts';
+import { claimInstance, isClaimedBy } from './claim-instances.ts';
 import { restoredKinds } from './kinds.ts';
-import { describeDisk } from './overwrite-disks.ts';
+import { describeDisk, listAffected } from './overwrite-disks.ts';
 import { planRestore } from './plan-restore.ts';
 import type { Job } from './restore-job.ts';
+import { listPresent } from './restore-job.ts';
 import { isOnline, type Facts, type RestorePlan } from './restore-plan.ts';
 import { openBackupSource, openClientSource, type Source } from './supply-content.ts';
-import { listPresent } from './undo-restore.ts';
 
 export interface RunDeps extends PlaceDeps {
   /** The free space in the data directory of a member, where it stages content. */
@@ -35,6 +38,8 @@ export interface Outcome {
   readonly message: string;
 }
 
+const maxRounds = 3;
+
 /** Checks the restore, and carries it out. The caller undoes any outcome but success. */
 export async function runRestore(deps: RunDeps, job: Job, of: BackupRestoreOf): Promise<Outcome> {
   // Tenants are shown the message of a rejection, so that must not name the destination.
@@ -43,21 +48,38 @@ export async function runRestore(deps: RunDeps, job: Job, of: BackupRestoreOf): 
     const source = await openSource(deps, job, of);
     reason = restoreRejectedReason;
     await job.report('checking the cluster');
-    const facts = await readFacts(job, of, source);
-    const plan = planRestore(facts);
-    checkSpace(facts, plan, await readStaging(deps, job, facts));
-    checkDiskID(job, of, plan);
-    await tryPlan(job, plan);
-    // Claims the disks before checking for others, so that of two concurrent restores at least one sees the other.
-    await job.report('checking other restores', {
-      restored: [...plan.volumes, ...plan.instances].map(describeDisk),
-    });
-    await checkRivals(job, plan);
+    const plan = await planWithClaims(deps, job, of, source);
     reason = 'ItemsFailed';
     return { phase: 'Succeeded', reason: 'Succeeded', message: await applyPlan(job, source, plan) };
   } catch (error) {
     if (reason === 'ItemsFailed' && isApiError(error, 'Forbidden', 'Invalid')) reason = restoreRefusedReason;
     return { phase: 'Failed', reason, message: describeError(error) };
+  }
+}
+
+/** Plans again after each new claim, because its former holder may have moved the instance or replaced a disk. */
+async function planWithClaims(
+  deps: RunDeps,
+  job: Job,
+  of: BackupRestoreOf,
+  source: Source,
+): Promise<RestorePlan> {
+  for (let round = 1; ; round += 1) {
+    const facts = await readFacts(job, of, source);
+    const plan = planRestore(facts);
+    checkSpace(facts, plan, await readStaging(deps, job, facts));
+    checkDiskID(job, of, plan);
+    await tryPlan(job, plan);
+    // Lists the disks before checking for others, so that of two concurrent restores at least one sees the other.
+    await job.report('checking other restores', {
+      restored: [...plan.volumes, ...plan.instances].map(describeDisk),
+    });
+    await checkRivals(job, plan);
+    const affected = facts.featureLevel < claimsLevel ? [] : listAffected(facts.present, plan);
+    const unclaimed = affected.filter((one) => !isClaimedBy(job, one));
+    if (unclaimed.length === 0) return plan;
+    if (round > maxRounds) throw new Error('the instances that it overwrites keep changing');
+    for (const instance of unclaimed) await claimInstance(job, instance);
   }
 }
 
@@ -91,6 +113,7 @@ async function readFacts(job: Job, of: BackupRestoreOf, { contents }: Source): P
     instances: await listAll(job, instances),
     members: await listAll(job, members),
     pools: await listAll(job, storagePools),
+    featureLevel: (await listAll(job, clusters))[0]?.status?.featureLevel ?? 0,
   };
 }
 

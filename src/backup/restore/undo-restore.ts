@@ -1,29 +1,16 @@
 import { namespaces } from '../../api/builtin.ts';
 import type { BackupRestoreStatusRestored } from '../../api/generated/backup-restore.ts';
-import { instances, networks, operations, snapshots, storageVolumes } from '../../api/generated/resources.ts';
+import { instances, operations, snapshots, storageVolumes } from '../../api/generated/resources.ts';
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import { poll, read } from '../../export/client.ts';
-import { outlastElection } from '../../runtime/outlast-election.ts';
+import { isClaimedBy, listClaimed, releaseClaims } from './claim-instances.ts';
 import { restoredKinds } from './kinds.ts';
 import { revertDisk } from './overwrite-disks.ts';
-import { isCreatedBy, patch, remove, type Job } from './restore-job.ts';
+import { isCreatedBy, patch, remove, type Job, listPresent } from './restore-job.ts';
 
 const deletionMs = 60_000;
-
-export async function listPresent<T extends KubernetesObject>(
-  { own }: Job,
-  resource: Resource<T>,
-): Promise<readonly T[]> {
-  const { clusterApi, namespace, signal } = own;
-  const isClusterScoped = [namespaces.kind, networks.kind].includes(resource.kind);
-  const { items } = await outlastElection(() =>
-    clusterApi.list(resource, isClusterScoped ? {} : { namespace }, signal),
-  );
-  const { apiVersion, kind } = resource;
-  return items.map((one) => ({ ...one, apiVersion, kind }));
-}
 
 /**
  * Reverts what a restore has overwritten, and deletes what it has created. It needs only the status and the marks on the
@@ -32,7 +19,15 @@ export async function listPresent<T extends KubernetesObject>(
 export async function undoRestore(job: Job, entries: readonly BackupRestoreStatusRestored[]): Promise<void> {
   const { own } = job;
   await deleteMarked(job, operations);
-  for (const entry of entries) await revertDisk(job, entry);
+  try {
+    for (const entry of entries) await revertDisk(job, entry);
+  } catch (error) {
+    // The claims end with the restore, and an instance must not start on disks of which only some are overwritten.
+    for (const instance of await listClaimed(job))
+      if (instance.status?.claim?.keepsStopped === true)
+        await patch(own, instances, instance, buildRunPatch(instance, false));
+    throw error;
+  }
   await deleteMarked(job, snapshots);
   for (const instance of await listPresent(job, instances))
     if (isCreatedBy(job, instance) && instance.metadata.deletionTimestamp === undefined)
@@ -42,8 +37,10 @@ export async function undoRestore(job: Job, entries: readonly BackupRestoreStatu
   for (const { kind, name, former } of entries) {
     const instance =
       kind === 'Instance' && former?.running === true ? await read(own, instances, name) : undefined;
-    if (instance !== undefined) await patch(own, instances, instance, buildRunPatch(instance, true));
+    if (instance !== undefined && !isClaimedBy(job, instance))
+      await patch(own, instances, instance, buildRunPatch(instance, true));
   }
+  await releaseClaims(job);
 }
 
 /** Whether the namespace has no instances or volumes. A user may have begun to work in a namespace that the restore created. */

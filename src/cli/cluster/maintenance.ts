@@ -50,6 +50,15 @@ export async function evacuateMember(
     console.error(
       `${keyOf(left)} remains on the member, stopped: ${readStay(left).message ?? 'it is being deleted'}`,
     );
+  const { obstacles = [] } = await review(connection, {
+    action: 'Evacuate',
+    member: name,
+    mode: flags.action,
+  });
+  if (obstacles.length > 0) {
+    const head = `${name} is evacuated, but some instances are down or left behind until "muster cluster restore ${name}":`;
+    throw new Error([head, ...obstacles].join('\n  '));
+  }
   console.error(`${name} is evacuated; "muster cluster restore ${name}" puts it back into service`);
 }
 

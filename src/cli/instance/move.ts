@@ -1,7 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, members } from '../../api/generated/resources.ts';
-import { describeMove, buildCancelPatch, isHandedOver } from '../../api/placement/move.ts';
-import { findMoveHindrance, isAtTarget } from '../../api/placement/move-target.ts';
+import { buildCancelPatch, isHandedOver } from '../../api/placement/move.ts';
+import { findMoveHindrance, isAtTarget, describeMoveProgress } from '../../api/placement/move-target.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { choosePlace, type PlaceFlags } from './shared/choose-place.ts';
 import { getInstance } from './shared/instance-access.ts';
@@ -138,7 +138,7 @@ async function waitForHandOver(connection: ClusterConnection, name: string, targ
   using line = openProgressLine();
   return await watchUntil(connection, instances, { namespace: connection.namespace, name }, async (seen) => {
     const instance = seen ?? (await getInstance(connection, name));
-    const { member = '', move } = instance.status ?? {};
+    const { member = '' } = instance.status ?? {};
     if (readDesiredTarget(instance) !== target) throw new Error(`the move of ${name} was cancelled`);
     if (isAtTarget(instance, target)) return member;
     const hindrance = findMoveHindrance(instance);
@@ -146,7 +146,8 @@ async function waitForHandOver(connection: ClusterConnection, name: string, targ
       throw new Error(
         `${name}: ${hindrance}; it moves once that is fixed, or cancel with "muster move ${name} --cancel"`,
       );
-    if (move !== undefined) line.show(`${name}: ${describeMove(move)}`);
+    const progress = describeMoveProgress(instance);
+    if (progress !== undefined) line.show(`${name}: ${progress}`);
     return undefined;
   });
 }

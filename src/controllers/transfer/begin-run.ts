@@ -76,7 +76,11 @@ async function renewTransfers(
       await clusterApi.mergePatch(
         transfers,
         transfer.metadata,
-        { spec: { request, pool, withoutVolumes } },
+        // The owner is set again, for a Transfer that an orphaning deletion has left.
+        {
+          metadata: { ownerReferences: transfer.metadata.ownerReferences },
+          spec: { request, pool, withoutVolumes },
+        },
         {},
         signal,
       );

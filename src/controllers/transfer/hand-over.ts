@@ -1,6 +1,7 @@
 import { wantsRunning } from '../../api/defaults.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { snapshots } from '../../api/generated/resources.ts';
+import { findClaim } from '../../api/instance/claim.ts';
 import { findLiveReport } from '../../api/link/live-transfer.ts';
 import { transferLabel } from '../../api/link/replica.ts';
 import {
@@ -33,6 +34,8 @@ export const stop: Phase = async (passage) => {
     if (original.spec.hold !== run) {
       const problem = evaluateOriginal(spec, original, origin);
       if (problem !== undefined) throw new TransferRefused(problem);
+      const claim = isInstance(original) ? findClaim(original) : undefined;
+      if (claim !== undefined) return { waitsFor: `${claim.holder} ${source.where}` };
       await source.changeDisk(original, withHold(original, run));
       if (isInstance(original)) return { waitsFor: `${describeDisk(original)} to stop ${source.where}` };
     }

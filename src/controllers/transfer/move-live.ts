@@ -1,5 +1,6 @@
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
+import { findClaim } from '../../api/instance/claim.ts';
 import { findLiveReport, type LiveReport, type LiveRequest } from '../../api/link/live-transfer.ts';
 import { carryInstance, type Destination } from '../../reconcilers/transfer/carry-over.ts';
 import { isInstance, evaluateOriginal, describeDisk } from '../../reconcilers/transfer/evaluate-plan.ts';
@@ -23,6 +24,8 @@ type Machines = Readonly<Record<'copy' | 'original', Instance>>;
 export const moveLive: Phase = async (passage) => {
   const { status, source, target } = passage;
   const { original, copy } = await requireMachines(passage);
+  const claim = original.spec.hold === undefined ? findClaim(original) : undefined;
+  if (claim !== undefined) return { waitsFor: `${claim.holder} ${source.where}` };
   if (original.spec.hold !== passage.run) await offer(passage, original);
   const [sent, got] = [readReport(passage, original, source), readReport(passage, copy, target)];
   if (sent === undefined) return { waitsFor: `${describeDisk(original)} to be offered ${source.where}` };

@@ -1,6 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { isOtherName } from '../../api/placement/is-heir-of.ts';
 import { isOnOrBoundFor } from '../../api/placement/move.ts';
 import { claimOfVolume, type Claim } from '../../api/placement/reservations.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -25,7 +26,13 @@ export function listCarriedVolumes(
     .flatMap((key) => informers.storageVolumes.get(key) ?? [])
     .filter(({ status }) => status?.path !== undefined && status.member === instance.status?.member)
     .filter(({ spec }) => findSharedPool(informers, spec.pool) === undefined)
-    .filter((volume) => references.countUsers(storageVolumes, keyOf(volume)) === 1);
+    .filter((volume) => {
+      const count = references.countUsers(storageVolumes, keyOf(volume));
+      if (count !== 2) return count === 1;
+      return references
+        .instancesOf(storageVolumes, volume.metadata)
+        .some((one) => isOtherName(instance, one));
+    });
 }
 
 /** Returns the space that these instances' volumes would reserve on their planned targets. */

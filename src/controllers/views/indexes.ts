@@ -1,10 +1,10 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { findOwningSet } from '../../api/instance/instance-set.ts';
+import { findActiveMove } from '../../api/instance/claim.ts';
+import { findOwningSet, instanceSetLabel } from '../../api/instance/instance-set.ts';
 import { isAddressRefused } from '../../api/instance/is-address-refused.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
-import { findActiveMove } from '../../reconcilers/maintenance/leave.ts';
 import type { ControllerInformers } from '../informers.ts';
 import { createObjectIndex } from './object-index.ts';
 
@@ -19,6 +19,10 @@ export function createIndexes({
 }: ControllerInformers) {
   return {
     instancesBySet: createObjectIndex(instances, keyOfSet),
+    orphansBySet: createObjectIndex(instances, (one) => {
+      const name = findOwningSet(one) === undefined ? one.metadata.labels?.[instanceSetLabel] : undefined;
+      return name && keyBeside(one, name);
+    }),
     instancesByHome: createObjectIndex(instances, ({ status }) => status?.evacuation?.from),
     movingByReason: createObjectIndex(instances, (instance) => findActiveMove(instance)?.reason),
     instancesByNamespace: createObjectIndex(instances, ({ metadata }) => metadata.namespace),

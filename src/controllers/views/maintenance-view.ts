@@ -9,6 +9,7 @@ import type { RebalanceDeps } from '../../reconcilers/maintenance/rebalance.ts';
 import type { InformerChange } from '../../runtime/informer.ts';
 import { listCarriedVolumes } from './carried-volumes.ts';
 import { listSharedVolumes } from './shared-storage.ts';
+import { listStranded } from './stranded-volumes.ts';
 import type { World } from './world.ts';
 import { totalMemoryBytes } from '../../api/placement/allocatable.ts';
 
@@ -24,6 +25,7 @@ export function viewMaintenance(
     listMembers: () => members.list(),
     instancesOn: (member) => ledger.keysOn(member).flatMap((key) => instances.get(key) ?? []),
     instancesFrom: indexes.instancesByHome.of,
+    listStranded: (member) => listStranded({ informers, references }, member),
     instancesIn: indexes.instancesByNamespace.of,
     budgetsIn: indexes.budgetsByNamespace.of,
     forwardsIn: (namespace) =>

@@ -14,7 +14,7 @@ export interface Pass {
   resolution: Resolution;
   observed: InstanceObservation | undefined;
   plan: InstancePlan;
-  /** Why the instance is kept stopped for another cluster: see `findHold`. */
+  /** Why the instance is kept stopped regardless of its spec: see `findHold`. */
   readonly hold?: string | undefined;
   /** Overrides the lifecycle fields of the status, and is written with the next status report. */
   lifecycle?: Lifecycle;

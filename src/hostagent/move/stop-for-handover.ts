@@ -1,7 +1,9 @@
+import { findCondition } from '../../api/conditions.ts';
 import { isStopForced } from '../../api/instance/force-stop.ts';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import { enterPhase, mayEnterPhase } from '../../api/placement/move-phases.ts';
 import { findKeptPool, type Move } from '../../api/placement/move.ts';
+import { servingCondition } from '../../api/report-condition.ts';
 import { formatKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -192,5 +194,8 @@ async function report(
   for (const type of status.state === 'Stopped' ? ['Running', 'Ready'] : ['Ready']) {
     say(draft, status, type, { status: 'False', ...why }, deps.clock.now());
   }
+  // A VM that moves live goes on serving.
+  if (status.state === 'Stopping' && findCondition(status, servingCondition) !== undefined)
+    say(draft, status, servingCondition, { status: 'False', ...why }, deps.clock.now());
   await commitReport(deps, stored, draft, signal);
 }

@@ -48,8 +48,8 @@ export async function takeUpDisk(
 }
 
 function findPool(stored: Instance): string | undefined {
-  const { sharedPool, standby } = stored.status ?? {};
-  const isFromCopy = findPromoted(stored) !== undefined;
+  const { healed, sharedPool, standby } = stored.status ?? {};
+  const isFromCopy = findPromoted(stored) !== undefined && healed?.promoted !== true;
   return isFromCopy && stored.metadata.deletionTimestamp === undefined ? standby?.pool : sharedPool;
 }
 
@@ -63,7 +63,8 @@ async function takeUp(deps: TakeUpDeps, given: Given, signal: AbortSignal): Prom
     return isErasureDue(record, stored) && !(await isStillOwn(deps, stored, signal)) ? soon : undefined;
   if (!(await isStillOwn(deps, stored, signal))) return soon;
   if (record !== undefined) return dropEarlierStay(deps, given, record, signal);
-  if (!(await obtain(deps, given, volume, signal))) return soon;
+  const outcome = await obtain(deps, given, volume, signal);
+  if (outcome !== 'Done') return outcome === 'Missing' ? undefined : soon;
   const { imageDigest, restored, rebuilt } = stored.status ?? {};
   const disk = { pool, isMade: true, imageDigest, restored, rebuilt };
   await deps.records.put({ uid: uidOf(stored), object: rememberObject(stored), disk }, hostName);
@@ -75,12 +76,13 @@ async function obtain(
   { stored, hostName, pool }: Given,
   volume: string,
   signal: AbortSignal,
-): Promise<boolean> {
+): ReturnType<typeof promoteCopy> {
   const copy = findPromoted(stored);
   if (copy !== undefined) return promoteCopy(deps.disks, { hostName, pool, volume }, copy.serial, signal);
   // Only a healing breaks a lock: the source of a move has released it, and any other holder may still run the instance.
-  if (findHealing(stored) === undefined) return true;
-  return claimVolume(deps.disks, { pool, volume, mayBreak: () => isStillOwn(deps, stored, signal) }, signal);
+  if (findHealing(stored) === undefined) return 'Done';
+  const mayBreak = (): Promise<boolean> => isStillOwn(deps, stored, signal);
+  return (await claimVolume(deps.disks, { pool, volume, mayBreak }, signal)) ? 'Done' : 'UnderWay';
 }
 
 function isOfThisStay({ object, isDeleted }: InstanceRecord, { metadata, status }: Instance): boolean {

@@ -26,8 +26,9 @@ export async function promoteVolume(
   signal: AbortSignal,
 ): Promise<ConditionText | undefined> {
   const { disks, records } = deps;
-  const { epoch, healed, restored } = stored.status ?? {};
+  const { epoch, healed, recovery, restored } = stored.status ?? {};
   if (healed === undefined || healed.epoch !== epoch) return undefined;
+  if (healed.promoted === true || recovery !== undefined) return undefined;
   const { pool } = stored.spec;
   const volume = volumeIdOf(stored);
   const record = await records.get(volume);
@@ -40,7 +41,8 @@ export async function promoteVolume(
     return underWay;
   }
   const hostName = instanceHostName(stored.metadata.namespace ?? 'default', healed.instance);
-  if (!(await promoteCopy(disks, { hostName, pool, volume }, healed.serial, signal))) return underWay;
+  const promotion = await promoteCopy(disks, { hostName, pool, volume }, healed.serial, signal);
+  if (promotion !== 'Done') return promotion === 'Missing' ? undefined : underWay;
   await records.put(volume, { pool, isMade: true, epoch, restored });
   return undefined;
 }

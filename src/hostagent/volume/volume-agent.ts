@@ -159,6 +159,7 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
         diskBytes: diskBytesOf(stored.spec),
         rawDisk: await describeRawDisk(path),
         recovery: undefined,
+        healed: stored.status?.healed && { ...stored.status.healed, promoted: true },
       },
       record ?? ensured,
     );
@@ -303,7 +304,7 @@ async function report(
   signal: AbortSignal,
   made?: Pick<
     NonNullable<StorageVolume['status']>,
-    'diskBytes' | 'path' | 'rawDisk' | 'recovery' | 'restored'
+    'diskBytes' | 'healed' | 'path' | 'rawDisk' | 'recovery' | 'restored'
   >,
   record?: VolumeRecord,
 ): Promise<void> {

@@ -2,8 +2,8 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { classifyProgress, type Progress } from '../../api/instance/instance-progress.ts';
 import { buildRenamed } from '../../api/instance/build-renamed.ts';
-import { findMoveHindrance, isAtTarget } from '../../api/placement/move-target.ts';
-import { buildCancelPatch, describeMove } from '../../api/placement/move.ts';
+import { findMoveHindrance, isAtTarget, describeMoveProgress } from '../../api/placement/move-target.ts';
+import { buildCancelPatch } from '../../api/placement/move.ts';
 import type { Call } from '../call.ts';
 import { checkName, findObject } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
@@ -83,9 +83,7 @@ async function move(call: Call, instance: Instance, target: string): Promise<Rep
       const evaluate = (current: Instance): Progress => {
         if (isAtTarget((last = current), target)) return classifyProgress(current);
         const hindrance = findMoveHindrance(current);
-        const message =
-          hindrance ??
-          (current.status?.move ? describeMove(current.status.move) : 'waiting for a controller');
+        const message = hindrance ?? describeMoveProgress(current) ?? 'waiting for a controller';
         report({ fs_progress: message });
         return { kind: 'waiting', isStalled: hindrance !== undefined, isMemberOffline: false, message };
       };

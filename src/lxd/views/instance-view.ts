@@ -3,7 +3,7 @@ import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { nicHwaddr } from '../../api/instance/device-names.ts';
+import { nicHwaddr, readHwaddrSeed } from '../../api/instance/device-names.ts';
 import { transferLabel } from '../../api/link/replica.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { selectSnapshots, shortNameOf } from '../../api/storage/snapshot-names.ts';
@@ -161,11 +161,7 @@ function findImage(instance: Instance, { images }: Surroundings): Image | undefi
     : undefined;
 }
 
-function showOwnState(
-  { metadata: { uid = '' }, status }: Instance,
-  devices: LxdDevices,
-  image: Image | undefined,
-): Values {
+function showOwnState({ metadata, status }: Instance, devices: LxdDevices, image: Image | undefined): Values {
   const nics = Object.entries(devices).filter(
     ([, { type, hwaddr }]) => type === 'nic' && hwaddr === undefined,
   );
@@ -177,8 +173,10 @@ function showOwnState(
     ...(status?.imageDigest !== undefined && {
       'volatile.base_image': status.imageDigest.replace('sha256:', ''),
     }),
-    ...Object.fromEntries(nics.map(([name]) => [`volatile.${name}.hwaddr`, nicHwaddr(uid, name)])),
+    ...Object.fromEntries(
+      nics.map(([name]) => [`volatile.${name}.hwaddr`, nicHwaddr(readHwaddrSeed(metadata), name)]),
+    ),
     'volatile.last_state.power': isUp ? 'RUNNING' : 'STOPPED',
-    'volatile.uuid': uid,
+    'volatile.uuid': metadata.uid ?? '',
   };
 }

@@ -1,7 +1,7 @@
 import { networkSettings } from '../../api/defaults.ts';
 import type { Instance, InstanceStatusAddress } from '../../api/generated/instance.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { deviceId, nicHwaddr } from '../../api/instance/device-names.ts';
+import { deviceId, nicHwaddr, readHwaddrSeed } from '../../api/instance/device-names.ts';
 import type { Values } from '../lxd-objects.ts';
 import { showStatus, type InstanceView } from './instance-view.ts';
 
@@ -73,7 +73,7 @@ function showInterfaces(
       nics.find(([, one]) => one['network'] === own[0]?.network) ??
       [];
     const { received = idle, sent = idle } = usage?.interfaces[name] ?? {};
-    const link = describeLink(metadata.uid ?? '', device, nic, networks);
+    const link = describeLink(metadata, device, nic, networks);
     return [
       name,
       {
@@ -87,15 +87,15 @@ function showInterfaces(
 }
 
 function describeLink(
-  uid: string,
+  metadata: Instance['metadata'],
   device: string | undefined,
   nic: Values = {},
   networks: ReadonlyMap<string, Network>,
 ): object {
   const network = networks.get(nic['network'] ?? '');
   return {
-    host_name: nic['host_name'] ?? (device === undefined ? '' : deviceId(uid, device)),
-    hwaddr: nic['hwaddr'] ?? (device === undefined ? '' : nicHwaddr(uid, device)),
+    host_name: nic['host_name'] ?? (device === undefined ? '' : deviceId(metadata.uid ?? '', device)),
+    hwaddr: nic['hwaddr'] ?? (device === undefined ? '' : nicHwaddr(readHwaddrSeed(metadata), device)),
     mtu: Number(nic['mtu'] ?? network?.spec.mtu ?? (network && networkSettings(network).bridge.mtu) ?? 0),
     state: 'up',
     type: 'broadcast',

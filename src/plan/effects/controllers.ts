@@ -207,7 +207,8 @@ export class ControllerForecast implements Disposable {
   }
 
   #depsFor(instance: Instance): InstanceDeps {
-    return buildInstanceDeps(this.#instances.get(keyOf(instance)) ?? instance, this.#world, this.#clock);
+    const stored = this.#instances.get(keyOf(instance)) ?? instance;
+    return { ...buildInstanceDeps(stored, this.#world, this.#clock), isForecast: true };
   }
 }
 

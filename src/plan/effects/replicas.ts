@@ -3,7 +3,12 @@ import { apiError, isApiError } from '../../api/api-error.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, instanceSets, storageVolumes } from '../../api/generated/resources.ts';
-import { findOwningSet, retryAnnotation } from '../../api/instance/instance-set.ts';
+import {
+  findOwningSet,
+  retryAnnotation,
+  asAdopted,
+  instanceSetLabel,
+} from '../../api/instance/instance-set.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf, resourcePath, type Resource } from '../../api/resource.ts';
 import { mentions } from '../../apiserver/builtin-controllers/ownership-index.ts';
@@ -92,14 +97,14 @@ function readMembership({ metadata: { labels, ownerReferences } }: Instance): ob
   return { labels, ownerReferences };
 }
 
-function listOwned(
-  { store }: Scenario,
-  { metadata: { namespace = '', uid = '' } }: InstanceSet,
-): readonly Instance[] {
+/** Includes the instances that the set adopts. */
+function listOwned({ store }: Scenario, set: InstanceSet): readonly Instance[] {
+  const { namespace = '', name, uid = '' } = set.metadata;
   return store
     .range(`${prefixOf(instances)}${namespace}/`)
-    .entries.filter((entry) => mentions(entry, uid))
+    .entries.filter((entry) => mentions(entry, uid) || mentions(entry, `"${instanceSetLabel}":"${name}"`))
     .map(({ value }) => decodeStoredJson(value) as Instance) // validated when written
+    .map((instance) => asAdopted(set, instance) ?? instance)
     .filter((instance) => findOwningSet(instance)?.uid === uid && !isDeleting(instance.metadata));
 }
 

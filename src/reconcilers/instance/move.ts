@@ -1,4 +1,6 @@
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import { isQueued } from '../../api/instance/claim.ts';
 import { enterPhase } from '../../api/placement/move-phases.ts';
 import { cannotMoveReason, isHandedOver, type Move } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
@@ -13,6 +15,7 @@ import { findDesiredMember, noteGroup } from './desired-member.ts';
 import { dropStaleClaim } from './pool-change.ts';
 
 const capacityRecheckMs = 30_000;
+const queueRecheckMs = 1_000;
 
 /**
  * Begins, hands over and ends moves; the two hosts write the phases in between (see `movePhases`). It is the first step: an
@@ -38,6 +41,8 @@ export const move: Step<Draft<Instance>, MoveDeps> = {
 export const retryMove: Step<Draft<Instance>, MoveDeps> = {
   run(draft, deps) {
     const { move: current } = draft.status;
+    if (current !== undefined && current.reason !== 'Requested' && isQueued(current))
+      return { kind: 'waiting', reason: 'Moving', message: '', recheckMs: queueRecheckMs };
     if (findDesiredMember(draft) === undefined || (current !== undefined && !isHandedOver(current)))
       return settled;
     return {
@@ -61,7 +66,10 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
   // After the copy, only the target is checked: the source has done its part, and starts nothing without
   // confirming the placement.
   const obstacle = phase === 'Copied' ? findTargetObstacle(draft, to, deps) : findObstacle(draft, to, deps);
-  if (obstacle?.kind === 'outage' && reason === 'Requested') {
+  if (obstacle?.kind === 'claim') {
+    const { startedAt = formatTimestamp(deps.nowMs()) } = current;
+    status.move = enterPhase('controller', { ...current, startedAt }, 'Pending', obstacle.message);
+  } else if (obstacle?.kind === 'outage' && reason === 'Requested') {
     // A requested move waits out the outage: the instance runs again, and the copied data is kept. A controller's move fails
     // instead, so that the controller can choose another member.
     status.move = enterPhase('controller', current, 'Pending', obstacle.message);

@@ -1,7 +1,9 @@
 import { isTrue } from '../../api/conditions.ts';
-import type { Instance } from '../../api/generated/instance.ts';
+import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { describeClaim, findClaim } from '../../api/instance/claim.ts';
+import { readStay } from '../../api/placement/evacuation.ts';
 import { isHeirOf } from '../../api/placement/is-heir-of.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
@@ -26,14 +28,28 @@ export const takeOver: Step<Draft<Instance>, TakeOverDeps> = {
     }
     const { member, renamedTo } = former.status ?? {};
     if (renamedTo === undefined || renamedTo.uid !== metadata.uid) {
-      const message = `waiting until ${renamedFrom} has a disk and is neither moving nor being renamed; see its Events for other obstacles`;
+      const claim = findClaim(former);
+      const message =
+        claim === undefined
+          ? `waiting until ${renamedFrom} has a disk and no pending move; see its Events for other obstacles`
+          : `${renamedFrom}: ${describeClaim(claim)}`;
       return { kind: 'waiting', reason: 'Renaming', message, recheckMs };
     }
-    if (status.member !== member)
-      Object.assign(status, { member, renamedFrom, epoch: (status.epoch ?? 0) + 1 });
+    if (status.member !== member) {
+      const epoch = (status.epoch ?? 0) + 1;
+      Object.assign(status, { member, renamedFrom, epoch }, inheritRecords(former, epoch));
+    }
     return settled;
   },
 };
+
+/** What the cluster has recorded about the instance, and not about its name or its object. */
+function inheritRecords(former: Instance, epoch: number): InstanceStatus {
+  const { autostart, clusterGroup, evacuation, exit, pastRequests } = former.status ?? {};
+  const { from = '', evictedFrom } = evacuation ?? {};
+  const stay = evacuation && { from, evictedFrom, ...readStay(former), epoch };
+  return { autostart, clusterGroup, evacuation: stay, exit, pastRequests };
+}
 
 /**
  * `promise` sets `status.renamedTo` and `revoke` clears it. `finish` passes the snapshots on, and deletes the former instance.
@@ -52,7 +68,8 @@ export function planRename(former: Instance, heir: Instance | undefined): Rename
       isHeirOf(heir, former) &&
       isTrue(heir.status, 'Resolved') &&
       imageDigest !== undefined &&
-      move === undefined;
+      move === undefined &&
+      findClaim(former) === undefined;
     return isDue ? 'promise' : undefined;
   }
   // Checks the status, because `spec.renamedFrom` may have been removed by now.

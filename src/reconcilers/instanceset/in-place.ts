@@ -2,14 +2,15 @@ import { findCondition } from '../../api/conditions.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { describeClaim, findClaim } from '../../api/instance/claim.ts';
 import { findUnplaced } from '../../api/instance/instance-progress.ts';
 import { hashTemplate } from '../../api/instance/instance-set.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { isDeleting } from '../finalizers.ts';
-import { chooseNext, hasLasted, listNames, waitFor } from './pace.ts';
-import { findObstacle, isAvailable, isInterrupted, isStopped } from './replica-state.ts';
+import { chooseNext, hasLasted, listNames, waitFor, listClaimed } from './pace.ts';
+import { findObstacle, isAvailable, isInterrupted, isStopped, findOtherClaim } from './replica-state.ts';
 import { planNeededRestart } from './restart.ts';
 import {
   buildSnapshot,
@@ -81,7 +82,11 @@ export function planInPlace(situation: Situation, stored: Rollout): RolloutStep 
   );
   // Changing a replica that stays stopped interrupts nothing.
   const idle = queued.filter(
-    (one) => isStopped(one) && isStopped(targets.get(one) ?? one) && !isAvailable(set, one),
+    (one) =>
+      findClaim(one) === undefined &&
+      isStopped(one) &&
+      isStopped(targets.get(one) ?? one) &&
+      !isAvailable(set, one),
   );
   const next = new Set([...idle, ...chooseNext(situation, queued, busy.length)]);
   const activity =
@@ -97,10 +102,7 @@ export function planInPlace(situation: Situation, stored: Rollout): RolloutStep 
     writes: steps.flatMap(({ write }) => write ?? []),
     outcome:
       activity === undefined
-        ? (waitFor(
-            situation,
-            busy.map(({ replica }) => replica),
-          ) ?? updating)
+        ? (waitFor(situation, [...busy.map(({ replica }) => replica), ...listClaimed(queued)]) ?? updating)
         : updating,
     rollout: isDone ? undefined : { ...rollout, replicas },
   };
@@ -118,6 +120,9 @@ function planReplica(
   if (target === undefined)
     return record !== undefined && isChanged ? followChange(situation, replica, record) : { replica, record };
   if (record === undefined || record.readySince !== undefined) return { replica, record, isQueued: true };
+  const claim = findOtherClaim(replica);
+  if (claim !== undefined)
+    return { replica, record: withoutTimes(record), activity: `${record.name}: ${describeClaim(claim)}` };
   const write: Write = { verb: 'update', before: replica, object: markChanged(target, rollout) };
   const change = { replica, record: withoutTimes(record), activity: `changing ${record.name}`, write };
   return isChanged ? change : (planSnapshot(situation, rollout, replica, record) ?? change);

@@ -1,9 +1,10 @@
 // How many replicas a rollout may interrupt now, and what it waits for otherwise.
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import { describeClaim, findClaim } from '../../api/instance/claim.ts';
 import { hashTemplate } from '../../api/instance/instance-set.ts';
 import { hasExited } from '../../api/instance/should-run.ts';
-import { readyCondition } from '../../api/report-condition.ts';
+import { readyCondition, servingCondition } from '../../api/report-condition.ts';
 import { isDeleting } from '../finalizers.ts';
 import { blocked, type Outcome } from '../step.ts';
 import { isAvailable, isMeantToServe } from './replica-state.ts';
@@ -26,17 +27,23 @@ export function hasLasted(since: string | undefined, durationMs: number, nowMs: 
 
 /**
  * Returns the candidates to interrupt now, given the number of other replicas that are unavailable. A replica that is already
- * down goes first, because the change may fix it.
+ * down goes first, because the change may fix it. One that another disruption has claimed waits, and counts as unavailable.
  */
 export function chooseNext(
   { set, settings, plan, surgeCount }: Situation,
   candidates: readonly Instance[],
   busyCount: number,
 ): readonly Instance[] {
-  const slots = settings.maxUnavailable + surgeCount - plan.create.length - busyCount;
+  const claimed = listClaimed(candidates);
+  const slots = settings.maxUnavailable + surgeCount - plan.create.length - busyCount - claimed.length;
   return candidates
+    .filter((one) => !claimed.includes(one))
     .toSorted((a, b) => Number(isAvailable(set, a)) - Number(isAvailable(set, b)))
     .slice(0, Math.max(slots, 0));
+}
+
+export function listClaimed(replicas: Iterable<Instance>): readonly Instance[] {
+  return [...replicas].filter((one) => findClaim(one) !== undefined);
 }
 
 /** Returns the outcome for waiting on the busy replicas, or undefined if there are none. */
@@ -47,6 +54,9 @@ export function waitFor(moment: Moment, busy: readonly Instance[]): Outcome | un
   const { metadata, status } = replica;
   const { name } = metadata;
   if (isDeleting(metadata)) return waiting('Waiting', `${name} is being deleted`);
+  const claim = findClaim(replica);
+  if (claim !== undefined && !isTrue(status, 'Stalled'))
+    return waiting('Waiting', `${name}: ${describeClaim(claim)}`);
   if (isAvailable(moment.set, replica))
     return waiting('Waiting', `${name} has not been ready for minReadySeconds yet`, timedRecheckMs);
   if (!isMeantToServe(replica) && (isTrue(status, readyCondition) || hasExited(replica))) {
@@ -77,5 +87,7 @@ export function listNames(replicas: readonly Instance[]): string {
 }
 
 function readReadyChange({ metadata, status }: Instance): string | undefined {
-  return findCondition(status, readyCondition)?.lastTransitionTime ?? metadata.creationTimestamp;
+  const serving = findCondition(status, servingCondition);
+  const said = serving?.status === 'True' ? serving : findCondition(status, readyCondition);
+  return said?.lastTransitionTime ?? metadata.creationTimestamp;
 }

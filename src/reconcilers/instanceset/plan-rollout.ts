@@ -4,7 +4,7 @@ import { hasRolloutFailed } from '../../api/instance/rollout.ts';
 import { isDeleting } from '../finalizers.ts';
 import { blocked, settled, type Outcome } from '../step.ts';
 import { beginRollout, planInPlace } from './in-place.ts';
-import { chooseNext, isProven, listNames, waitFor } from './pace.ts';
+import { chooseNext, isProven, listNames, waitFor, listClaimed } from './pace.ts';
 import { isRestartDue } from './plan-replicas.ts';
 import { planRestarts } from './restart.ts';
 import { planRollback } from './roll-back.ts';
@@ -61,11 +61,11 @@ function planInterruptions(situation: Situation): RolloutStep {
   // Unready new replicas use up the budget, so a template that does not work costs no more than that.
   const next = chooseNext(situation, [...outdated], busy.length);
   return {
-    writes: next.map((object) => ({ verb: 'delete', object })),
+    writes: next.map((object) => ({ verb: 'delete', object, isConditional: true })),
     outcome:
       next.length > 0
         ? waiting('Replacing', `replacing ${listNames(next)}`)
-        : (waitFor(situation, busy) ?? settled),
+        : (waitFor(situation, [...busy, ...listClaimed(outdated)]) ?? settled),
   };
 }
 

@@ -17,7 +17,7 @@ import { recordRevisions } from './revisions.ts';
 import { markChanged } from './rollout-record.ts';
 import { waiting, type RolloutStep, type Situation, type Surroundings, type Write } from './rollout-step.ts';
 
-interface SetStep {
+export interface SetStep {
   readonly status: InstanceSetStatus;
   /** The writes of a batch are sent in order, and a refusal ends only its own batch. */
   readonly batches: readonly (readonly Write[])[];
@@ -62,9 +62,17 @@ export function planStep(set: InstanceSet, surroundings: Surroundings, nowMs: nu
   ];
   return {
     status,
-    batches: [step.writes, scaling.writes],
+    batches: [step.writes, scaling.writes, planMissingVolumes(situation)],
     outcome: chooseOutcome(step, scaling.outcome, waitFor(moment, awaited)),
   };
+}
+
+/** A set that was recreated with another claim has replicas without its volume. */
+function planMissingVolumes({ set, kept, hasVolume }: Situation): readonly Write[] {
+  return kept
+    .flatMap(({ metadata }) => buildVolumes(set, metadata.name))
+    .filter(({ metadata }) => !hasVolume(metadata.name))
+    .map((object) => ({ verb: 'create', object }));
 }
 
 function planScaling(

@@ -1,12 +1,14 @@
-import { findCondition, isTrue } from '../../api/conditions.ts';
+import { findCondition } from '../../api/conditions.ts';
 import { wantsFrozen, wantsRunning } from '../../api/defaults.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import { describeClaim, findClaim, type Claim } from '../../api/instance/claim.ts';
 import { isInputProblem } from '../../api/instance/inputs.ts';
 import { classifyProgress, findUnresolved } from '../../api/instance/instance-progress.ts';
-import { isReady } from '../../api/instance/is-ready.ts';
+import { isReady, keepsServing } from '../../api/instance/is-ready.ts';
 import { hasExited, shouldRun } from '../../api/instance/should-run.ts';
 import { isHeld } from '../../api/placement/evacuation.ts';
+import { cannotMoveReason } from '../../api/placement/move.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 
 /** Whether the replica is neither stopped, exited nor frozen. */
@@ -20,7 +22,7 @@ export function isStopped(replica: Instance): boolean {
 }
 
 export function isServing(replica: Instance): boolean {
-  return isReady(replica) && isMeantToServe(replica);
+  return keepsServing(replica) && isMeantToServe(replica);
 }
 
 /** Whether the replica is serving, or is stopped as the template says. */
@@ -41,25 +43,32 @@ export function findObstacle(replica: Instance): string | undefined {
   const { status } = replica;
   const progress = classifyProgress(replica);
   const prepared = findCondition(status, 'Prepared');
-  if (progress.kind === 'waiting') return findUnresolved(replica) ?? progress.message;
+  // A move that is refused is no fault of the template.
+  const isMisplaced =
+    findCondition(status, readyCondition)?.reason === cannotMoveReason && isServing(replica);
+  if (progress.kind === 'waiting' && !isMisplaced) return findUnresolved(replica) ?? progress.message;
   if (prepared !== undefined && (prepared.status === 'False' || isInputProblem(prepared.reason)))
     return prepared.message;
   if (hasExited(replica)) return 'it has exited';
   if (needsRestart(replica) || status?.operation !== undefined) return 'it is restarting';
-  return isReady(replica) ? findUnresolved(replica) : 'it is being moved or evacuated';
+  if (isReady(replica) || isMisplaced) return findUnresolved(replica);
+  const claim = findClaim(replica);
+  return claim === undefined ? 'it is being evacuated' : describeClaim(claim);
 }
 
 /** Whether the replica is down for a reason that no template causes, so that no deadline applies. */
-export function isInterrupted({ status }: Instance): boolean {
+export function isInterrupted(replica: Instance): boolean {
+  const { status } = replica;
   const isOffline = findCondition(status, readyCondition)?.reason === 'MemberOffline';
   // The shutdown before a restart runs with the replica's former spec, and has its own timeout.
   const isShuttingDown = status?.operation?.action === 'Restart' && status.state === 'Stopping';
-  return (
-    isOffline ||
-    isShuttingDown ||
-    isHeld({ status }) ||
-    (status?.move !== undefined && !isTrue(status, 'Stalled'))
-  );
+  return isOffline || isShuttingDown || isHeld(replica) || findOtherClaim(replica) !== undefined;
+}
+
+/** Returns the replica's claim, unless that is a restart. A rollout restarts replicas itself, and a change may race with that. */
+export function findOtherClaim(replica: Instance): Claim | undefined {
+  const claim = findClaim(replica);
+  return claim?.action === 'Restart' ? undefined : claim;
 }
 
 /** An undefined value removes the annotation. */

@@ -1,13 +1,19 @@
 import { isApiError } from '../../api/api-error.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { asAdopted } from '../../api/instance/instance-set.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { Draft } from '../draft.ts';
 import type { Step } from '../step.ts';
-import { planStep } from './plan-step.ts';
+import { planStep, type SetStep } from './plan-step.ts';
 import { waiting, type Surroundings, type Write } from './rollout-step.ts';
 
 export interface ReplicasDeps extends Surroundings {
   readonly nowMs: () => number;
+  /** The instances that have the set's label and no owning set. */
+  readonly listOrphans: () => readonly Instance[];
+  /** Whether the API has the cached version of the set's spec, and is not deleting the set. */
+  readonly isCurrent: (signal: AbortSignal) => Promise<boolean>;
   readonly write: (write: Write, signal: AbortSignal) => Promise<unknown>;
 }
 
@@ -17,7 +23,12 @@ const writesMax = 50;
 export const replicas: Step<Draft<InstanceSet>, ReplicasDeps> = {
   condition: readyCondition,
   async run(draft, deps, signal) {
-    const { status, batches, outcome } = planStep(draft, deps, deps.nowMs());
+    const { status, batches, outcome } = planAdoption(draft, deps) ?? planStep(draft, deps, deps.nowMs());
+    // A stale cache must not erase a replica for a size or a template that has been taken back, or adopt for a deleted set.
+    const isRisky = batches
+      .flat()
+      .some(({ verb, object }) => verb !== 'create' && object.kind === 'Instance');
+    if (isRisky && !(await deps.isCurrent(signal))) return waiting('Waiting', 'the set has changed');
     Object.assign(draft.status, status);
     let refusal: string | undefined;
     for (const batch of batches) {
@@ -31,3 +42,12 @@ export const replicas: Step<Draft<InstanceSet>, ReplicasDeps> = {
     return refusal === undefined ? outcome : waiting('Refused', refusal);
   },
 };
+
+function planAdoption(set: InstanceSet, { listOrphans }: ReplicasDeps): SetStep | undefined {
+  const writes = listOrphans().flatMap((before): Write | [] => {
+    const object = asAdopted(set, before);
+    return object === undefined ? [] : { verb: 'update', before, object };
+  });
+  const outcome = waiting('Scaling', `adopting ${writes.length} instances`);
+  return writes.length === 0 ? undefined : { status: {}, batches: [writes], outcome };
+}

@@ -6,7 +6,7 @@ import { findUnresolved } from '../../api/instance/instance-progress.ts';
 import { instanceSetLabel, restartedAnnotation } from '../../api/instance/instance-set.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { blocked, settled } from '../step.ts';
-import { chooseNext, isProven, listNames, waitFor } from './pace.ts';
+import { chooseNext, isProven, listNames, waitFor, listClaimed } from './pace.ts';
 import { isRestartDue } from './plan-replicas.ts';
 import { isMeantToServe, needsRestart, withAnnotations } from './replica-state.ts';
 import { waiting, type RolloutStep, type Situation, type Write } from './rollout-step.ts';
@@ -74,5 +74,5 @@ export function planRestarts(situation: Situation): RolloutStep {
   const restarting = [...underway, ...next];
   if (restarting.length > 0)
     return { writes, outcome: waiting('Restarting', `restarting ${listNames(restarting)}`) };
-  return { writes, outcome: waitFor(situation, busy) ?? settled };
+  return { writes, outcome: waitFor(situation, [...busy, ...listClaimed(candidates)]) ?? settled };
 }

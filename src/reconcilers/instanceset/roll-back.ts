@@ -1,9 +1,10 @@
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import { describeClaim } from '../../api/instance/claim.ts';
 import { findDueRequests, readDiskID } from '../../api/storage/disk-requests.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { isDeleting } from '../finalizers.ts';
-import { findObstacle, isInterrupted, isServing, needsRestart } from './replica-state.ts';
+import { findObstacle, isInterrupted, isServing, needsRestart, findOtherClaim } from './replica-state.ts';
 import { planNeededRestart } from './restart.ts';
 import {
   findSnapshot,
@@ -83,6 +84,11 @@ export function planRollback(situation: Situation, rollout: Rollout): RolloutSte
 }
 
 function planRevert(situation: Situation, rollout: Rollout, { replica, record }: Recorded): ReplicaStep {
+  const claim = findOtherClaim(replica);
+  if (claim !== undefined) {
+    const activity = `${record.name}: ${describeClaim(claim)}`;
+    return { replica, record: trackDeadline(situation, record, false), activity };
+  }
   const { diskID, ...diskless } = record;
   const object = revertReplica(situation.set, replica, record);
   const step = {

@@ -11,7 +11,8 @@ export type Written = Instance | Operation | Snapshot | StorageVolume;
 
 /** Each write can be repeated: names are deterministic, and an update is conditional on the version of `before`. */
 export type Write =
-  | { readonly verb: 'create' | 'delete'; readonly object: Written }
+  /** A conditional deletion fails if the object has changed, as when another disruption has claimed it. */
+  | { readonly verb: 'create' | 'delete'; readonly object: Written; readonly isConditional?: true }
   | { readonly verb: 'update'; readonly before: Written; readonly object: Written };
 
 /** The cached objects in the set's namespace. */

@@ -1,11 +1,11 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
+import { findActiveMove } from '../../api/instance/claim.ts';
+import { isServing } from '../../api/instance/is-ready.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { isHeld } from '../../api/placement/evacuation.ts';
 import { choosesInstance } from '../../api/policy/forwards.ts';
-import { takesConnections } from '../policy/targets.ts';
-import { findActiveMove } from './leave.ts';
 import type { MaintenanceDeps } from './plan.ts';
 
 // This long after its move, a forward's target that has not become ready no longer holds up an evacuation.
@@ -48,7 +48,5 @@ function isInTransit(instance: Instance, nowMs: number): boolean {
   const move = findActiveMove(instance);
   if (move !== undefined) return move.reason !== 'Requested';
   const { endedAt = '', reason } = instance.status?.lastMove ?? {};
-  return (
-    reason !== 'Requested' && Math.abs(nowMs - Date.parse(endedAt)) < readyMs && !takesConnections(instance)
-  );
+  return reason !== 'Requested' && Math.abs(nowMs - Date.parse(endedAt)) < readyMs && !isServing(instance);
 }

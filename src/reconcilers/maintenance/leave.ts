@@ -1,6 +1,6 @@
-import { isTrue } from '../../api/conditions.ts';
 import type { Instance, InstanceStatusEvacuation } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
+import { describeClaim, findClaim, isFinalClaim } from '../../api/instance/claim.ts';
 import {
   isCordoned,
   isHeld,
@@ -33,8 +33,11 @@ export function planLeave(
 ): Entry {
   const { name } = member.metadata;
   const mode = member.spec.evacuation?.mode ?? deps.modeOf(instance);
+  const claim = findClaim(instance);
   const tie =
-    findTie(instance, mode, deps.devicesOf(instance)) ?? findGivenUp(instance, attemptsToLeave(instance));
+    findTie(instance, mode, deps.devicesOf(instance)) ??
+    (claim !== undefined && isFinalClaim(claim) ? describeClaim(claim) : undefined) ??
+    findGivenUp(instance, attemptsToLeave(instance));
   if (tie !== undefined) return hold(instance, name, chooseHold(instance, mode), tie);
   if (!isOnline(member)) {
     const stage = isParked(instance) ? 'done' : 'waiting';
@@ -69,19 +72,6 @@ function findRefuge(
 
 export function waitForTurn(instance: Instance): Entry {
   return { instance, action: 'Move', stage: 'waiting', message: 'waiting for its turn' };
-}
-
-/**
- * Returns the instance's move, unless that may never end: the instance is being deleted, it cannot start on its target, or
- * the target that its spec names is offline.
- */
-export function findActiveMove({ metadata, status }: Instance): Move | undefined {
-  if (metadata.deletionTimestamp !== undefined) return undefined;
-  const { move, state = '' } = status ?? {};
-  const isStuck = isHandedOver(move)
-    ? ['Error', 'Pending', 'Unknown'].includes(state) || isTrue(status, 'Stalled') || isHeld({ status })
-    : move?.reason === 'Requested' && move.phase === 'Pending';
-  return isStuck ? undefined : move;
 }
 
 export function followMove(instance: Instance, move: Move): Entry {

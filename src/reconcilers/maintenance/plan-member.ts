@@ -1,17 +1,19 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
+import { findActiveMove } from '../../api/instance/claim.ts';
 import { isParked } from '../../api/placement/evacuation.ts';
 import type { Move } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { isDeleting } from '../finalizers.ts';
 import { isStopMode } from './find-tie.ts';
-import { findActiveMove, followMove, mustKeepOff, planLeave } from './leave.ts';
+import { followMove, mustKeepOff, planLeave } from './leave.ts';
 import { Round, type Entry, type MaintenanceDeps, type Turn } from './plan.ts';
 import { planReturn } from './return.ts';
 import { sortByPriority } from '../../api/instance/boot-sequence.ts';
 import { findPredecessor } from './boot-turn.ts';
 import { findMovingPeer } from './find-moving-peer.ts';
+import { planStranded } from './stranded.ts';
 
 // Moves share the member's disk and network, so more at once would only lengthen each instance's downtime.
 const movesAtOnce = 8;
@@ -57,7 +59,8 @@ export function planMember(
     });
     if (entry !== undefined) decided.push(entry.stage === 'due' ? admit(entry) : entry);
   }
-  return decided;
+  const stranded = member.spec.evacuated === true ? deps.listStranded(name) : [];
+  return [...decided, ...stranded.map((one) => planStranded(one, member, deps))];
 }
 
 /**

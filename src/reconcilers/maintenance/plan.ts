@@ -9,6 +9,7 @@ import type { Devices } from '../instance/devices.ts';
 import type { FindPlace } from '../placement/place.ts';
 import type { BootOf } from '../../api/instance/boot-sequence.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
+import type { Stranded } from './stranded.ts';
 
 export interface MaintenanceDeps {
   readonly getMember: (name: string) => Member | undefined;
@@ -16,6 +17,8 @@ export interface MaintenanceDeps {
   readonly instancesOn: (member: string) => readonly Instance[];
   /** Returns the instances that were evacuated from the member, wherever they are now. */
   readonly instancesFrom: (member: string) => readonly Instance[];
+  /** Returns one entry for each instance that lacks a member, and needs volumes on this one. */
+  readonly listStranded: (member: string) => readonly Stranded[];
   readonly instancesIn: (namespace: string) => readonly Instance[];
   readonly budgetsIn: (namespace: string) => readonly DisruptionBudget[];
   readonly forwardsIn: (namespace: string) => readonly NetworkForward[];

@@ -1,12 +1,13 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { Instance, InstanceStatusEvacuation } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
+import { findActiveMove, describeClaim, findClaim, isFinalClaim } from '../../api/instance/claim.ts';
 import { evacuatedReason, isCordoned, isHeld } from '../../api/placement/evacuation.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
 import { isRequested } from '../instance/desired-member.ts';
 import { isOnline, unavailability } from '../member/availability.ts';
 import { isStopMode } from './find-tie.ts';
-import { beginMove, findGivenUp, mustKeepOff, waitForTurn, findActiveMove } from './leave.ts';
+import { beginMove, findGivenUp, mustKeepOff, waitForTurn } from './leave.ts';
 import type { Entry, MaintenanceDeps, Turn } from './plan.ts';
 
 /** Plans the return of an evacuated instance to its restored member. */
@@ -32,11 +33,10 @@ export function planReturn(
   });
 }
 
-function findHindrance(
-  { status }: Instance,
-  home: Member,
-  { getMember }: MaintenanceDeps,
-): string | undefined {
+function findHindrance(instance: Instance, home: Member, { getMember }: MaintenanceDeps): string | undefined {
+  const { status } = instance;
+  const claim = findClaim(instance);
+  if (claim !== undefined && isFinalClaim(claim)) return describeClaim(claim);
   if (home.spec.evacuation?.skipReturn === true) return 'the member was restored without its instances';
   const host = getMember(status?.member ?? '');
   if (host === undefined || !isOnline(host)) return 'its current member is offline';

@@ -1,13 +1,18 @@
+import { findActiveMove } from '../../api/instance/claim.ts';
 import { evaluateQuorum } from '../../api/placement/evacuation.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { MaintenanceReview, MaintenanceReviewStatus } from '../../api/generated/maintenance-review.ts';
 import type { Member } from '../../api/generated/member.ts';
+import { isHandedOver } from '../../api/placement/move.ts';
 import { readyCondition } from '../../api/report-condition.ts';
+import { keyOf } from '../../api/resource.ts';
 import type { Draft } from '../draft.ts';
+import { isDeleting } from '../finalizers.ts';
 import { foreseeFailure, type FailureDeps } from '../healing/foresee-failure.ts';
 import { evaluateVotes, listObstacles, type RemovalFacts } from '../member/removal.ts';
 import { blocked, settled, type Step } from '../step.ts';
-import { describeEntry, Round } from './plan.ts';
+import { isStopMode } from './find-tie.ts';
+import { describeEntry, Round, type Entry } from './plan.ts';
 import { planMember } from './plan-member.ts';
 import { describeBalance, planRebalance, type RebalanceDeps } from './rebalance.ts';
 
@@ -72,9 +77,28 @@ function reviewMember(
   const entries = deps.supposing(supposed, () => planMember(supposed, deps, new Round(deps), shownMax));
   return {
     instances: entries.map(describeEntry),
+    ...(evacuated && { obstacles: listLeftDown(supposed, entries, deps) }),
     quorumProblem: evacuated ? evaluateQuorum(name, deps.listMembers()).problem : undefined,
     message: `instances affected: ${entries.length}`,
   };
+}
+
+/** An instance that is stopped because its evacuation mode says so is no obstacle. */
+function listLeftDown(member: Member, entries: readonly Entry[], deps: ReviewDeps): string[] {
+  const { name } = member.metadata;
+  const staying = entries
+    .filter(({ action }) => action !== 'Move')
+    .filter(({ instance }) => !isStopMode(member.spec.evacuation?.mode ?? deps.modeOf(instance)))
+    .map(({ instance, message = '' }) => `${keyOf(instance)} does not leave ${name}: ${message}`);
+  const unstarted = deps
+    .instancesFrom(name)
+    .filter((one) => one.status?.member !== name && isHandedOver(one.status?.move))
+    .filter((one) => findActiveMove(one) === undefined && !isDeleting(one.metadata))
+    .map((one) => {
+      const { message = '' } = findCondition(one.status, readyCondition) ?? {};
+      return `${keyOf(one)} has not started on ${one.status?.member ?? ''}: ${message}`;
+    });
+  return [...staying, ...unstarted].slice(0, shownMax);
 }
 
 function reviewFailure(name: string, deps: FailureDeps): Plan {

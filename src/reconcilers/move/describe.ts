@@ -38,5 +38,8 @@ function describeMove(draft: Draft<Instance>, deps: MoveDeps): Outcome | undefin
         };
   return kind === 'unfit'
     ? say(cannotMoveReason, `stays on member ${member}, and cannot move to ${to}: ${message}`)
-    : say('MoveWaits', `on member ${member} until it can move to ${to}: ${message}`);
+    : say(
+        kind === 'claim' ? 'MoveQueued' : 'MoveWaits',
+        `on member ${member} until it can move to ${to}: ${message}`,
+      );
 }

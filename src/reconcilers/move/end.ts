@@ -54,7 +54,7 @@ export function end(
   { metadata: { generation }, status }: Draft<Instance>,
   { from = status.member, to, reason }: Move,
   ending: Ending,
-  { nowMs }: MoveDeps,
+  { nowMs }: Pick<MoveDeps, 'nowMs'>,
 ): void {
   status.move = undefined;
   status.lastMove = { from, to, reason, ...ending, generation, endedAt: formatTimestamp(nowMs()) };

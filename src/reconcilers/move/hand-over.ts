@@ -12,7 +12,7 @@ export function handOver({ status }: Draft<Instance>, current: Move, deps: MoveD
   // In a live move the source never reports a stop, so the conditions that `findArrival` reads are reset here.
   if (current.live === true)
     status.conditions = status.conditions?.map((known) =>
-      ['Ready', 'Running'].includes(known.type)
+      ['Ready', 'Running', 'Serving'].includes(known.type)
         ? {
             ...known,
             status: 'False',

@@ -16,5 +16,9 @@ export interface MoveDeps extends Pick<PlacementDeps, 'assume' | 'findPlace'> {
   /** See `findPoolChange`. */
   readonly findNewPool: (instance: Instance) => string | undefined;
   readonly getVolume: (name: string) => StorageVolume | undefined;
+  /** Looks in the instance's namespace. */
+  readonly getInstance: (name: string) => Instance | undefined;
   readonly nowMs: () => number;
+  /** A plan reports a move that only has to wait for its turn. */
+  readonly isForecast?: boolean;
 }

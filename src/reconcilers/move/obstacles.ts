@@ -1,7 +1,9 @@
+import { describeClaim, findClaim, isFinalClaim, isMoveClaim } from '../../api/instance/claim.ts';
 import { isParked } from '../../api/placement/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isOtherName } from '../../api/placement/is-heir-of.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import { unavailability } from '../member/availability.ts';
@@ -11,8 +13,8 @@ import { findDesiredMember, isRequested } from '../instance/desired-member.ts';
 import type { MoveDeps } from './move-deps.ts';
 
 interface Obstacle {
-  /** An `outage` of a member ends by itself, `unavailable` needs an operator, and `unfit` needs the instance's owner. */
-  readonly kind: 'outage' | 'unavailable' | 'unfit';
+  /** A `claim` and an `outage` of a member end by themselves, `unavailable` needs an operator, and `unfit` the instance's owner. */
+  readonly kind: 'claim' | 'outage' | 'unavailable' | 'unfit';
   readonly message: string;
 }
 
@@ -47,12 +49,13 @@ export function findTarget(draft: Draft<Instance>, deps: MoveDeps): Obstacle | s
 }
 
 export function findObstacle(draft: Draft<Instance>, to: string, deps: MoveDeps): Obstacle | undefined {
-  const { member = '', imageDigest, renamedTo } = draft.status;
+  const { member = '', imageDigest } = draft.status;
   if (isUnheard(deps.getMember(member))) return { kind: 'outage', message: `member ${member} is offline` };
   if (deps.getMember(member) === undefined)
     return { kind: 'unavailable', message: `member ${member} is gone` };
+  const claimed = findClaimObstacle(draft, deps);
+  if (claimed !== undefined) return claimed;
   if (imageDigest === undefined) return { kind: 'unfit', message: 'it has no disk yet' };
-  if (renamedTo !== undefined) return { kind: 'unfit', message: 'it is being renamed' };
   if (holdsUpStop(draft, deps))
     return { kind: 'unavailable', message: `member ${member} is evacuated by stopping its instances` };
   const ofTarget = findTargetObstacle(draft, to, deps);
@@ -61,6 +64,18 @@ export function findObstacle(draft: Draft<Instance>, to: string, deps: MoveDeps)
     kind: 'unfit',
     message: 'something that it refers to is missing; see the Resolved condition',
   };
+}
+
+function findClaimObstacle(instance: Instance, deps: MoveDeps): Obstacle | undefined {
+  const { isForecast = false, getInstance } = deps;
+  const { renamedFrom } = instance.status ?? {};
+  // A rename ends when the former instance has passed on its snapshots, and is deleted.
+  const former = renamedFrom === undefined ? undefined : getInstance(renamedFrom);
+  if (former !== undefined && isOtherName(instance, former) && !isDeleting(former.metadata))
+    return { kind: 'claim', message: `waiting for its rename from ${former.metadata.name}` };
+  const claim = findClaim(instance);
+  if (claim === undefined || isMoveClaim(claim) || (isForecast && !isFinalClaim(claim))) return undefined;
+  return { kind: isFinalClaim(claim) ? 'unfit' : 'claim', message: describeClaim(claim) };
 }
 
 /**

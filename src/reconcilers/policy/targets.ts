@@ -1,6 +1,6 @@
-import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
+import { isServing } from '../../api/instance/is-ready.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { findTargetAddress } from '../../api/policy/forwards.ts';
 import { readyCondition } from '../../api/report-condition.ts';
@@ -27,7 +27,7 @@ export const targets: Step<Draft<NetworkForward>, TargetsDeps> = {
       const { name: instance, namespace = defaultNamespace, labels = {} } = one.metadata;
       const address = findTargetAddress(draft, { instance, namespace, labels, addresses: addressesOf(one) });
       const member = one.status?.member;
-      return address !== undefined && member !== undefined && takesConnections(one)
+      return address !== undefined && member !== undefined && isServing(one)
         ? { instance, address, member }
         : [];
     });
@@ -43,10 +43,3 @@ export const targets: Step<Draft<NetworkForward>, TargetsDeps> = {
     return blocked('NoTargets', message);
   },
 };
-
-/** Ignores spec changes and moves: an instance serves until its member reports otherwise. */
-export function takesConnections({ metadata, status }: Instance): boolean {
-  return (
-    metadata.deletionTimestamp === undefined && status?.state === 'Running' && isTrue(status, readyCondition)
-  );
-}

@@ -19,6 +19,8 @@ export interface MovingDeps extends Pick<FollowingDeps, 'listInstances' | 'nowMs
   readonly sharedPool: StoragePool | undefined;
   /** The object that has the volume's name in its pool on that member. */
   readonly findNamesake: (member: string) => string | undefined;
+  /** Where the evacuation of its member sends the volume, if its user has no member. */
+  readonly findRefuge: () => string | undefined;
 }
 
 /** A member of an earlier release would ignore its part of the move. */
@@ -30,14 +32,16 @@ const movingLevel = 4;
  */
 export function moveVolume(draft: Draft<StorageVolume>, member: string, deps: MovingDeps): Outcome {
   const { metadata, status } = draft;
-  const to = findTarget(draft, member);
+  const requested = findTarget(draft, member);
+  const to = requested ?? deps.findRefuge();
   const obstacle = to === undefined ? undefined : findObstacle(draft, member, to, deps);
   const isAlone = status.move?.instance === undefined;
   if (isAlone && (obstacle !== undefined || status.move?.to !== to)) delete status.move;
   if (to === undefined) return placedOn(member);
   const problem = obstacle ?? (status.move?.phase === 'Failed' ? status.move.message : undefined);
   if (problem !== undefined) {
-    const message = `stays on member ${member}, and cannot move to ${to}: ${problem}; set spec.member to ${member} to cancel`;
+    const wayOut = requested === undefined ? '' : `; set spec.member to ${member} to cancel`;
+    const message = `stays on member ${member}, and cannot move to ${to}: ${problem}${wayOut}`;
     return { kind: 'settled', status: 'False', reason: cannotMoveReason, message };
   }
   status.move ??= { to, phase: 'Stopping', attempt: metadata.resourceVersion };
@@ -45,7 +49,7 @@ export function moveVolume(draft: Draft<StorageVolume>, member: string, deps: Mo
     return { kind: 'settled', reason: 'Moving', message: `moving from member ${member} to ${to}` };
   handVolumeTo(draft, to, deps.nowMs());
   delete status.move;
-  status.requestedMember = to;
+  if (requested !== undefined) status.requestedMember = to;
   return placedOn(to);
 }
 
@@ -70,7 +74,7 @@ function findObstacle(
   to: string,
   deps: MovingDeps,
 ): string | undefined {
-  const [user] = deps.listInstances();
+  const user = deps.listInstances().find((one) => one.status?.member !== undefined);
   const userName = user?.metadata.name ?? status.move?.instance;
   if (userName !== undefined) return `instance ${userName} uses it; move that instance, or detach the volume`;
   if (deps.sharedPool !== undefined) return `all members share pool ${spec.pool}`;

@@ -4,6 +4,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { TransferSpec } from '../../api/generated/transfer.ts';
+import { findClaim, isFinalClaim } from '../../api/instance/claim.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { volumesOf } from '../instance/devices.ts';
 
@@ -58,6 +59,8 @@ export function evaluateOriginal(
   if (original.spec.hold !== undefined) return `${what} is held by another transfer`;
   if (!isMade(original)) return `${what} has no disk yet`;
   if (mode !== 'Move') return undefined;
+  const claim = isInstance(original) ? findClaim(original) : undefined;
+  if (claim !== undefined && isFinalClaim(claim)) return `${what} is claimed by ${claim.holder}`;
   const [owner] = original.metadata.ownerReferences ?? [];
   if (owner !== undefined) return `${what} belongs to ${owner.kind} ${owner.name}, which would recreate it`;
   if (isInstance(original)) return evaluateLeaving(original, origin);

@@ -31,6 +31,7 @@ export function buildMaintenanceDeps(
     listMembers: () => members,
     instancesOn: (member) => instances.filter(({ status }) => status?.member === member),
     instancesFrom: (member) => instances.filter(({ status }) => status?.evacuation?.from === member),
+    listStranded: () => [],
     instancesIn: () => instances,
     budgetsIn: () => [],
     forwardsIn: () => [],

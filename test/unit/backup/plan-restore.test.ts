@@ -85,6 +85,7 @@ function buildFacts({
     instances: present.filter((one): one is Instance => one.kind === 'Instance'),
     members: ['a', 'b'].map((name) => buildMember(name, { status: { state: 'Online' } })),
     pools: [pool('local', 100), pool('small', 1.5)],
+    featureLevel: 5,
   };
 }
 
@@ -197,6 +198,13 @@ describe('planRestore', () => {
       { present: [instance('web', { security: { privileged: true } })], overwrite: true },
       /only one of the two is privileged/,
     ],
+    [
+      {
+        present: [web, { ...volume, status: { ...volume.status, member: 'removed' } } as typeof volume],
+        overwrite: true,
+      },
+      /its content is lost; run "muster backup restore" without a selection/,
+    ],
     [{ isolated: true, overwrite: false, keepVolumes: true }, /an isolated restore cannot/],
     [
       { of: { kind: 'StorageVolume', namespace: whole.namespace, name: 'data' }, isolated: true },
@@ -221,11 +229,25 @@ describe('planRestore', () => {
   });
 
   it('gives a deleted instance its addresses and its port back', () => {
-    const nic = { ...reserved.nic, hwaddr: nicHwaddr('uid-web', 'eth0') };
-    assert.deepEqual(specOf({ web: claiming }), {
-      ...claiming.spec,
-      devices: { data, eth0: { type: 'nic', nic }, port },
-    });
+    const { metadata, spec } = plan({ web: claiming }).instances[0]?.object ?? assert.fail();
+    assert.deepEqual([spec, metadata.annotations?.['muster.dev/hwaddr-seed']], [claiming.spec, 'uid-web']);
+  });
+
+  it('keeps the MAC addresses through a second restore, and gives them to no copy', () => {
+    const web = instance('web', {}, { annotations: { 'muster.dev/hwaddr-seed': 'first' } });
+    const readSeed = (one: Case) =>
+      plan(one).instances[0]?.object.metadata.annotations?.['muster.dev/hwaddr-seed'];
+    const renamed = instance('shop', { devices: {} }, { annotations: web.metadata.annotations ?? {} });
+    assert.deepEqual(
+      [readSeed({ web }), readSeed({ web, to: { name: 'new' } }), readSeed({ web, present: [renamed] })],
+      ['first', undefined, undefined],
+    );
+  });
+
+  it('writes the MAC addresses into the spec while a member would ignore the annotation, and says so', () => {
+    const { instances, notes } = planRestore({ ...buildFacts({}), featureLevel: 4 });
+    assert.equal(instances[0]?.object.spec.devices?.['eth0']?.nic?.hwaddr, nicHwaddr('uid-web', 'eth0'));
+    assert.match(notes.join(), /its NICs no longer follow its profiles/);
   });
 
   it('drops the addresses that another instance has reserved since', () => {
@@ -250,7 +272,7 @@ describe('planRestore', () => {
       plan({ web: instance('web', {}, { labels, ownerReferences }) }).instances[0]?.object.metadata,
       {
         ...{ name: 'web', namespace: 'default', labels: { app: 'shop' } },
-        annotations: { 'muster.dev/restored-from': 'web' },
+        annotations: { 'muster.dev/hwaddr-seed': 'uid-web', 'muster.dev/restored-from': 'web' },
       },
     );
   });

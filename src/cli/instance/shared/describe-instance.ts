@@ -3,6 +3,7 @@ import { instanceProfiles, instanceType } from '../../../api/defaults.ts';
 import { humanizeBytes } from '../../../api/formats/quantity.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { describeHealed } from '../../../api/healing/describe-healed.ts';
+import { findClaim } from '../../../api/instance/claim.ts';
 import type { ExpandedInstance } from '../../../api/instance/expand-instance.ts';
 import { findDeferred, classifyProgress } from '../../../api/instance/instance-progress.ts';
 import type { DiskSpace } from '../../../api/storage/disk-space.ts';
@@ -14,6 +15,7 @@ import { findDueRequests } from '../../../api/storage/disk-requests.ts';
 export function describeInstance(instance: Instance, expanded: ExpandedInstance, space?: DiskSpace): string {
   const { metadata, spec, status } = instance;
   const progress = classifyProgress(instance);
+  const [claim, deadline] = [findClaim(instance), status?.claim?.deadline];
   const lines: readonly (readonly [string, string | undefined])[] = [
     ['Name', metadata.name],
     ['Namespace', metadata.namespace],
@@ -41,6 +43,7 @@ export function describeInstance(instance: Instance, expanded: ExpandedInstance,
     ['Changed', findDeferred(instance)],
     ...describeHealing(instance),
     ['Description', spec.description],
+    ['Claimed by', claim && `${claim.holder}${deadline === undefined ? '' : `, until ${deadline} at most`}`],
   ];
   return lines
     .map(([title, value]) => (value === undefined ? '' : `${title}: ${plainLine(value)}\n`))

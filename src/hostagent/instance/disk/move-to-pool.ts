@@ -1,4 +1,5 @@
 import type { Instance } from '../../../api/generated/instance.ts';
+import { findOverwrite } from '../../../api/instance/claim.ts';
 import { isStopForced } from '../../../api/instance/force-stop.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
@@ -92,5 +93,6 @@ async function isMoveDue(
   to: string,
 ): Promise<boolean> {
   if (!isMade || spec.moveToPool !== to || pool === to || status?.move !== undefined) return false;
+  if (findOverwrite({ status }) !== undefined) return false;
   return !(await disks.isShared(pool)) && !(await disks.isShared(to));
 }

@@ -3,8 +3,10 @@ import { describeAwaitedBackup } from '../../../api/cluster/backup.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
+import { claimedReason, describeClaim, findDiskRival } from '../../../api/instance/claim.ts';
 import { isHeld } from '../../../api/placement/evacuation.ts';
 import { formatKey } from '../../../api/resource.ts';
+import { findErasing } from '../../../api/storage/disk-requests.ts';
 import { exportedAnnotation, idCountProperty } from '../../../api/storage/snapshot-content.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
@@ -73,7 +75,15 @@ export async function prepareDisk(
 
   const moving = known && (await moveToPool(deps, { ...subject, known }, signal));
   if (moving !== undefined) return { kind: 'preparing', progress: moving };
-  const isUpdated = await isUpdateHere(deps, stored, known, parts);
+  // An Operation has waited for the claim already. The instance keeps running meanwhile, but does not start on its old disk.
+  const rival = findErasing(stored) === undefined ? findDiskRival(stored) : undefined;
+  if (
+    rival !== undefined &&
+    known !== undefined &&
+    (isRebuildDue(stored, known) || findRestore(stored, known))
+  )
+    return { kind: 'blocked', reason: claimedReason, message: describeClaim(rival) };
+  const isUpdated = findDiskRival(stored) === undefined && (await isUpdateHere(deps, stored, known, parts));
   const stopping = isUpdated ? await shutDownForUpdate(deps, stored, hostName, parts, signal) : undefined;
   if (stopping !== undefined) return { kind: 'preparing', progress: stopping };
   if (known !== undefined && (isUpdated || isRebuildDue(stored, known))) {

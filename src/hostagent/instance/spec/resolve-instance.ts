@@ -60,6 +60,7 @@ export interface InstanceWorld {
   readonly cephConfigFile?: string | undefined;
   /** Whether the instance's namespace is a standby. */
   readonly isStandby?: boolean;
+  readonly featureLevel?: number | undefined;
   /** The grants of this instance. */
   readonly hostAccess: HostAccess;
 }

@@ -58,6 +58,7 @@ export function worldOf(
     },
     isStandby: readReplicaState(informers.namespaces.get(namespace)).mode === 'standby',
     cpuModel: findCpuBaseline(informers.clusters.get(clusterName), informers.members.get(memberName)),
+    featureLevel: informers.clusters.get(clusterName)?.status?.featureLevel,
     hostAccess: findHostAccess(informers.clusters.get(clusterName), { namespace, name }),
   };
 }

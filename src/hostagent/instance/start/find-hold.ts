@@ -1,13 +1,16 @@
 import type { Instance } from '../../../api/generated/instance.ts';
 import { adoptionHold } from '../../../api/instance/adoption.ts';
+import { findOverwrite } from '../../../api/instance/claim.ts';
 import { expandPresent } from '../../../api/instance/expand-instance.ts';
 import type { InstanceWorld } from '../spec/resolve-instance.ts';
 
-/** Returns why the instance is kept stopped for another cluster, regardless of `spec.running`, or undefined. */
+/** Returns why the instance is kept stopped for a restore or for another cluster, regardless of `spec.running`, or undefined. */
 export function findHold(
   instance: Instance,
   { getProfile, getVolume, isStandby }: Pick<InstanceWorld, 'getProfile' | 'getVolume' | 'isStandby'>,
 ): string | undefined {
+  const claim = findOverwrite(instance);
+  if (claim?.keepsStopped === true) return `kept stopped by ${claim.holder}`;
   if (instance.spec.hold === adoptionHold) return 'kept stopped by "muster adopt": its original may run';
   if (instance.spec.hold !== undefined) return 'kept stopped while its disk is transferred between clusters';
   if (isStandby === true) return 'kept stopped: its namespace is a standby';

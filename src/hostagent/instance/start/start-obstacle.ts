@@ -3,6 +3,7 @@ import { ignoreReasons } from '../../../api/api-error.ts';
 import { namespaces, type Namespace } from '../../../api/builtin.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances as resource } from '../../../api/generated/resources.ts';
+import { findOverwrite } from '../../../api/instance/claim.ts';
 import { heldReason, readReplicaState } from '../../../api/link/replica.ts';
 import { isHeldStill } from '../../../api/placement/move.ts';
 import { createDeadline } from '../../../base/deadline.ts';
@@ -44,6 +45,8 @@ export async function findStartObstacle(
   if (current === undefined || !isSamePlacement(stored, current, memberName) || isHeldStill(current)) {
     return { reason: 'PlacementChanged', message: 'its placement has changed' };
   }
+  const claim = findOverwrite(current);
+  if (claim?.keepsStopped === true) return { reason: heldReason, message: `kept stopped by ${claim.holder}` };
   if (current.spec.hold !== undefined) return { reason: heldReason, message: 'a transfer keeps it stopped' };
   if (readReplicaState(home).mode === 'standby')
     return { reason: heldReason, message: 'its namespace is a standby' };

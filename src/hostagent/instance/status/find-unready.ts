@@ -1,5 +1,7 @@
 import { findCondition } from '../../../api/conditions.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
+import { expandPresent } from '../../../api/instance/expand-instance.ts';
+import { servingCondition } from '../../../api/report-condition.ts';
 import type { Uses } from '../instance-tools.ts';
 import type { Pass } from '../pass.ts';
 import type { InstanceFacts } from './instance-status.ts';
@@ -51,7 +53,10 @@ export async function findUnready(
         'the image has no cloud-init to apply sshKeys or the references in cloudInit; remove them, or use files',
     };
   if (setUp !== 0) return describeCloudInit(setUp);
-  const { command, port } = resolution.kind === 'resolved' ? resolution.parts.readiness : {};
+  const { command, port } =
+    resolution.kind === 'resolved'
+      ? resolution.parts.readiness
+      : expandPresent(pass.stored, pass.world.getProfile).readiness;
   if (port !== undefined && !(await driver.isListening(hostName, port)))
     return { reason: 'NotListening', message: `nothing in the instance is listening on port ${port} yet` };
   if (command === undefined || ask({ subject: 'readiness', command }) === 0) return undefined;
@@ -76,7 +81,8 @@ function describeCloudInit(exitCode: number | undefined): InstanceFacts['unready
 
 /** A restarted musterd has no probe results yet. Until it does, the status for the same start and generation still applies. */
 function wasReady({ observed, stored: { metadata, status } }: Pass): boolean {
-  const ready = findCondition(status, 'Ready');
+  const said = findCondition(status, servingCondition) ?? findCondition(status, 'Ready');
   const isSameStart = status?.startedAt === formatTimestamp(observed?.startedAtMs ?? 0);
-  return isSameStart && ready?.reason === 'Ready' && ready.observedGeneration === metadata.generation;
+  const hasPassed = said?.reason === servingCondition || said?.reason === 'Ready';
+  return isSameStart && hasPassed && said.observedGeneration === metadata.generation;
 }

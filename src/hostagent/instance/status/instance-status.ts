@@ -3,23 +3,18 @@ import type { Instance, InstanceStatus, InstanceStatusAddress } from '../../../a
 import { heldReason } from '../../../api/link/replica.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import type { ConditionText } from '../../../api/conditions.ts';
-import { isParentType } from '../../../api/network/parent-network.ts';
-import { canonicalSubnet, containsSubnet } from '../../../base/net/subnets.ts';
-import type { ResolvedNic } from '../../device/driver.ts';
-import type { InstanceAddress, InstanceObservation } from '../driver.ts';
+import type { InstanceObservation } from '../driver.ts';
 import type { InstanceWait } from '../plan.ts';
 import { hasEnded, hasExited, shouldRun } from '../../../api/instance/should-run.ts';
+import { findUnreachable, missingAddresses, type NetworkFacts } from './connectivity.ts';
 
 /** The facts at the end of one reconcile. */
-export interface InstanceFacts {
+export interface InstanceFacts extends NetworkFacts {
   readonly wantsRunning: boolean;
   /** Why the instance is held stopped, if its owner did not request that. */
   readonly hold?: string | undefined;
   readonly wantsFrozen?: boolean;
   readonly prepared: ConditionText;
-  readonly observed: InstanceObservation | undefined;
-  readonly addresses: readonly InstanceAddress[];
-  readonly nics: readonly ResolvedNic[];
   readonly wait?: { readonly reason: InstanceWait; readonly message: string } | undefined;
   /** The readiness check that fails. */
   readonly unready?: Pick<ConditionText, 'message' | 'reason'> | undefined;
@@ -134,23 +129,6 @@ function describeLimits({ runsWith }: InstanceObservation): InstanceStatus['runs
   return { ...(cpus === undefined ? {} : { cpus }), ...(memoryBytes === undefined ? {} : { memoryBytes }) };
 }
 
-/** Returns the NICs that lack the address that their network assigns. NICs that are not attached yet are skipped. */
-export function missingAddresses({
-  addresses,
-  nics,
-  observed,
-}: Pick<InstanceFacts, 'addresses' | 'nics' | 'observed'>): readonly string[] {
-  const plugged = observed?.runsWith?.devices.map(({ id }) => id);
-  return nics
-    .filter(({ spec }) => plugged?.includes(spec.id) !== false)
-    .filter(({ network: { status }, spec }) => {
-      const family = status?.ipv4Address === undefined ? 'inet6' : 'inet';
-      const gives = status?.ipv4Address !== undefined || status?.ipv6Address !== undefined;
-      return gives && !addresses.some((found) => found.interface === spec.name && found.family === family);
-    })
-    .map(({ spec }) => spec.name);
-}
-
 const firstRecheckMs = 300;
 const longestRecheckMs = 30_000;
 const settledRecheckMs = 120_000;
@@ -220,40 +198,12 @@ function describeReady(facts: InstanceFacts, running: ConditionText): ConditionT
     return { ...running, status: ['Stopped', heldReason].includes(running.reason) ? 'True' : 'False' };
   }
   if (!isUp) return { status: 'False', reason: running.reason, message: running.message };
-  return describeReadyInside(facts);
+  return findUnserving(facts) ?? { status: 'True', reason: 'Ready', message: prepared.message };
 }
 
-function describeReadyInside(facts: InstanceFacts): ConditionText {
-  const missing = missingAddresses(facts);
-  if (missing.length > 0) {
-    return { status: 'False', reason: 'NoAddress', message: `no address yet on ${missing.join(', ')}` };
-  }
-  const [cutOff] = facts.nics.flatMap((nic) => describeCutOff(nic, facts.addresses) ?? []);
-  if (cutOff !== undefined)
-    return { status: 'False', reason: 'AddressOutside', message: cutOff, isStalled: true };
-  if (facts.unready !== undefined) return { status: 'False', ...facts.unready };
-  return { status: 'True', reason: 'Ready', message: facts.prepared.message };
-}
-
-/** Returns a message if none of the NIC's addresses is in its network's subnet, as after a change of that subnet. */
-function describeCutOff(
-  { network, spec, host }: ResolvedNic,
-  addresses: readonly InstanceAddress[],
-): string | undefined {
-  const { ipv4Address, ipv6Address } = network.status ?? {};
-  const subnet = ipv4Address ?? ipv6Address;
-  // These NICs may use any address.
-  if (subnet === undefined || host.isUnfiltered || isParentType(network.spec.type)) return undefined;
-  const [family, reserved] =
-    ipv4Address === undefined ? ['inet6', host.ipv6Address] : ['inet', host.ipv4Address];
-  const own = addresses.filter((one) => one.interface === spec.name && one.family === family);
-  const [first] = own;
-  if (first === undefined || own.some(({ address }) => containsSubnet(subnet, address))) return undefined;
-  const remedy =
-    reserved === undefined || containsSubnet(subnet, reserved)
-      ? 'restart the instance'
-      : 'change or remove its reserved address, then restart the instance';
-  return `${spec.name} is cut off: ${first.address} is outside ${canonicalSubnet(subnet)}, the subnet of network ${network.metadata.name}; ${remedy}`;
+/** Returns why a running instance does not answer. */
+export function findUnserving(facts: InstanceFacts): ConditionText | undefined {
+  return findUnreachable(facts) ?? (facts.unready && { status: 'False', ...facts.unready });
 }
 
 // The instance's root can add any number of addresses, and every watcher would receive them all.

@@ -1,8 +1,9 @@
+import { claimsLevel } from '../../../api/cluster/feature-level.ts';
 import { findCondition, type ConditionText } from '../../../api/conditions.ts';
 import { wantsFrozen } from '../../../api/defaults.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
 import { arrivingReason } from '../../../api/placement/move.ts';
-import { recheckStalledMs } from '../../../api/report-condition.ts';
+import { recheckStalledMs, servingCondition } from '../../../api/report-condition.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { say } from '../../agent-tools.ts';
 import { isHostError } from '../../exec/host-error.ts';
@@ -16,10 +17,10 @@ import { withLifecycle, describeWait, isWantedUp, type PlanDeps } from '../plan-
 import type { Resolution } from '../spec/resolve-instance.ts';
 import { findChanges } from '../spec/spec-changes.ts';
 import { commitReport, type CommitReportDeps } from './commit-report.ts';
+import { missingAddresses, readNics } from './connectivity.ts';
 import { findUnready, type UnreadyDeps } from './find-unready.ts';
 import {
   addressRecheckMs,
-  missingAddresses,
   reportInstance,
   writeRunStatus,
   type InstanceFacts,
@@ -28,6 +29,7 @@ import {
 } from './instance-status.ts';
 import { describeCarriedOut } from './describe-carried-out.ts';
 import { awaitsStart, reportReplacement } from '../../../api/storage/disk-requests.ts';
+import { describeServing, findRestartForNetwork } from './serving.ts';
 
 export type ReportStatusDeps = CommitReportDeps & PlanDeps & UnreadyDeps & Uses<'disks' | 'events'>;
 
@@ -60,8 +62,10 @@ export async function reportStatus(
     return progressRecheckMs;
   const message = failure === undefined ? undefined : describeError(failure);
   const refusal = verdict?.status === 'False' ? verdict : undefined;
+  const gathered = await gatherFacts(deps, pass, message, signal);
   const facts: InstanceFacts = {
-    ...(await gatherFacts(deps, pass, message, signal)),
+    ...gathered,
+    prepared: findRestartForNetwork(stored, gathered, clock.now()) ?? gathered.prepared,
     refusal,
     isFailureLasting: isHostError(failure, 'NotSupported'),
   };
@@ -77,6 +81,8 @@ export async function reportStatus(
   status.imageDigest = pass.disk?.imageDigest ?? status.imageDigest;
   if (pass.disk !== undefined)
     Object.assign(status, describeCarriedOut(stored, pass.disk), { recovery: undefined });
+  const hasLevel = (pass.world.featureLevel ?? 0) >= claimsLevel;
+  if (hasLevel && pass.disk !== undefined && status.healed?.disk === 'Standby') status.healed.promoted = true;
   if (pass.disk !== undefined && (await deps.disks.isShared(pass.disk.pool)))
     status.sharedPool = pass.disk.pool;
   if (pass.rootfs !== undefined && stored.spec.type === 'virtual-machine')
@@ -85,6 +91,9 @@ export async function reportStatus(
   reportReplacement(stored, status, pass.disk, pass.progress === undefined ? waiting : 'Started');
   say(draft, status, 'Prepared', facts.prepared, clock.now());
   say(draft, status, 'Running', report.running, clock.now());
+  // A member of an earlier release would leave the condition as it is when the instance moves there.
+  if (hasLevel || findCondition(status, servingCondition) !== undefined)
+    say(draft, status, servingCondition, describeServing(stored, facts, report.running), clock.now());
   say(draft, status, 'Ready', ready, clock.now());
   pass.stored = await commitReport(deps, stored, draft, signal);
   recordStop(deps, stored, report.state);
@@ -117,20 +126,17 @@ async function gatherFacts(
   failure: string | undefined,
   signal: AbortSignal,
 ): Promise<InstanceFacts> {
-  const { observed, plan, resolution } = pass;
+  const { observed, plan } = pass;
   const isUp = observed?.state === 'Running';
   const addresses = isUp ? await deps.driver.readAddresses(pass.hostName, signal) : [];
-  const devices = resolution.kind === 'resolved' ? resolution.parts.devices : [];
-  const nics = devices.filter((device) => device.type === 'nic');
-  const hasAddresses = missingAddresses({ addresses, nics, observed }).length === 0;
+  const network = { observed, addresses, ...readNics(pass) };
+  const hasAddresses = missingAddresses(network).length === 0;
   return {
     wantsRunning: isWantedUp(pass),
     hold: pass.hold,
     wantsFrozen: wantsFrozen(pass.stored.spec),
     prepared: describePrepared(pass, failure),
-    observed,
-    addresses,
-    nics,
+    ...network,
     wait: plan.wait && { reason: plan.wait.reason, message: describeWait(deps, pass) },
     unready: isUp ? await findUnready(deps, pass, hasAddresses) : undefined,
     failure,

@@ -236,7 +236,7 @@ describe('reconcilers/instance/move', () => {
     ['z', {}, /CannotMove: .*"z" does not exist/],
     ['small', {}, /CannotMove: .*has no room/],
     ['b', { imageDigest: undefined }, /CannotMove: .*no disk yet/],
-    ['b', { renamedTo: { name: 'shop', uid: 'u' } }, /CannotMove: .*being renamed/],
+    ['b', { renamedTo: { name: 'shop', uid: 'u' } }, /CannotMove: .*claimed by its rename to shop/],
     [
       'b',
       { state: 'Error' },

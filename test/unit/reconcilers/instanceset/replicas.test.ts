@@ -15,6 +15,8 @@ async function run(given: string, spec: Partial<InstanceSetSpec> = {}, deps: Par
   const set = buildSet(spec);
   const outcome = await runStep(replicas, set, {
     listOwned: () => buildReplicas(given),
+    listOrphans: () => [],
+    isCurrent: () => Promise.resolve(true),
     hasInstance: () => false,
     hasVolume: () => false,
     listSnapshots: () => [],
@@ -146,5 +148,55 @@ describe('reconcilers/instanceset/revisions', () => {
   it('keeps fewer large ones', () => {
     const large = ['a', 'b', 'c', 'd', 'e'].map((letter) => letter.repeat(100_000));
     assert.deepEqual(record(large, 10), [1, 4, 5, 6]);
+  });
+});
+
+describe('reconcilers/instanceset/replicas, beside others', () => {
+  const moving = { move: { to: 'b', reason: 'Evacuation', phase: 'Copying' }, member: 'a' } as const;
+  const withLast = (given: string, status: object) => () =>
+    buildReplicas(given).map((one, index) =>
+      index === 2 ? { ...one, status: { ...one.status, ...status } } : one,
+    );
+
+  it('replaces neither a claimed replica nor, within maxUnavailable, another one', async () => {
+    const { result } = await run('', {}, { listOwned: withLast('0o 1o 2o', moving) });
+    assert.deepEqual(result, ['', 'waiting: Waiting: web-2: waiting for the evacuation of member a']);
+  });
+
+  it('goes on past a replica that serves although its move is refused', async () => {
+    const conditions = [
+      buildCondition('Ready', { status: 'False', reason: 'CannotMove' }),
+      buildCondition('Serving'),
+    ];
+    const { result } = await run(
+      '',
+      {},
+      { listOwned: withLast('0o 1o 2', { state: 'Running', conditions }) },
+    );
+    assert.deepEqual(result, ['-1', 'waiting: Replacing: replacing web-1']);
+  });
+
+  it('deletes nothing for a version of the set that is no longer current', async () => {
+    const { result } = await run('0o 1o 2o 3o', {}, { isCurrent: () => Promise.resolve(false) });
+    assert.equal(result[0], '');
+  });
+
+  it('adopts the orphans within its size, and no others', async () => {
+    const orphans = buildReplicas('1 3').map((one) => ({
+      ...one,
+      metadata: { ...one.metadata, ownerReferences: [] },
+    }));
+    const { result } = await run('0 2', {}, { listOrphans: () => orphans });
+    assert.equal(result[0], '~1');
+  });
+
+  it('creates the missing volume of a replica', async () => {
+    const volumeClaimTemplates = [{ metadata: { name: 'data' }, spec: { pool: 'local' } }];
+    const { result } = await run(
+      '0 1 2',
+      { volumeClaimTemplates },
+      { hasVolume: (name) => name !== 'data-web-1' },
+    );
+    assert.equal(result[0], 'data-+1');
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import type { Member } from '../../../../src/api/generated/member.ts';
-import { findActiveMove } from '../../../../src/reconcilers/maintenance/leave.ts';
+import { findActiveMove } from '../../../../src/api/instance/claim.ts';
 import type { MaintenanceDeps } from '../../../../src/reconcilers/maintenance/plan.ts';
 import { planMember } from '../../../../src/reconcilers/maintenance/plan-member.ts';
 import { planRelease } from '../../../../src/reconcilers/maintenance/return.ts';

@@ -15,6 +15,7 @@ const build = (
 });
 const depsWith = (...members: readonly (string | undefined)[]) => ({
   hasMember: (name: string) => ['a', 'b', 'c'].includes(name),
+  findRefuge: () => undefined,
   findNamesake: (member: string) => (member === 'c' ? 'data-2' : undefined),
   memberOfSnapshot: (name: string) => (name === 'old.a' ? 'b' : undefined),
   findAnyMember: () => 'b',

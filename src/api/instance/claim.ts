@@ -1,0 +1,132 @@
+// An instance has one disruption at a time. Each begins with a conditional write to the Instance, after `findClaim` has shown
+// that the version which it read is free. The API server publishes the result in `status.claim`.
+import { findCondition, isTrue } from '../conditions.ts';
+import type { Instance, InstanceStatusClaim } from '../generated/instance.ts';
+import { isHeld } from '../placement/evacuation.ts';
+import { isHandedOver, type Move } from '../placement/move.ts';
+import { findDueRequests } from '../storage/disk-requests.ts';
+import { adoptionHold } from './adoption.ts';
+
+export type Claim = InstanceStatusClaim;
+
+type Claimable = Pick<Instance, 'metadata' | 'spec' | 'status'>;
+
+/** The reason of a request that waits for a claim, or is refused because of one. */
+export const claimedReason = 'Claimed';
+
+/** In order of precedence. A later one that is also present acts for the holder, or is next in line. */
+const sources: readonly ((instance: Claimable) => Claim | undefined)[] = [
+  ({ metadata }) =>
+    metadata.deletionTimestamp === undefined ? undefined : { action: 'Delete', holder: 'its deletion' },
+  findOverwrite,
+  findHealing,
+  (instance) => findMove(instance, (move) => !isQueued(move)),
+  findRename,
+  findTransfer,
+  ({ status }) =>
+    status?.operation && { action: status.operation.action, holder: `operation ${status.operation.name}` },
+  findDiskWork,
+  (instance) => findMove(instance, isQueued),
+];
+
+/**
+ * Returns the disruption that is under way. It is read from the fields that drive each disruption, so that it ends with its
+ * holder, and is also right for objects that an earlier release writes.
+ */
+export function findClaim(instance: Claimable): Claim | undefined {
+  for (const source of sources) {
+    const claim = source(instance);
+    if (claim !== undefined) return claim;
+  }
+  return undefined;
+}
+
+/** The claim of a BackupRestore. It is the only one that its holder writes to `status.claim` itself. */
+export function findOverwrite({ status }: Pick<Instance, 'status'>): Claim | undefined {
+  return status?.claim?.uid === undefined ? undefined : status.claim;
+}
+
+export function isMoveClaim(claim: Claim | undefined): boolean {
+  return claim?.action === 'Move' || claim?.action === 'Evacuate';
+}
+
+/** Whether the holder takes the instance away, so that waiting for it is pointless. The new name of a rename stays. */
+export function isFinalClaim({ action, keepsStopped }: Claim): boolean {
+  return action === 'Delete' || action === 'Transfer' || (action === 'Rename' && keepsStopped === true);
+}
+
+export function describeClaim(claim: Claim): string {
+  return isFinalClaim(claim) ? `it is claimed by ${claim.holder}` : `waiting for ${claim.holder}`;
+}
+
+/** Returns the claim that keeps the member from replacing the disk for a request in the spec. */
+export function findDiskRival(instance: Claimable): Claim | undefined {
+  // After the handover the disk is the target's, and a replacement may be what lets the instance start there.
+  return findOverwrite(instance) ?? findMove(instance, (move) => !isQueued(move) && !isHandedOver(move));
+}
+
+/**
+ * Returns the instance's move, unless that may never end: the instance is being deleted, it cannot start on its target, or
+ * the target that its spec names is offline.
+ */
+export function findActiveMove({ metadata, status }: Claimable): Move | undefined {
+  if (metadata.deletionTimestamp !== undefined) return undefined;
+  const { move, state = '' } = status ?? {};
+  const isStuck = isHandedOver(move)
+    ? ['Error', 'Pending', 'Unknown'].includes(state) || isTrue(status, 'Stalled') || isHeld({ status })
+    : move?.reason === 'Requested' && move.phase === 'Pending';
+  return isStuck ? undefined : move;
+}
+
+/** A controller has requested the move, which gets the claim in the write that ends the current one. */
+export function isQueued({ phase = 'Pending' }: Move): boolean {
+  return phase === 'Pending';
+}
+
+function findMove(instance: Claimable, isMeant: (move: Move) => boolean): Claim | undefined {
+  const move = findActiveMove(instance);
+  if (move === undefined || !isMeant(move)) return undefined;
+  const { from = instance.status?.member ?? '', reason, to } = move;
+  return reason === 'Evacuation'
+    ? { action: 'Evacuate', holder: `the evacuation of member ${from}` }
+    : { action: 'Move', holder: `its move to member ${to}` };
+}
+
+function findHealing({ status }: Claimable): Claim | undefined {
+  return findCondition(status, 'Prepared')?.reason === 'Healing'
+    ? { action: 'Heal', holder: `its healing from member ${status?.healed?.from ?? ''}` }
+    : undefined;
+}
+
+function findRename({ status: { imageDigest, renamedFrom, renamedTo } = {} }: Claimable): Claim | undefined {
+  if (renamedTo !== undefined)
+    return { action: 'Rename', holder: `its rename to ${renamedTo.name}`, keepsStopped: true };
+  return renamedFrom !== undefined && imageDigest === undefined
+    ? { action: 'Rename', holder: `its rename from ${renamedFrom}` }
+    : undefined;
+}
+
+function findTransfer({ spec: { hold }, status }: Claimable): Claim | undefined {
+  if (hold === undefined) return undefined;
+  // The API server has looked up the Transfer's name, if that is in this cluster.
+  const known = status?.claim?.action === 'Transfer' ? status.claim.holder : undefined;
+  const holder = hold === adoptionHold ? '"muster adopt"' : (known ?? 'a Transfer (spec.hold)');
+  return { action: 'Transfer', holder, keepsStopped: true };
+}
+
+/** Work that the member begins by itself. A request that the member reports as blocked holds nothing up. */
+function findDiskWork(instance: Claimable): Claim | undefined {
+  const { metadata, status } = instance;
+  if (status?.imageDigest === undefined) return undefined;
+  const { message = '', observedGeneration, reason } = findCondition(status, 'Prepared') ?? {};
+  const isWorking = reason === 'Preparing' && message !== '';
+  const { rebuild, restore } = findDueRequests(instance);
+  if ((rebuild ?? restore) === undefined)
+    return isWorking && status.member !== undefined
+      ? { action: 'ReplaceDisk', holder: `member ${status.member}, which is replacing its root disk` }
+      : undefined;
+  if (!isWorking && reason !== claimedReason && observedGeneration === metadata.generation) return undefined;
+  return rebuild === undefined
+    ? { action: 'Restore', holder: 'the restore in its spec.restore' }
+    : { action: 'Rebuild', holder: 'the rebuild in its spec.rebuild' };
+}

@@ -1,0 +1,65 @@
+import { isDeepStrictEqual } from 'node:util';
+import { claimsLevel } from '../../api/cluster/feature-level.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { clusters, operations, transfers } from '../../api/generated/resources.ts';
+import { adoptionHold } from '../../api/instance/adoption.ts';
+import { findClaim, findOverwrite, isFinalClaim, isMoveClaim, type Claim } from '../../api/instance/claim.ts';
+import { clusterName } from '../../api/names.ts';
+import { findDeadlineMs } from '../../api/operation-deadline.ts';
+import { findDueRequests } from '../../api/storage/disk-requests.ts';
+import { instancePrefix } from '../quota/prefixes.ts';
+import { conflict } from '../registry/refusals.ts';
+import type { AdmissionRule } from './admission-rule.ts';
+import { viewStore, type StoreView } from './store-view.ts';
+
+const longestMoveMs = 24 * 3_600_000;
+
+/** Refuses a request that cannot wait for the instance's claim, and keeps `status.claim` current in the same write. */
+export const admitClaim: AdmissionRule = ({ kind, place, object, stored }, { clock, store }) => {
+  if (kind.prefix !== instancePrefix || object === undefined || stored === undefined) return undefined;
+  const [before, after] = [stored, object] as unknown as [Instance, Instance]; // validated before admission
+  if (before.metadata.deletionTimestamp !== undefined) return undefined;
+  const held = findClaim(before);
+  const field = held && findRefusedField(before, after, held);
+  if (held !== undefined && field !== undefined)
+    throw conflict(kind, place.name, `spec.${field} cannot be set while it is claimed by ${held.holder}`);
+
+  const [claim, shown] = [findClaim(after), after.status?.claim];
+  const isShown = claim?.action === shown?.action && claim?.holder === shown?.holder;
+  if (isShown || findOverwrite(after) !== undefined) return undefined;
+  const view = viewStore(store);
+  // A member of an earlier release would not remove the field when the disruption ends.
+  if ((view.get(clusters, { name: clusterName })?.status?.featureLevel ?? 0) < claimsLevel) return undefined;
+  const { claim: _shown, ...rest } = after.status ?? {};
+  const status = claim === undefined ? rest : { ...rest, claim: publish(claim, after, view, clock.now()) };
+  return { object: { ...object, status } };
+};
+
+/** A hold takes effect at once. A restore or rebuild would be lost with the instance, or erase what the holder writes. */
+function findRefusedField(before: Instance, after: Instance, held: Claim): string | undefined {
+  const { hold } = before.spec;
+  if (hold === undefined && after.spec.hold !== undefined) return 'hold';
+  if (!isFinalClaim(held) && findOverwrite(before) === undefined) return undefined;
+  if (hold === adoptionHold || (hold !== undefined && after.spec.hold === undefined)) return undefined;
+  const { rebuild, restore } = findDueRequests(after);
+  if (rebuild !== undefined && rebuild !== before.spec.rebuild) return 'rebuild';
+  // A Transfer gives its copy each new disk through `spec.restore`.
+  const isOfHolder = hold !== undefined && restore?.snapshot.includes('.transfer-') === true;
+  const isNew = restore !== undefined && !isDeepStrictEqual(restore, before.spec.restore);
+  return isNew && !isOfHolder ? 'restore' : undefined;
+}
+
+function publish(claim: Claim, instance: Instance, view: StoreView, nowMs: number): Claim {
+  const { metadata, spec, status } = instance;
+  const since = formatTimestamp(nowMs);
+  if (isMoveClaim(claim)) return { ...claim, since, deadline: formatTimestamp(nowMs + longestMoveMs) };
+  if (claim.action === 'Transfer') {
+    const transfer = view.list(transfers, metadata.namespace).find((one) => one.status?.run === spec.hold);
+    return { ...claim, since, ...(transfer && { holder: `Transfer ${transfer.metadata.name}` }) };
+  }
+  const request = status?.operation?.action === claim.action ? status.operation : undefined;
+  const operation = request && view.get(operations, { ...metadata, name: request.name });
+  const deadlineMs = operation === undefined ? Infinity : findDeadlineMs(operation);
+  return { ...claim, since, ...(Number.isFinite(deadlineMs) && { deadline: formatTimestamp(deadlineMs) }) };
+}

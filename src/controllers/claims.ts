@@ -1,0 +1,43 @@
+import { instances as resource } from '../api/generated/resources.ts';
+import { keyBeside } from '../api/resource.ts';
+import { endLapsedClaims, mayLapse } from '../reconcilers/instance/end-claim.ts';
+import { ownKeys } from '../runtime/key-stream.ts';
+import { createWorkQueue } from '../runtime/work-queue.ts';
+import { commitDraft } from './commit-draft.ts';
+import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import type { World } from './views/world.ts';
+
+const name = 'claims';
+const deadlineMs = 60_000;
+const recheckMs = 2_000;
+
+/** Ends the claims on instances that their holders have not ended. */
+export function createClaimController(
+  { informers: { backupRestores, instances, operations } }: World,
+  { clusterApi, clock, random, logger }: ControllerTools,
+): Controller {
+  const queue = createWorkQueue({
+    name,
+    deadlineMs,
+    clock,
+    random,
+    logger,
+    workers: 1,
+    async handle(key, signal) {
+      const stored = instances.get(key);
+      if (stored === undefined || !mayLapse(stored)) return undefined;
+      const status = endLapsedClaims(stored, {
+        listRestores: () => backupRestores.list(),
+        getOperation: (operation) => operations.get(keyBeside(stored, operation)),
+        nowMs: () => clock.now(),
+      });
+      await commitDraft(clusterApi, { resource, stored, draft: { ...stored, status } }, signal);
+      return { recheckMs };
+    },
+  });
+  const keys = ownKeys(
+    instances,
+    ({ before, after }) => after !== undefined && mayLapse(after) && !(before && mayLapse(before)),
+  );
+  return createQueueController(name, queue, keys);
+}

@@ -1,0 +1,58 @@
+import { findCondition } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { storageVolumes } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import {
+  buildReplica,
+  buildVolumes,
+  instanceSetLabel,
+  nameReplica,
+} from '../../api/instance/instance-set.ts';
+import { instanceFinalizer } from '../../api/names.ts';
+import { keyBeside, keyOf } from '../../api/resource.ts';
+import { compareText } from '../../base/compare-text.ts';
+import { isDeleting } from '../../reconcilers/finalizers.ts';
+import type { Stranded } from '../../reconcilers/maintenance/stranded.ts';
+import { findSharedPool } from './shared-storage.ts';
+import type { World } from './world.ts';
+
+type Sources = Pick<World, 'informers' | 'references'>;
+
+/** Returns the first volume by name of each instance that has no member and needs volumes on this one. */
+export function listStranded(sources: Sources, member: string): readonly Stranded[] {
+  const { informers } = sources;
+  const all = informers.storageVolumes
+    .list()
+    .filter(({ status }) => status?.member === member && status.path !== undefined)
+    .filter(
+      ({ metadata, spec }) => !isDeleting(metadata) && findSharedPool(informers, spec.pool) === undefined,
+    )
+    .toSorted((a, b) => compareText(keyOf(a), keyOf(b)))
+    .flatMap((volume) => {
+      const user = findUnplacedUser(sources, volume);
+      return user === undefined ? [] : { volume, user };
+    });
+  return [...Map.groupBy(all, ({ user }) => keyOf(user)).values()].flatMap(([first]) => first ?? []);
+}
+
+function findUnplacedUser(sources: Sources, volume: StorageVolume): Instance | undefined {
+  const [user, ...others] = sources.references.instancesOf(storageVolumes, volume.metadata);
+  if (others.length > 0) return undefined;
+  if (user === undefined || isDeleting(user.metadata)) return findComingReplica(sources, volume);
+  return user.status?.member === undefined ? user : undefined;
+}
+
+/** The replica that a set is about to create. Without it, an evacuation would end between a replica and its successor. */
+function findComingReplica({ informers }: Sources, volume: StorageVolume): Instance | undefined {
+  const set = informers.instanceSets.get(keyBeside(volume, volume.metadata.labels?.[instanceSetLabel] ?? ''));
+  if (set === undefined || isDeleting(set.metadata)) return undefined;
+  if (findCondition(set.status, 'Ready')?.reason === 'Refused') return undefined;
+  const ordinal = Number(/\d+$/.exec(volume.metadata.name)?.[0]);
+  const name = nameReplica(set, ordinal);
+  const isClaimed = buildVolumes(set, name).some(({ metadata }) => metadata.name === volume.metadata.name);
+  // Another finalizer may keep the predecessor forever, and must not hold up the evacuation.
+  const former = informers.instances.get(keyBeside(volume, name))?.metadata;
+  const isFree =
+    former === undefined || (isDeleting(former) && former.finalizers?.join() === instanceFinalizer);
+  return isClaimed && isFree && ordinal < set.spec.replicas ? buildReplica(set, name) : undefined;
+}

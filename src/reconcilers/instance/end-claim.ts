@@ -1,0 +1,46 @@
+import type { BackupRestore } from '../../api/generated/backup-restore.ts';
+import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
+import type { Operation } from '../../api/generated/operation.ts';
+import { isRestoreFinished } from '../../api/cluster/backup.ts';
+import { findOverwrite, isMoveClaim, isQueued } from '../../api/instance/claim.ts';
+import { isHandedOver } from '../../api/placement/move.ts';
+import { end } from '../move/end.ts';
+
+export interface HolderDeps {
+  readonly listRestores: () => readonly BackupRestore[];
+  /** Looks in the instance's namespace. */
+  readonly getOperation: (name: string) => Operation | undefined;
+  readonly nowMs: () => number;
+}
+
+/** An evacuation tries three times, and then stops the instance where it is. A tenant could otherwise block it with one claim. */
+const maxQueuedMs = 10 * 60_000;
+
+/** Whether the instance has a claim that can outlive its holder or reach a deadline. */
+export function mayLapse({ status }: Instance): boolean {
+  return (findOverwrite({ status }) ?? status?.operation ?? status?.move) !== undefined;
+}
+
+/** Returns the status without the claims whose holder is gone or whose deadline has passed. */
+export function endLapsedClaims(instance: Instance, deps: HolderDeps): InstanceStatus {
+  const status = { ...instance.status };
+  const { claim: shown, move, operation } = status;
+  const isOverdue = Date.parse(shown?.deadline ?? '') < deps.nowMs();
+  if (findOverwrite(instance) !== undefined) {
+    const holder = deps.listRestores().find(({ metadata }) => metadata.uid === shown?.uid);
+    if (holder === undefined || isRestoreFinished(holder) || isOverdue) delete status.claim;
+  }
+  // An Operation times out by itself, but its finalizer can be removed by force.
+  if (operation !== undefined && deps.getOperation(operation.name)?.metadata.uid !== operation.uid)
+    delete status.operation;
+  if (move === undefined || isHandedOver(move)) return status;
+
+  const waitedMs =
+    isQueued(move) && move.reason !== 'Requested' ? deps.nowMs() - Date.parse(move.startedAt ?? '') : 0;
+  const fail = (message: string): void =>
+    end({ ...instance, status }, move, { result: 'Failed', message }, deps);
+  if (waitedMs > maxQueuedMs)
+    fail(`it has not begun within ${maxQueuedMs / 60_000} minutes: ${move.message ?? ''}`);
+  else if (isOverdue && isMoveClaim(shown)) fail('it has not ended by its deadline');
+  return status;
+}

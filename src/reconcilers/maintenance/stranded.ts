@@ -1,0 +1,50 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Member } from '../../api/generated/member.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { findCondition } from '../../api/conditions.ts';
+import { cannotMoveReason } from '../../api/placement/move.ts';
+import { isOnline } from '../member/availability.ts';
+import { findTie } from './find-tie.ts';
+import type { Entry, MaintenanceDeps } from './plan.ts';
+
+/** A local volume whose only user has no member, such as that of a replica which a rollout has replaced. */
+export interface Stranded {
+  readonly volume: StorageVolume;
+  readonly user: Instance;
+}
+
+/**
+ * Plans the move of a volume whose user cannot be placed on an evacuated member. The volume's controller carries it out.
+ * Volumes move one after the other: the first ties the user, and so the rest, to its target.
+ */
+export function planStranded(
+  { volume, user: instance }: Stranded,
+  member: Member,
+  deps: MaintenanceDeps,
+): Entry {
+  const { name } = member.metadata;
+  const what = `volume ${volume.metadata.name}`;
+  const stay = (why: string): Entry => ({
+    instance,
+    action: 'Stay',
+    stage: 'done',
+    message: `it cannot start, because ${what} stays on ${name}: ${why}`,
+  });
+  const mode = member.spec.evacuation?.mode ?? deps.modeOf(instance);
+  const tie = findTie(instance, mode, deps.devicesOf(instance));
+  if (tie !== undefined) return stay(tie);
+  if (instance.spec.placement?.member !== undefined) return stay('its spec names a member');
+  if (!isOnline(member)) return stay('the member is offline');
+
+  const moveTo = (to: string): Entry => {
+    const placed = findCondition(volume.status, 'Placed');
+    return placed?.reason === cannotMoveReason
+      ? { ...stay(placed.message), to }
+      : { instance, action: 'Move', to, stage: 'underWay', message: `moving ${what} to ${to}` };
+  };
+  if (instance.metadata.uid === undefined)
+    return { instance, action: 'Move', stage: 'waiting', message: 'waiting for its set to create it again' };
+  if (volume.status?.move !== undefined) return moveTo(volume.status.move.to);
+  const place = deps.findPlace({ ...instance, status: { member: name } }, { reason: 'evacuation' });
+  return place.kind === 'none' ? stay(place.message) : moveTo(place.member);
+}

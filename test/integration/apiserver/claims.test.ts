@@ -1,0 +1,113 @@
+import assert from 'node:assert/strict';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
+import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
+
+const apiVersion = 'muster.dev/v1alpha1';
+const [root, merge] = [`/apis/${apiVersion}`, { 'content-type': 'application/merge-patch+json' }];
+const instances = `${root}/namespaces/default/instances`;
+const move = { to: 'b', reason: 'Requested', phase: 'Copying' };
+const overwrite = { action: 'Overwrite', holder: 'BackupRestore r', uid: 'r' };
+
+describe('apiserver: claims', () => {
+  let server: TestApiServer;
+  let admin: TestClient;
+  let count = 0;
+  const create = (name: string, spec: object = {}, metadata = {}) =>
+    admin.send('POST', instances, {
+      apiVersion,
+      kind: 'Instance',
+      metadata: { name, ...metadata },
+      spec: { image: 'i', ...spec },
+    });
+  const change = (name: string, patch: object) =>
+    admin.send('PATCH', `${instances}/${name}${'status' in patch ? '/status' : ''}`, patch, merge);
+  const setLevel = (featureLevel: number) =>
+    admin.send('PATCH', `${root}/clusters/cluster/status`, { status: { featureLevel } }, merge);
+  const claimAfter = async (name: string, patch: object) =>
+    (JSON.parse((await change(name, patch)).text) as Instance).status?.claim;
+  async function launch(status: object = {}, metadata = {}): Promise<string> {
+    const name = `web${(count += 1)}`;
+    await create(name, {}, metadata);
+    await change(name, { status: { member: 'a', imageDigest: 'd', ...status } });
+    return name;
+  }
+
+  before(async () => {
+    server = await startTestApiServer();
+    admin = createTestClient(server.url, server.adminTls);
+    await admin.send('POST', `${root}/clusters`, {
+      apiVersion,
+      kind: 'Cluster',
+      metadata: { name: 'cluster' },
+      spec: {},
+    });
+  });
+  beforeEach(() => setLevel(5));
+  after(async () => {
+    await admin.close();
+    await server.close();
+  });
+
+  it('shows the holder in the write that begins a disruption, and passes the claim on in the one that ends it', async () => {
+    const name = await launch();
+    const operation = { name: 'r1', uid: '1', action: 'Restart' };
+    assert.equal((await claimAfter(name, { status: { operation } }))?.holder, 'operation r1');
+    assert.equal(
+      (await claimAfter(name, { status: { move: { to: 'b', reason: 'Evacuation' } } }))?.action,
+      'Restart',
+    );
+    const {
+      holder,
+      since = '',
+      deadline = '',
+    } = (await claimAfter(name, { status: { operation: null } })) ?? {};
+    assert.deepEqual(
+      [holder, Date.parse(deadline) - Date.parse(since)],
+      ['the evacuation of member a', 86_400_000],
+    );
+    assert.equal(await claimAfter(name, { status: { move: null } }), undefined);
+  });
+
+  it('shows none while a member would leave it behind, but guards all the same', async () => {
+    await setLevel(4);
+    const name = await launch();
+    assert.equal(await claimAfter(name, { status: { move } }), undefined);
+    assert.equal((await change(name, { spec: { hold: 'x' } })).code, 409);
+  });
+
+  for (const [status, spec, refusal] of [
+    [{ move }, { hold: 'x' }, /spec.hold cannot be set while it is claimed by its move to member b/],
+    [{ claim: overwrite }, { rebuild: 'x' }, /spec.rebuild .* claimed by BackupRestore r/],
+    [
+      { renamedTo: { name: 'shop', uid: '2' } },
+      { restore: { snapshot: 's' } },
+      /spec.restore .* its rename to shop/,
+    ],
+  ] as const)
+    it(`refuses with ${refusal.source}`, async () => {
+      const name = await launch(status);
+      assert.match((await change(name, { spec })).text, refusal);
+      assert.equal((await change(name, { spec: { description: 'other changes pass' } })).code, 200);
+    });
+
+  it('accepts a rebuild that can wait for a move', async () => {
+    assert.equal((await claimAfter(await launch({ move }), { spec: { rebuild: 'x' } }))?.action, 'Move');
+  });
+
+  it('refuses any client the rename of a replica, or of an instance that is being overwritten', async () => {
+    const spec = { replicas: 0, template: { spec: { image: 'i' } } };
+    const set = { apiVersion, kind: 'InstanceSet', metadata: { name: 'web' }, spec };
+    const { uid } = (await admin.send('POST', `${root}/namespaces/default/instancesets`, set)).body.metadata;
+    const ownerReferences = [{ apiVersion, kind: 'InstanceSet', name: 'web', uid, controller: true }];
+    const [replica, claimed] = [await launch({}, { ownerReferences }), await launch({ claim: overwrite })];
+    assert.match((await create('shop', { renamedFrom: replica })).text, /belongs to InstanceSet web/);
+    assert.match((await create('shop', { renamedFrom: claimed })).text, /is claimed by BackupRestore r/);
+  });
+
+  it('counts a new MAC address seed as a change of the spec', async () => {
+    const metadata = { annotations: { 'muster.dev/hwaddr-seed': 'other' } };
+    const changed = JSON.parse((await change(await launch(), { metadata })).text) as Instance;
+    assert.equal(changed.metadata.generation, 2);
+  });
+});
