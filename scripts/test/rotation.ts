@@ -24,6 +24,7 @@ export const notRotated: Readonly<Record<string, string>> = {
   'long/host-shutdown.test.ts': needsDownload,
   'long/hosts-from-maas.test.ts': needsDownload,
   'long/image-proxy.test.ts': needsDownload,
+  'long/mixed-disruptions.test.ts': needsDownload,
   'long/two-releases.test.ts': needsDownload,
   'long/guest-member.test.ts': needsZfs,
   'long/zfs-killed.test.ts': needsZfs,

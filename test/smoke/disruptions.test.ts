@@ -1,0 +1,29 @@
+import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
+import { prepareDisruptions, runPairs } from '../support/disruptions/pairs.ts';
+
+// `test/long/disruption-pairs.test.ts` has every pair.
+describe('smoke: two disruptions of one instance', function () {
+  this.timeout(3 * clusterTimeoutMs);
+  const cluster = useTestCluster({ name: 'smpairs', subnet: 68, members: 3, prepare: prepareDisruptions });
+
+  it('carries them out one after the other, or refuses the second and names the holder', () =>
+    runPairs(cluster(), [
+      ['move', 'Copying', 'rebuild by spec'],
+      ['move', 'Copying', 'rename'],
+      ['move', 'Stopping', 'overwrite'],
+      ['move', 'Finishing', 'transfer'],
+      ['restart', 'stopping', 'rename'],
+      ['restore', 'started', 'move'],
+      ['overwrite', 'stopping', 'restart'],
+      ['overwrite', 'claimed', 'in-place rollout'],
+      ['rename', 'promised', 'rebuild'],
+      ['transfer', 'held', 'restore'],
+    ]));
+
+  it('keeps the volume of a replica that is replaced during an evacuation, or just before it', () =>
+    runPairs(cluster(), [
+      ['evacuation', 'Copying', 'replacing rollout'],
+      ['evacuation', 'Starting', 'rename'],
+      ['replacing rollout', 'deleting', 'evacuation'],
+    ]));
+});
