@@ -14,7 +14,6 @@ import {
   waitForMember,
   type Facts,
   type Step,
-  type Target,
   planClaimWait,
 } from './step.ts';
 

@@ -53,17 +53,19 @@ describe('long: healing and every other disruption', function () {
 
     const ended = new AbortController();
     const refusals = new Map<number, Promise<string | undefined>>();
-    const begun: Promise<void>[] = [];
+    const begun: Promise<true>[] = [];
     for (const [index, [moment, name]] of cases.entries()) {
       const subject = subjects[index] ?? assert.fail();
       const start = (): void => void refusals.set(index, findRefusal(get(name), subject));
       const matches = moments[moment];
       if (matches !== undefined) await subject.onFirst(matches, start, ended.signal);
       else {
-        const seen = Promise.withResolvers<void>();
+        const seen = Promise.withResolvers<true>();
         await subject.onFirst(
           (one) => Object.values(get(name).phases).some((is) => is(one)),
-          seen.resolve,
+          () => {
+            seen.resolve(true);
+          },
           ended.signal,
         );
         begun.push(seen.promise);

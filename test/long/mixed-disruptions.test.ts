@@ -40,10 +40,12 @@ describe('long: disruptions during an upgrade from 0.3.0', function () {
     const member = cluster().lab.member(number);
     await using api = cluster().openApi(number === 1 ? 2 : 1);
     const [subject = assert.fail()] = await launchSubjects(cluster(), api, [['move']]);
-    const stopping = Promise.withResolvers<void>();
+    const stopping = Promise.withResolvers<true>();
     await subject.onFirst(
       ({ status }) => status?.move?.phase === 'Stopping',
-      stopping.resolve,
+      () => {
+        stopping.resolve(true);
+      },
       AbortSignal.timeout(60_000),
     );
     const moved = get('move').run(subject);

@@ -1,5 +1,6 @@
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { ObjectMeta } from '../meta.ts';
+import { readKeptHwaddrs } from './kept-hwaddrs.ts';
 
 /**
  * Also used as the name of a NIC's host-side interface, which the kernel limits to 15 characters. The hash gives each
@@ -18,11 +19,9 @@ export function nicHwaddr(instanceUid: string, device: string): string {
   return `00:16:3e:${a ?? '00'}:${b ?? '00'}:${c ?? '00'}`;
 }
 
-/** The uid from which an instance's default MAC addresses derive, if it continues an instance that had another one. */
-export const hwaddrSeedAnnotation = 'muster.dev/hwaddr-seed';
-
-export function readHwaddrSeed({ annotations, uid = '' }: ObjectMeta): string {
-  return annotations?.[hwaddrSeedAnnotation] ?? uid;
+/** The MAC address of an instance's NIC that sets none. */
+export function findDefaultHwaddr(metadata: ObjectMeta, device: string): string {
+  return readKeptHwaddrs(metadata)?.get(device) ?? nicHwaddr(metadata.uid ?? '', device);
 }
 
 function digest(...parts: readonly string[]): string {

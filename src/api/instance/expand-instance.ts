@@ -15,8 +15,8 @@ import type {
   InstanceSnapshots,
 } from '../generated/instance.ts';
 import type { Profile } from '../generated/profile.ts';
-import { hwaddrSeedAnnotation, nicHwaddr } from './device-names.ts';
 import { mixInputLists, seedFields, type InputFields } from './inputs.ts';
+import { readKeptHwaddrs } from './kept-hwaddrs.ts';
 import { machineDefaults } from './machines.ts';
 import { withoutContainerSettings } from './container-settings.ts';
 
@@ -69,11 +69,11 @@ export function expandPresent(
   const inherited = instanceProfiles(spec).flatMap((name) => getProfile(name)?.spec ?? []);
   const layers = [...(isMachine ? inherited.map(withoutContainerSettings) : inherited), spec];
   const devices = new Map(layers.flatMap((layer) => Object.entries(layer.devices ?? {})));
-  // The addresses count as reserved, so that a chosen seed cannot take those of another instance.
-  const seed = metadata?.annotations?.[hwaddrSeedAnnotation];
-  for (const [name, { nic, ...rest }] of seed === undefined ? [] : devices)
-    if (nic !== undefined)
-      devices.set(name, { ...rest, nic: { hwaddr: nicHwaddr(seed ?? '', name), ...nic } });
+  // The addresses count as reserved, so that the annotation cannot take those of another instance.
+  for (const [name, hwaddr] of readKeptHwaddrs(metadata) ?? []) {
+    const device = devices.get(name);
+    if (device?.nic !== undefined) devices.set(name, { ...device, nic: { hwaddr, ...device.nic } });
+  }
   const usual = isMachine
     ? { cpus: machineDefaults.cpus, memory: `${machineDefaults.memoryBytes}` }
     : undefined;

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { restoredByAnnotation, restoredFromAnnotation } from '../../api/cluster/backup.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { images, instances, instanceSets, profiles } from '../../api/generated/resources.ts';
+import { hwaddrsAnnotation, readKeptHwaddrs } from '../../api/instance/kept-hwaddrs.ts';
 import { listDeviceFaults, type DeviceFault } from '../../api/instance/list-device-faults.ts';
 import { linkOfUser } from '../../api/link/link.ts';
 import { transferUser } from '../../api/link/replica.ts';
@@ -9,6 +10,7 @@ import { musterGroup } from '../../api/meta.ts';
 import { controllersGroup } from '../../api/names.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { asObject, valueAt, type JsonObject } from '../../base/json-object.ts';
+import { metadataOf } from '../registry/metadata-of.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
@@ -24,6 +26,12 @@ export const admitDevices: AdmissionRule = (request, deps) => {
   const { kind, object, place, stored, subresource } = request;
   const path = kind.served.group === musterGroup ? specPaths.get(kind.served.plural) : undefined;
   if (path === undefined || object === undefined || subresource !== undefined) return undefined;
+  if (kind.served.plural === instances.plural && readKeptHwaddrs(metadataOf(object)) === undefined) {
+    const problem =
+      'must be JSON with a default MAC address for each NIC, such as {"eth0":"00:16:3e:01:02:03"}';
+    const field = `metadata.annotations[${hwaddrsAnnotation}]`;
+    throw invalidObject(kind.served, place.name, [fieldCause.forbidden(field, problem)]);
+  }
   const list = (of: JsonObject): readonly DeviceFault[] => {
     const spec = asObject(valueAt(of, path)) as InstanceSpec; // validated before admission, or by admitInstanceSet for a template
     return listDeviceFaults(spec.devices ?? {}, spec.type === 'virtual-machine');

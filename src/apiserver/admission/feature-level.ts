@@ -26,7 +26,7 @@ import {
   storageVolumes,
   transfers,
 } from '../../api/generated/resources.ts';
-import { hwaddrSeedAnnotation } from '../../api/instance/device-names.ts';
+import { hwaddrsAnnotation } from '../../api/instance/kept-hwaddrs.ts';
 import { heirAnnotation } from '../../api/link/failover.ts';
 import { replicaModeLabel } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
@@ -148,7 +148,7 @@ const novelties: readonly Novelty[] = [
   [4, networks, 'spec', 'raw'],
   [4, networkForwards, 'spec', 'drainSeconds'],
   [4, restrictions, 'spec', 'interception'],
-  [5, instances, 'metadata', 'annotations', hwaddrSeedAnnotation],
+  [5, instances, 'metadata', 'annotations', hwaddrsAnnotation],
 ];
 
 const noveltiesByPlural = Map.groupBy(

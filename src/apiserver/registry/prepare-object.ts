@@ -1,7 +1,7 @@
 import { randomInt, randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { apiError, type StatusCause } from '../../api/api-error.ts';
-import { hwaddrSeedAnnotation } from '../../api/instance/device-names.ts';
+import { hwaddrsAnnotation } from '../../api/instance/kept-hwaddrs.ts';
 import { type Condition, musterGroup, type ObjectMeta } from '../../api/meta.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import { isJsonObject, knownOf, type JsonObject } from '../../base/json-object.ts';
@@ -108,9 +108,9 @@ function doubtReady({ group }: ServedKind, object: JsonObject): JsonObject {
 function content(served: ServedKind, object: JsonObject): JsonObject {
   const { metadata: _metadata, apiVersion: _apiVersion, status, ...rest } = object;
   // This annotation changes an instance's devices, which the controllers check once for each generation.
-  const seed =
-    served.group === musterGroup ? metadataOf(object).annotations?.[hwaddrSeedAnnotation] : undefined;
-  return served.statusSubresource ? { ...rest, metadata: { seed } } : { ...rest, status };
+  const hwaddrs =
+    served.group === musterGroup ? metadataOf(object).annotations?.[hwaddrsAnnotation] : undefined;
+  return served.statusSubresource ? { ...rest, metadata: { hwaddrs } } : { ...rest, status };
 }
 
 function clientMeta(metadata: ObjectMeta): ObjectMeta {

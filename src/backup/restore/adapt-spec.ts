@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Instance, InstanceDevice, InstanceSpec } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
-import { nicHwaddr } from '../../api/instance/device-names.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
 import { withOwnHardware } from '../../api/instance/machines.ts';
@@ -67,10 +66,16 @@ function isExclusive({ type, proxy, disk }: InstanceDevice, spec: InstanceSpec):
   );
 }
 
-/** Pins the MAC addresses that derive from `uid`. A NIC from a profile is copied into the spec for that. */
-export function withFormerHwaddrs(spec: InstanceSpec, getProfile: GetProfile, uid: string): InstanceSpec {
+/** Pins MAC addresses, given by the NIC's name. A NIC from a profile is copied into the spec for that. */
+export function withHwaddrs(
+  spec: InstanceSpec,
+  getProfile: GetProfile,
+  hwaddrs: ReadonlyMap<string, string>,
+): InstanceSpec {
   return changeDevices(spec, getProfile, (device, name) =>
-    device.nic === undefined ? device : { ...device, nic: { hwaddr: nicHwaddr(uid, name), ...device.nic } },
+    device.nic === undefined || !hwaddrs.has(name)
+      ? device
+      : { ...device, nic: { hwaddr: hwaddrs.get(name), ...device.nic } },
   );
 }
 

@@ -13,10 +13,11 @@ import {
 } from '../../api/generated/resources.ts';
 import { cloudInitIdAnnotation } from '../../api/instance/adoption.ts';
 import { findClaim, isFinalClaim } from '../../api/instance/claim.ts';
-import { hwaddrSeedAnnotation, readHwaddrSeed } from '../../api/instance/device-names.ts';
+import { findDefaultHwaddr } from '../../api/instance/device-names.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import { listReferences } from '../../api/instance/inputs.ts';
 import { findOwningSet, hasReplica, instanceSetLabel } from '../../api/instance/instance-set.ts';
+import { hwaddrsAnnotation } from '../../api/instance/kept-hwaddrs.ts';
 import { withOwnHardware } from '../../api/instance/machines.ts';
 import { withoutHistory } from '../../api/instance/without-history.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
@@ -26,7 +27,7 @@ import {
   findRootPool,
   isolateSpec,
   listVolumeNames,
-  withFormerHwaddrs,
+  withHwaddrs,
   withoutClaims,
   withoutTaken,
   type Adapted,
@@ -73,9 +74,12 @@ export function planInstance(
   if (pool === undefined)
     throw new Error(`instance ${name} would have no root disk: none of its profiles has one`);
   const metadata = buildMetadata(facts, original, name, expandPresent({ spec }, getProfile).cloudInit);
-  const seed = chooseHwaddrSeed(facts, original, name);
-  if (seed !== undefined && facts.featureLevel >= claimsLevel)
-    metadata.annotations = { ...metadata.annotations, [hwaddrSeedAnnotation]: seed };
+  const hwaddrs = chooseHwaddrs(facts, original, name, getProfile);
+  if (hwaddrs.size > 0 && facts.featureLevel >= claimsLevel)
+    metadata.annotations = {
+      ...metadata.annotations,
+      [hwaddrsAnnotation]: JSON.stringify(Object.fromEntries(hwaddrs)),
+    };
   const object = { apiVersion: original.apiVersion, kind: original.kind, metadata, spec };
   const notes = [...adapted.notes, ...placed.notes, ...noteOwner(facts, original, name)].map(
     (note) => `instance ${name}: ${note}`,
@@ -93,9 +97,9 @@ function adaptIdentity(facts: Facts, original: Instance, name: string, getProfil
   const others = facts.instances.filter((one) => keyOf(one) !== key);
   if (others.some((one) => keyOf(one) === keyOf(original))) return withoutClaims(spec, getProfile);
   // Members of an earlier release ignore the annotation, and need the addresses in the spec.
-  const seed = facts.featureLevel < claimsLevel ? chooseHwaddrSeed(facts, original, name) : undefined;
-  if (seed === undefined) return withoutTaken(spec, others);
-  const free = withoutTaken(withFormerHwaddrs(spec, getProfile, seed), others);
+  if (facts.featureLevel >= claimsLevel) return withoutTaken(spec, others);
+  const hwaddrs = chooseHwaddrs(facts, original, name, getProfile);
+  const free = withoutTaken(withHwaddrs(spec, getProfile, hwaddrs), others);
   const note = 'its NICs no longer follow its profiles; upgrade all members before a restore to avoid that';
   return isDeepStrictEqual(Object.keys(free.spec.devices ?? {}), Object.keys(spec.devices ?? {}))
     ? free
@@ -103,14 +107,28 @@ function adaptIdentity(facts: Facts, original: Instance, name: string, getProfil
 }
 
 /**
- * Returns the uid from which the original's default MAC addresses derive, if this instance replaces it. The guest's network
+ * Returns the original's default MAC addresses that are still free, if this instance replaces it. The guest's network
  * configuration and its DHCP lease depend on them.
  */
-function chooseHwaddrSeed(facts: Facts, original: Instance, name: string): string | undefined {
-  const key = `${facts.namespace}/${name}`;
-  if (facts.request.isolated === true || key !== keyOf(original)) return undefined;
-  const seed = readHwaddrSeed(original.metadata);
-  return facts.instances.some((one) => readHwaddrSeed(one.metadata) === seed) ? undefined : seed;
+function chooseHwaddrs(
+  facts: Facts,
+  { metadata, spec }: Instance,
+  name: string,
+  getProfile: GetProfile,
+): ReadonlyMap<string, string> {
+  if (facts.request.isolated === true || facts.namespace !== metadata.namespace || name !== metadata.name)
+    return new Map();
+  const isTaken = ([device, hwaddr]: readonly [string, string]): boolean =>
+    facts.instances.some(
+      (one) =>
+        (one.spec.devices?.[device]?.nic?.hwaddr ?? findDefaultHwaddr(one.metadata, device)) === hwaddr,
+    );
+  return new Map(
+    [...expandPresent({ spec }, getProfile).devices]
+      .filter(([, { nic }]) => nic !== undefined && nic.hwaddr === undefined)
+      .map(([device]) => [device, findDefaultHwaddr(metadata, device)] as const)
+      .filter((entry) => !isTaken(entry)),
+  );
 }
 
 function noteOwner(

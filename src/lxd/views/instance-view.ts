@@ -3,7 +3,7 @@ import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { nicHwaddr, readHwaddrSeed } from '../../api/instance/device-names.ts';
+import { findDefaultHwaddr } from '../../api/instance/device-names.ts';
 import { transferLabel } from '../../api/link/replica.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { selectSnapshots, shortNameOf } from '../../api/storage/snapshot-names.ts';
@@ -174,7 +174,7 @@ function showOwnState({ metadata, status }: Instance, devices: LxdDevices, image
       'volatile.base_image': status.imageDigest.replace('sha256:', ''),
     }),
     ...Object.fromEntries(
-      nics.map(([name]) => [`volatile.${name}.hwaddr`, nicHwaddr(readHwaddrSeed(metadata), name)]),
+      nics.map(([name]) => [`volatile.${name}.hwaddr`, findDefaultHwaddr(metadata, name)]),
     ),
     'volatile.last_state.power': isUp ? 'RUNNING' : 'STOPPED',
     'volatile.uuid': metadata.uid ?? '',

@@ -1,7 +1,7 @@
 import { networkSettings } from '../../api/defaults.ts';
 import type { Instance, InstanceStatusAddress } from '../../api/generated/instance.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { deviceId, nicHwaddr, readHwaddrSeed } from '../../api/instance/device-names.ts';
+import { deviceId, findDefaultHwaddr } from '../../api/instance/device-names.ts';
 import type { Values } from '../lxd-objects.ts';
 import { showStatus, type InstanceView } from './instance-view.ts';
 
@@ -95,7 +95,7 @@ function describeLink(
   const network = networks.get(nic['network'] ?? '');
   return {
     host_name: nic['host_name'] ?? (device === undefined ? '' : deviceId(metadata.uid ?? '', device)),
-    hwaddr: nic['hwaddr'] ?? (device === undefined ? '' : nicHwaddr(readHwaddrSeed(metadata), device)),
+    hwaddr: nic['hwaddr'] ?? (device === undefined ? '' : findDefaultHwaddr(metadata, device)),
     mtu: Number(nic['mtu'] ?? network?.spec.mtu ?? (network && networkSettings(network).bridge.mtu) ?? 0),
     state: 'up',
     type: 'broadcast',

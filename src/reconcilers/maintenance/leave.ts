@@ -1,13 +1,7 @@
 import type { Instance, InstanceStatusEvacuation } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { describeClaim, findClaim, isFinalClaim } from '../../api/instance/claim.ts';
-import {
-  isCordoned,
-  isHeld,
-  isParked,
-  readStay,
-  type EvacuationMode,
-} from '../../api/placement/evacuation.ts';
+import { isCordoned, isParked, readStay, type EvacuationMode } from '../../api/placement/evacuation.ts';
 import { describeMove, isHandedOver, type Move } from '../../api/placement/move.ts';
 import { isOnline } from '../member/availability.ts';
 import type { Place } from '../placement/place.ts';

@@ -105,9 +105,13 @@ describe('apiserver: claims', () => {
     assert.match((await create('shop', { renamedFrom: claimed })).text, /is claimed by BackupRestore r/);
   });
 
-  it('counts a new MAC address seed as a change of the spec', async () => {
-    const metadata = { annotations: { 'muster.dev/hwaddr-seed': 'other' } };
-    const changed = JSON.parse((await change(await launch(), { metadata })).text) as Instance;
+  it('counts kept MAC addresses as a change of the spec, and refuses malformed ones', async () => {
+    const name = await launch();
+    const keep = (text: string) =>
+      change(name, { metadata: { annotations: { 'muster.dev/hwaddrs': text } } });
+    for (const text of ['', '{', '["00:16:3e:01:02:03"]', '{"eth0":["00:16:3e:01:02:03"]}', '{"eth0":"x y"}'])
+      assert.match((await keep(text)).text, /muster.dev\/hwaddrs.*must be JSON/, text);
+    const changed = JSON.parse((await keep('{"eth0":"00:16:3e:01:02:03"}')).text) as Instance;
     assert.equal(changed.metadata.generation, 2);
   });
 });

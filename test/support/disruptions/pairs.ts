@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { from, lastValueFrom, mergeMap, toArray } from 'rxjs';
@@ -57,7 +58,7 @@ export function mapAtOnce<T, R>(
   return lastValueFrom(from(items).pipe(mergeMap(work, count), toArray()));
 }
 
-let count = 0;
+const newName = (prefix: string): string => prefix + randomBytes(3).toString('hex');
 
 /** Launches a subject for each list of disruptions, and backs up those that are to be overwritten. */
 export async function launchSubjects(
@@ -66,9 +67,9 @@ export async function launchSubjects(
   uses: readonly (readonly DisruptionName[])[],
   spec: InstanceSpec = {},
 ): Promise<readonly Subject[]> {
-  const schedule = `b${(count += 1)}`;
+  const schedule = newName('b');
   const entries = uses.map((own) => ({
-    subject: new Subject(api, `s${(count += 1)}`, own.flatMap((one) => get(one).needsSet ?? [])[0]),
+    subject: new Subject(api, newName('s'), own.flatMap((one) => get(one).needsSet ?? [])[0]),
     labels: own.includes('overwrite') ? { backup: schedule } : {},
   }));
   await mapAtOnce(entries, 6, ({ subject, labels }) => subject.launch(labels, spec));
@@ -107,11 +108,11 @@ export async function runPairs(cluster: TestCluster, pairs: readonly Pair[]): Pr
       api,
       batch.map(([first, , second]) => [first, second]),
     );
-    const watching = Promise.withResolvers<void>();
+    const watching = Promise.withResolvers<true>();
     let unwatched = key === 'evacuated' ? batch.length : 1;
-    const whenAllWatch = (): Promise<void> => {
-      if ((unwatched -= 1) <= 0) watching.resolve();
-      return watching.promise;
+    const whenAllWatch = async (): Promise<void> => {
+      if ((unwatched -= 1) <= 0) watching.resolve(true);
+      await watching.promise;
     };
     const restore = (): Promise<string> => runMuster(cluster, ['cluster', 'restore', 'n3', '--yes']);
     const cases = batch.map((pair, index) => ({ pair, subject: subjects[index] ?? assert.fail() }));

@@ -94,16 +94,18 @@ export class Subject {
 
   /** Calls `act` with the first version of the instance that matches. Resolves once the watch is in place. */
   async onFirst(matches: (seen: Instance) => boolean, act: () => void, signal: AbortSignal): Promise<void> {
-    const { resourceVersion = '' } = (await this.read()).metadata;
     const options = { namespace: 'default', fieldSelector: `metadata.name=${this.name}` };
-    const { resourceVersion: now = resourceVersion } = await this.#api.list(kinds.instances, options, signal);
+    const { resourceVersion: now } = await this.#api.list(kinds.instances, options, signal);
     void (async () => {
       for await (const event of this.#api.watch(
         kinds.instances,
         { ...options, resourceVersion: now },
         signal,
       ))
-        if (event.type !== 'BOOKMARK' && matches(event.object)) return act();
+        if (event.type !== 'BOOKMARK' && matches(event.object)) {
+          act();
+          return;
+        }
     })().catch(() => undefined); // the caller notices a phase that was not seen
   }
 

@@ -230,17 +230,21 @@ describe('planRestore', () => {
 
   it('gives a deleted instance its addresses and its port back', () => {
     const { metadata, spec } = plan({ web: claiming }).instances[0]?.object ?? assert.fail();
-    assert.deepEqual([spec, metadata.annotations?.['muster.dev/hwaddr-seed']], [claiming.spec, 'uid-web']);
+    assert.deepEqual(
+      [spec, metadata.annotations?.['muster.dev/hwaddrs']],
+      [claiming.spec, JSON.stringify({ eth0: nicHwaddr('uid-web', 'eth0') })],
+    );
   });
 
   it('keeps the MAC addresses through a second restore, and gives them to no copy', () => {
-    const web = instance('web', {}, { annotations: { 'muster.dev/hwaddr-seed': 'first' } });
-    const readSeed = (one: Case) =>
-      plan(one).instances[0]?.object.metadata.annotations?.['muster.dev/hwaddr-seed'];
+    const first = '{"eth0":"00:16:3e:01:02:03"}';
+    const web = instance('web', {}, { annotations: { 'muster.dev/hwaddrs': first } });
+    const readKept = (one: Case) =>
+      plan(one).instances[0]?.object.metadata.annotations?.['muster.dev/hwaddrs'];
     const renamed = instance('shop', { devices: {} }, { annotations: web.metadata.annotations ?? {} });
     assert.deepEqual(
-      [readSeed({ web }), readSeed({ web, to: { name: 'new' } }), readSeed({ web, present: [renamed] })],
-      ['first', undefined, undefined],
+      [readKept({ web }), readKept({ web, to: { name: 'new' } }), readKept({ web, present: [renamed] })],
+      [first, undefined, undefined],
     );
   });
 
@@ -272,7 +276,10 @@ describe('planRestore', () => {
       plan({ web: instance('web', {}, { labels, ownerReferences }) }).instances[0]?.object.metadata,
       {
         ...{ name: 'web', namespace: 'default', labels: { app: 'shop' } },
-        annotations: { 'muster.dev/hwaddr-seed': 'uid-web', 'muster.dev/restored-from': 'web' },
+        annotations: {
+          'muster.dev/hwaddrs': JSON.stringify({ eth0: nicHwaddr('uid-web', 'eth0') }),
+          'muster.dev/restored-from': 'web',
+        },
       },
     );
   });

@@ -47,7 +47,7 @@ export function findRestartForNetwork(
 function findLostNetwork({ status }: Instance, facts: InstanceFacts): string | undefined {
   const before = findCondition(status, servingCondition);
   const isSameRun = status?.startedAt === formatTimestamp(facts.observed?.startedAtMs ?? 0);
-  if (!isSameRun || facts.observed?.pid !== status?.pid) return undefined;
+  if (!isSameRun || facts.observed?.pid !== status.pid) return undefined;
   const lost =
     before?.status === 'True' || before?.reason === cutOffReason ? findUnreachable(facts) : undefined;
   return lost?.reason === 'NoAddress' && facts.isDetached !== true
