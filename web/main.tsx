@@ -13,7 +13,7 @@ import { render } from 'preact';
 import { isApiError } from '../src/api/api-error.ts';
 import { followLinks, navigate, pathname } from './api/address.ts';
 import { rememberNamespace } from './api/namespace.ts';
-import { describeError } from './api/request.ts';
+import { describeError, latestWarnings } from './api/request.ts';
 import { followSession, session, signIn, silentSinceMs } from './api/session.ts';
 import { allowOwnStyles, guardTexts } from './guards.ts';
 import { linkToPage, root } from './model/links.ts';
@@ -65,6 +65,14 @@ function leave(): void {
   location.reload();
 }
 
+/** One toast has all Warnings of a write, because only a few toasts are shown at a time. */
+function showWarnings(): void {
+  effect(() => {
+    const warnings = latestWarnings.value;
+    if (warnings.length > 0) report({ text: warnings.map((text) => `Warning: ${text}.`).join(' ') });
+  });
+}
+
 function Page() {
   if (isLeaving.value) return null;
   const state = session.value;
@@ -78,6 +86,7 @@ function Page() {
 guardTexts();
 allowOwnStyles();
 followLinks();
+showWarnings();
 addEventListener('hashchange', () => void takeFragment());
 await takeFragment();
 followUser();

@@ -9,7 +9,6 @@ import { formatTable } from '../base/format-table.ts';
 import { plainLines } from '../base/plain-line.ts';
 import { mergeDiff } from '../runtime/commit.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
-import { openWarningApi } from './shared/open-warning-api.ts';
 import { formatWhole } from './shared/output.ts';
 import type { WaitFlags } from './program/flags.ts';
 import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
@@ -158,7 +157,7 @@ async function change(
   word: string,
   decide: (set: InstanceSet) => readonly [patch: { metadata?: object; spec?: object }, report: string],
 ): Promise<void> {
-  using clusterApi = openWarningApi(connection);
+  const { clusterApi } = connection;
   await retryOnConflict(async () => {
     const set = await readSet(connection, word);
     const [patch, report] = decide(set);

@@ -1,3 +1,4 @@
+import { parseWarnings, type WarnedRequest } from '../api/warnings.ts';
 import { apiError } from '../api/api-error.ts';
 import { systemClock, type Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
@@ -26,7 +27,7 @@ export interface RequesterOptions {
   /** The size limit of one response. */
   readonly maxBytes?: number;
   /** Gets the text of each Warning of a response. */
-  readonly onWarning?: ((text: string) => void) | undefined;
+  readonly onWarning?: ((text: string, request: WarnedRequest) => void) | undefined;
 }
 
 /** Sends one request and returns the parsed body. Rejects with an `ApiError`, or with the signal's reason. */
@@ -71,7 +72,7 @@ async function exchange(
   const response = await sendWithRetries(options, apiRequest, signal);
   const text = await readText(response, maxBytes);
   if (onWarning !== undefined)
-    for (const warning of parseWarnings(response.headers['warning'])) onWarning(warning);
+    for (const warning of parseWarnings(response.headers['warning'])) onWarning(warning, apiRequest);
   if (maxBytes < Infinity) checkValues(text, maxBytes / bytesPerValue);
   return { code: response.statusCode ?? 0, body: text };
 }
@@ -100,14 +101,6 @@ async function sendWithRetries(
     }
   }
   return connection.send(request, signal);
-}
-
-function parseWarnings(header: string | readonly string[] = ''): readonly string[] {
-  const quoted = [header]
-    .flat()
-    .join(',')
-    .matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g);
-  return quoted.map(([, text = '']) => text.replaceAll(/\\(.)/g, '$1')).toArray();
 }
 
 // About the average of real objects. Limits memory use, because the three bytes "{}," become a hundred in memory.

@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals';
 
 import { ApiError, apiError, reasonsByCode, type Status } from '../../src/api/api-error.ts';
+import { parseWarnings, restatesRequest } from '../../src/api/warnings.ts';
 import { isJsonObject, parseJson } from '../../src/base/json-object.ts';
 import { formatQuery, type Query } from '../model/links.ts';
 
@@ -19,6 +20,9 @@ const maxSilenceMs = 120_000;
 
 /** Counts the 401 responses. */
 export const unauthorizedCount = signal(0);
+
+/** The Warnings of the latest write that had any. */
+export const latestWarnings = signal<readonly string[]>([]);
 
 export function withQuery(path: string, query: Query = {}): string {
   const search = formatQuery(query);
@@ -45,8 +49,15 @@ export async function send(path: string, options: RequestOptions = {}): Promise<
     const doubt = method === 'GET' ? '' : ' The request may still have been applied.';
     throw new Error(`The member is not responding.${doubt}`, { cause });
   });
-  if (response.ok) return response;
-  throw readRefusal(response.status, await response.text());
+  if (!response.ok) throw readRefusal(response.status, await response.text());
+  // The editor sends dry runs while the user types, and shows their effects itself.
+  if (method !== 'GET' && query?.['dryRun'] === undefined) {
+    const warnings = parseWarnings(response.headers.get('warning') ?? '').filter(
+      (text) => !restatesRequest(text, { method, path }),
+    );
+    if (warnings.length > 0) latestWarnings.value = warnings;
+  }
+  return response;
 }
 
 export async function request<T>(path: string, options?: RequestOptions): Promise<T> {

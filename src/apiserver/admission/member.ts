@@ -1,6 +1,7 @@
 import { configMaps } from '../../api/builtin.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { cephDisks, clusters, members, networks, storagePools } from '../../api/generated/resources.ts';
+import { listDiscards } from '../../api/healing/strays.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { cloudNames, clusterName, nameHostRecord, renameAnnotation } from '../../api/names.ts';
 import { checkRight } from '../authz/authorizer.ts';
@@ -33,6 +34,14 @@ export const admitMemberChange: AdmissionRule = (
   if (after.spec.evacuation?.remove === true && before?.spec.evacuation?.remove !== true)
     for (const right of removalRights(place.name))
       checkRight(authorizer, user, { ...right, group: musterGroup });
+  const used = before && findDiscardInUse(before, after);
+  // The request would wait, and erase the volume whenever its instance stops.
+  if (used !== undefined)
+    throw forbiddenWrite(
+      kind,
+      place.name,
+      `an instance is using the stray volume ${used}; stop or discard that instance first`,
+    );
   const [was, is] = [before, after].map((one) => one?.metadata.annotations?.[renameAnnotation]);
   // Under another name, the host would look as if it had never joined, and would be deleted.
   if (
@@ -47,3 +56,10 @@ export const admitMemberChange: AdmissionRule = (
     );
   return undefined;
 };
+
+/** Returns the id of a stray volume in use that the write asks to discard. An earlier request must not block other writes. */
+function findDiscardInUse(before: Member, after: Member): string | undefined {
+  const added = listDiscards(after).filter((id) => !listDiscards(before).includes(id));
+  return before.status?.strayVolumes?.find(({ id, state }) => state === 'VolumeInUse' && added.includes(id))
+    ?.id;
+}

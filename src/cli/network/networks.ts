@@ -5,7 +5,6 @@ import { keyOf } from '../../api/resource.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { openWarningApi } from '../shared/open-warning-api.ts';
 import { createObject } from '../shared/create-object.ts';
 import { openConfigured } from '../instance/shared/configured.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
@@ -147,8 +146,7 @@ async function change(
   name: string,
   edit: (spec: Network['spec']) => Network['spec'],
 ): Promise<void> {
-  const { signal } = connection;
-  using clusterApi = openWarningApi(connection);
+  const { clusterApi, signal } = connection;
   await retryOnConflict(async () => {
     const {
       metadata: { resourceVersion },

@@ -7,7 +7,6 @@ import { acceptedCondition } from '../../api/policy/forwards.ts';
 import type { Resource } from '../../api/resource.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { createObject } from '../shared/create-object.ts';
-import { openWarningApi } from '../shared/open-warning-api.ts';
 import { formatObject, formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
@@ -67,8 +66,7 @@ function openKind<T extends Policy>(
     },
     delete: async (connection: ClusterConnection, name: string): Promise<void> => {
       const { metadata } = await get(connection, name);
-      using clusterApi = openWarningApi(connection);
-      await clusterApi.delete(resource, metadata, {}, connection.signal);
+      await connection.clusterApi.delete(resource, metadata, {}, connection.signal);
     },
     /** Lists are replaced whole, so the write is conditional on the version that was read. */
     async change(
@@ -76,8 +74,7 @@ function openKind<T extends Policy>(
       name: string,
       edit: (spec: T['spec']) => object,
     ): Promise<void> {
-      const { signal } = connection;
-      using clusterApi = openWarningApi(connection);
+      const { clusterApi, signal } = connection;
       await retryOnConflict(async () => {
         const { metadata, spec } = await get(connection, name);
         const patch = { metadata: { resourceVersion: metadata.resourceVersion }, spec: edit(spec) };

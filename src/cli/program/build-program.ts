@@ -1,5 +1,6 @@
 import { Command, type OutputConfiguration, Option } from 'commander';
 import { readVersion } from '../../base/release-root.ts';
+import { warningPrinter } from '../shared/warning-printer.ts';
 import { addAdoptCommands } from './adopt-commands.ts';
 import { addAuditCommand } from './audit-commands.ts';
 import { addAuthCommands } from './auth-commands.ts';
@@ -47,6 +48,9 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
   });
   addClusterOption(program);
   addDashValues(program);
+  program.hook('preAction', (_program, command) => {
+    warningPrinter.command = command.name();
+  });
   addInitCommand(program);
   addJoinCommand(program);
   addSetupCommand(program);

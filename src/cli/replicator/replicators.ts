@@ -10,7 +10,6 @@ import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { createObject } from '../shared/create-object.ts';
 import { createListCommand } from '../shared/list-command.ts';
 import { readKeyValues } from '../../lxd/words/key-values.ts';
-import { openWarningApi } from '../shared/open-warning-api.ts';
 import { formatObject, formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags, WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -110,18 +109,14 @@ export async function createReplicator(
   const spec = patchSpec(given.spec, patch);
   if (!spec.cluster) throw new UsageError('a replicator needs the key "cluster": cluster=LINK');
   await requireLink(connection, spec.cluster);
-  using clusterApi = openWarningApi(connection);
-  await given.write(() =>
-    createObject({ ...connection, clusterApi }, replicators, name, { metadata: given.metadata, spec }),
-  );
+  await given.write(() => createObject(connection, replicators, name, { metadata: given.metadata, spec }));
   console.error(`Replicator ${name} created.`);
 }
 
 async function change(connection: ClusterConnection, name: string, spec: object): Promise<Replicator> {
-  const { namespace, signal } = connection;
+  const { clusterApi, namespace, signal } = connection;
   await getReplicator(connection, name);
-  using clusterApi = openWarningApi(connection);
-  return await clusterApi.mergePatch(replicators, { namespace, name }, { spec }, {}, signal);
+  return clusterApi.mergePatch(replicators, { namespace, name }, { spec }, {}, signal);
 }
 
 export async function getReplicatorKey(

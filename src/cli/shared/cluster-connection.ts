@@ -7,6 +7,7 @@ import { readKubeconfigAccess, type KubeconfigAccess } from '../../membership/cl
 import { linkEndpoint } from '../../runtime/link-connection.ts';
 import { linkVariable } from './link-variable.ts';
 import { findKubeconfigFiles } from './kubeconfig-files.ts';
+import { warningPrinter } from './warning-printer.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
 export interface ClusterConnection {
@@ -39,7 +40,11 @@ export async function withCluster<T>(
   const own = await chooseEndpoint(endpoints, systemClock, signal);
   const link = process.env[linkVariable] ?? '';
   const endpoint = link === '' ? own : linkEndpoint(own, link);
-  const clusterApi = createClusterApi({ ...endpoint, fieldValidation: 'Strict' });
+  const clusterApi = createClusterApi({
+    ...endpoint,
+    fieldValidation: 'Strict',
+    onWarning: warningPrinter.print,
+  });
   try {
     return await run({ clusterApi, endpoint, namespace, signal });
   } finally {

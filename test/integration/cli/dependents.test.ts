@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { discardAnnotation } from '../../../src/api/names.ts';
 import { valueAt } from '../../../src/base/json-object.ts';
 import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
@@ -99,6 +100,74 @@ describe('cli and apiserver: objects that others depend on', function () {
       targets: [{ instance: 'app' }],
     });
     assert.match((await muster('delete app --force')).stderr, /^muster: .*protected from deletion[^\n]*\n$/);
+  });
+
+  it('prints the Warnings of any command, but not the erasure that was asked for', async () => {
+    await create('Image', 'base', { source: { url: 'https://images.invalid/base.tar.xz' } });
+    await create('Instance', 'user', { image: 'base', profiles: [] });
+    assert.match(
+      (await muster('image delete base --force')).stderr,
+      /^Warning: Image base is used by Instance user/,
+    );
+    await create('StorageVolume', 'spare', { pool: 'local' });
+    const { code, stderr } = await muster('volume delete local spare');
+    assert.equal(code, 0, stderr);
+    assert.doesNotMatch(stderr, /Warning/);
+  });
+
+  it('warns of each write that detaches a deleted volume', async () => {
+    await create('StorageVolume', 'doomed', { pool: 'local' });
+    await create('Profile', 'data', attach('doomed'));
+    await create('Instance', 'own', { image: 'i', profiles: [], ...attach('doomed') });
+    await create('Instance', 'heir', { image: 'i', profiles: ['data'] });
+    const warningOf = async (method: string, path: string, spec?: object) =>
+      String(
+        (await api.send(method, `${here}/${path}?dryRun=All`, spec && { spec }, spec && merge)).headers[
+          'warning'
+        ],
+      );
+    const [detached, erased] = [
+      { devices: { v: null } },
+      /StorageVolume doomed was deleted, so its data is erased/,
+    ];
+    assert.doesNotMatch(await warningOf('PATCH', 'instances/own', detached), erased);
+    await api.send(
+      'PATCH',
+      `${here}/storagevolumes/doomed`,
+      { metadata: { finalizers: ['example.com/hold'] } },
+      merge,
+    );
+    await api.send('DELETE', `${here}/storagevolumes/doomed`);
+    assert.match(await warningOf('PATCH', 'instances/own', detached), erased);
+    assert.match(await warningOf('PATCH', 'profiles/data', detached), erased);
+    assert.match(await warningOf('PATCH', 'instances/heir', { profiles: [] }), erased);
+    assert.match(await warningOf('DELETE', 'instances/own'), erased);
+    assert.doesNotMatch(await warningOf('PATCH', 'instances/own', { description: 'x' }), erased);
+  });
+
+  it('refuses to discard a stray volume that is in use', async () => {
+    const members = `/apis/${apiVersion}/members`;
+    await api.send('POST', members, {
+      apiVersion,
+      kind: 'Member',
+      metadata: { name: 'm1' },
+      spec: { address: '192.0.2.9:8443' },
+    });
+    const report = (state: string) => {
+      const strayVolumes = [
+        { id: 'default_old', namespace: 'default', name: 'old', state, reason: 'Unknown' },
+      ];
+      return api.send('PATCH', `${members}/m1/status`, { status: { strayVolumes } }, merge);
+    };
+    const discard = (ids: string) =>
+      api.send('PATCH', `${members}/m1`, { metadata: { annotations: { [discardAnnotation]: ids } } }, merge);
+    await report('VolumeInUse');
+    assert.match((await discard('default_old')).text, /is using the stray volume default_old/);
+    await report('Volume');
+    assert.equal((await discard('default_old')).code, 200);
+    await report('VolumeInUse');
+    assert.equal((await discard('default_old,other')).code, 200);
+    await api.send('DELETE', `${members}/m1`);
   });
 
   it('points from "volume rename" to the command that renames', async () => {

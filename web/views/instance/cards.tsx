@@ -12,7 +12,7 @@ import { UsageCard } from '../usage-card.tsx';
 
 export function InstanceCards({ instance }: { readonly instance: Instance }) {
   const { metadata, spec, status = {} } = instance;
-  const { member, addresses = [], startedAt, standby } = status;
+  const { member, addresses = [], startedAt, standby, claim } = status;
   return (
     <>
       <UsageCard object={instance} />
@@ -32,6 +32,7 @@ export function InstanceCards({ instance }: { readonly instance: Instance }) {
                 )),
             ],
             ['Started', startedAt && <Ago at={startedAt} />],
+            ['Claimed by', claim?.holder],
             ['Snapshots', spec.snapshots?.schedule],
             [
               'Standby copy',

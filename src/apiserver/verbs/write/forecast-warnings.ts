@@ -1,5 +1,6 @@
 import type { PendingWrite, WriteDeps } from '../../admission/admission-rule.ts';
 import { warnOfDependencies } from '../../admission/dependency-warnings.ts';
+import { warnOfDetaching } from '../../admission/detach-warnings.ts';
 import type { User } from '../../authn/user.ts';
 import { controllersGroup, membersGroup } from '../../../api/names.ts';
 
@@ -11,6 +12,6 @@ export async function forecastWarnings(
 ): Promise<readonly string[]> {
   const isSystem = user.groups.includes(controllersGroup) || user.groups.includes(membersGroup);
   if (isSystem) return [];
-  const dependencies = warnOfDependencies(deps.store, write);
+  const dependencies = [...warnOfDetaching(deps.store, write), ...warnOfDependencies(deps.store, write)];
   return [...((await deps.forecastWrite?.(deps, user, write)) ?? []), ...dependencies];
 }

@@ -1,7 +1,6 @@
 import type { Profile, ProfileSpec } from '../../../api/generated/profile.ts';
 import { instances, profiles } from '../../../api/generated/resources.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
-import { openWarningApi } from '../../shared/open-warning-api.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { nameKnown } from '../../../base/name-known.ts';
 import { reportHindrance } from './find-hindrance.ts';
@@ -26,10 +25,9 @@ export async function openConfigured(
   kind: ConfiguredKind,
   name: string,
 ): Promise<Configured> {
-  const { namespace, signal } = connection;
+  const { clusterApi, namespace, signal } = connection;
   if (kind === 'profile') {
     const change = async (spec: object): Promise<void> => {
-      using clusterApi = openWarningApi(connection);
       warnOfGit(await clusterApi.mergePatch(profiles, { namespace, name }, { spec }, {}, signal), 'changed');
     };
     return {
@@ -41,7 +39,6 @@ export async function openConfigured(
     };
   }
   const change = async (spec: object): Promise<void> => {
-    using clusterApi = openWarningApi(connection);
     const changed = await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
     warnOfGit(changed, 'changed');
     await reportHindrance(connection, changed);

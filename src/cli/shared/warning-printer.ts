@@ -1,0 +1,36 @@
+import { restatesRequest, type WarnedRequest } from '../../api/warnings.ts';
+import { plainLine } from '../../base/plain-line.ts';
+
+/** The effects that a command asks for, by its last word. The texts are those of `src/plan/effects/`. */
+const requestedEffects = new Map([
+  ['copy', /: the disks of an existing copy are overwritten/],
+  ['evacuate', /: (restarted for|stopped:) /],
+  ['move', /: (restarted for |the snapshots are erased)/],
+  ['rebuild', /: (restarted for |the root disk is rebuilt)/],
+  ['rename', /: restarted for /],
+  ['restart', /: restarted for /],
+  ['restore', /: (restarted for |all data written since )/],
+  ['upgrade', /: an upgrade evacuates /],
+]);
+
+/** Prints the server's Warnings once each, as kubectl does, except those that repeat what the user asked for. */
+export class WarningPrinter {
+  /** The last word of the running command. */
+  command = '';
+  readonly #printed = new Set<string>();
+  readonly #write: (line: string) => void;
+
+  constructor(write: (line: string) => void) {
+    this.#write = write;
+  }
+
+  readonly print = (text: string, request: WarnedRequest): void => {
+    const isRequested = restatesRequest(text, request) || requestedEffects.get(this.command)?.test(text);
+    if (isRequested === true || this.#printed.has(text)) return;
+    this.#printed.add(text);
+    this.#write(`Warning: ${plainLine(text)}`);
+  };
+}
+
+/** One for the process, because some commands connect several times. */
+export const warningPrinter = new WarningPrinter((line) => console.error(line));
