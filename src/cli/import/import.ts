@@ -77,7 +77,7 @@ async function importInstance(
   await requireFreeName(asClient(connection), name).catch(throwAsUsage);
   const free = await freeAddresses(connection, specForImport(instance.spec, 'import'));
   const { spec } = await place(connection, name, await applyOverrides(connection, free, flags), flags);
-  await upload(connection, { instance: { name, spec } }, archive);
+  await upload(connection, { instance: { ...instance, name, spec } }, archive);
 }
 
 async function freeAddresses(connection: ClusterConnection, wanted: InstanceSpec): Promise<InstanceSpec> {
@@ -192,7 +192,7 @@ async function importVolume(
   const { volume } = archive.index;
   if (volume === undefined) throw new UsageError(`${file} contains an instance; use "muster import"`);
   const spec = { ...volumeSpecForImport(volume.spec), pool, ...(size === false && { size: undefined }) };
-  await upload(connection, { volume: { name: given ?? volume.name, spec } }, archive, { target });
+  await upload(connection, { volume: { ...volume, name: given ?? volume.name, spec } }, archive, { target });
 }
 
 /** Wraps the ISO image as an export, which a member of an earlier release accepts too. */
