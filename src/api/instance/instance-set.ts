@@ -105,13 +105,16 @@ export function findOwningSet({ metadata }: Instance): OwnerReference | undefine
 
 /**
  * Returns the instance as a replica if the set adopts it: it has the name of one, the set's label and no controller. That is
- * what an orphaning deletion and a restore leave. Unlike a StatefulSet, a set adopts nothing that it would have to delete.
+ * what an orphaning deletion and a restore leave. Unlike a StatefulSet, a set adopts nothing that it would delete at once, because
+ * no write by a user precedes an adoption, and so no warning.
  */
 export function asAdopted(set: InstanceSet, orphan: Instance): Instance | undefined {
   const { name, labels, ownerReferences = [], deletionTimestamp } = orphan.metadata;
   if (labels?.[instanceSetLabel] !== set.metadata.name || deletionTimestamp !== undefined) return undefined;
   if (!hasReplica(set, name) || ownerReferences.some(({ controller }) => controller === true))
     return undefined;
+  const isReplacing = set.spec.updateStrategy?.type !== 'InPlace' && set.spec.paused !== true;
+  if (isReplacing && readTemplateHash(orphan) !== hashTemplate(set)) return undefined;
   const owners = [...ownerReferences, ...(buildReplica(set, name).metadata.ownerReferences ?? [])];
   return { ...orphan, metadata: { ...orphan.metadata, ownerReferences: owners } };
 }

@@ -5,6 +5,7 @@ import {
   hashTemplate,
   instanceSetLabel,
   readTemplateHash,
+  templateHashLabel,
 } from '../../api/instance/instance-set.ts';
 import { rolloutSettings } from '../../api/instance/rollout.ts';
 import { isDeleting } from '../finalizers.ts';
@@ -108,8 +109,13 @@ function planScaling(
             'Scaling',
             `has ${owned.length} of ${set.spec.replicas + plan.surge.length} desired instances`,
           )
-        : waiting('NameTaken', `instance ${taken} does not belong to this set: rename or delete it`),
+        : waiting('NameTaken', describeTaken(set, taken)),
   };
+}
+
+function describeTaken(set: InstanceSet, name: string): string {
+  const labels = `${instanceSetLabel}=${set.metadata.name} ${templateHashLabel}=${hashTemplate(set)}`;
+  return `instance ${name} does not belong to this set, or has another template: rename or delete it, or let the set adopt it as it is with "kubectl label --overwrite instance ${name} ${labels}"`;
 }
 
 /** Never hides a failure, and settles only when the rollout, scaling and the other replicas have nothing left to wait for. */

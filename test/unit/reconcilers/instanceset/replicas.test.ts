@@ -160,7 +160,8 @@ describe('reconcilers/instanceset/replicas, beside others', () => {
 
   it('replaces neither a claimed replica nor, within maxUnavailable, another one', async () => {
     const { result } = await run('', {}, { listOwned: withLast('0o 1o 2o', moving) });
-    assert.deepEqual(result, ['', 'waiting: Waiting: web-2: waiting for the evacuation of member a']);
+    assert.equal(result[0], '+2');
+    assert.match(result[1] ?? '', /^waiting: NameTaken: instance web-1 does not belong to this set/);
   });
 
   it('goes on past a replica that serves although its move is refused', async () => {
@@ -188,6 +189,18 @@ describe('reconcilers/instanceset/replicas, beside others', () => {
     }));
     const { result } = await run('0 2', {}, { listOrphans: () => orphans });
     assert.equal(result[0], '~1');
+  });
+
+  it('adopts an orphan of another template only if it would not erase it', async () => {
+    const orphans = buildReplicas('1').map((one) => {
+      const labels = { ...one.metadata.labels, 'muster.dev/template-hash': 'other' };
+      return { ...one, metadata: { ...one.metadata, labels, ownerReferences: [] } };
+    });
+    const deps = { listOrphans: () => orphans, hasInstance: () => true };
+    const refused = (await run('0 2', {}, deps)).result;
+    assert.equal(refused[0], '');
+    assert.match(refused.join(), /kubectl label --overwrite instance web-1 /);
+    assert.equal((await run('0 2', { updateStrategy: { type: 'InPlace' } }, deps)).result[0], '~1');
   });
 
   it('creates the missing volume of a replica', async () => {
