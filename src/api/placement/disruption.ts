@@ -1,24 +1,35 @@
 import type { DisruptionBudget } from '../generated/disruption-budget.ts';
 import type { Instance } from '../generated/instance.ts';
-import { keepsServing } from '../instance/is-ready.ts';
+import { findClaim } from '../instance/claim.ts';
+import { keepsServing, isServing } from '../instance/is-ready.ts';
 import { selects } from '../label-selector.ts';
 import { shouldRun } from '../instance/should-run.ts';
 
 /** Computes a budget's status from the instances of its namespace. */
 export function countBudget(budget: DisruptionBudget, instances: readonly Instance[]) {
   const counted = instances.filter((instance) => isCounted(budget, instance));
-  const available = counted.filter(keepsServing).length;
-  const { maxUnavailable = 0, minAvailable = counted.length - maxUnavailable } = budget.spec;
   return {
     expected: counted.length,
-    available,
-    disruptionsAllowed: Math.max(0, available - Math.max(0, minAvailable)),
+    available: counted.filter(keepsServing).length,
+    disruptionsAllowed: Math.max(0, countMargin(budget, instances)),
   };
 }
 
-/** Whether interrupting the instance counts against the budget. One that is already down does not. */
-export function isChargedTo(budget: DisruptionBudget, instance: Instance): boolean {
-  return isCounted(budget, instance) && keepsServing(instance);
+/** How many more instances are available than the budget requires. Negative if it is overdrawn. */
+export function countMargin(budget: DisruptionBudget, instances: readonly Instance[]): number {
+  const counted = instances.filter((instance) => isCounted(budget, instance));
+  const { maxUnavailable = 0, minAvailable = counted.length - maxUnavailable } = budget.spec;
+  return counted.filter(keepsServing).length - Math.max(0, minAvailable);
+}
+
+/**
+ * Returns what interrupting the instance takes from the margin, or undefined if the budget does not protect it. One that
+ * serves under a claim is not in the margin, but its holder may never stop it, so an overdrawn budget still protects it.
+ */
+export function findCost(budget: DisruptionBudget, instance: Instance): 0 | 1 | undefined {
+  if (!isCounted(budget, instance)) return undefined;
+  if (keepsServing(instance)) return 1;
+  return isServing(instance) && findClaim(instance) !== undefined ? 0 : undefined;
 }
 
 function isCounted({ spec }: DisruptionBudget, instance: Instance): boolean {

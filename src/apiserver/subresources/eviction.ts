@@ -1,5 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
-import { isChargedTo } from '../../api/placement/disruption.ts';
+import { findCost } from '../../api/placement/disruption.ts';
 import { isCordoned } from '../../api/placement/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { disruptionBudgets, members } from '../../api/generated/resources.ts';
@@ -87,7 +87,7 @@ function requireCordon({ store }: WriteDeps, name: string): void {
 function requireBudget({ store }: WriteDeps, instance: Instance): void {
   const spent = viewStore(store)
     .list(disruptionBudgets, instance.metadata.namespace ?? '')
-    .find((budget) => budget.status?.disruptionsAllowed === 0 && isChargedTo(budget, instance));
+    .find((budget) => budget.status?.disruptionsAllowed === 0 && findCost(budget, instance) === 1);
   if (spent !== undefined)
     throw apiError(
       'TooManyRequests',

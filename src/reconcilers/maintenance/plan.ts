@@ -2,7 +2,7 @@ import type { DisruptionBudget } from '../../api/generated/disruption-budget.ts'
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { Member, MemberStatusEvacuationInstance } from '../../api/generated/member.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { countBudget, isChargedTo } from '../../api/placement/disruption.ts';
+import { countMargin, findCost } from '../../api/placement/disruption.ts';
 import type { EvacuationMode } from '../../api/placement/evacuation.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Devices } from '../instance/devices.ts';
@@ -60,7 +60,7 @@ export class Round {
   /** The instances whose moves begin in this round. */
   readonly begun = new Set<Instance>();
   readonly #deps: MaintenanceDeps;
-  readonly #allowed = new Map<DisruptionBudget, number>();
+  readonly #margins = new Map<DisruptionBudget, number>();
 
   constructor(deps: MaintenanceDeps) {
     this.#deps = deps;
@@ -69,17 +69,16 @@ export class Round {
   /** Takes one disruption from each of the instance's budgets. If one is exhausted, takes none and returns its name. */
   charge(instance: Instance): string | undefined {
     const { namespace = defaultNamespace } = instance.metadata;
-    const budgets = this.#deps.budgetsIn(namespace).filter((budget) => isChargedTo(budget, instance));
-    const spent = budgets.find((budget) => this.#countAllowed(budget, namespace) === 0);
-    if (spent !== undefined) return spent.metadata.name;
-    for (const budget of budgets) this.#allowed.set(budget, this.#countAllowed(budget, namespace) - 1);
+    const margins = this.#deps.budgetsIn(namespace).flatMap((budget) => {
+      const cost = findCost(budget, instance);
+      if (cost === undefined) return [];
+      const margin = this.#margins.get(budget) ?? countMargin(budget, this.#deps.instancesIn(namespace));
+      this.#margins.set(budget, margin);
+      return { budget, left: margin - cost };
+    });
+    const spent = margins.find(({ left }) => left < 0);
+    if (spent !== undefined) return spent.budget.metadata.name;
+    for (const { budget, left } of margins) this.#margins.set(budget, left);
     return undefined;
-  }
-
-  #countAllowed(budget: DisruptionBudget, namespace: string): number {
-    const allowed =
-      this.#allowed.get(budget) ?? countBudget(budget, this.#deps.instancesIn(namespace)).disruptionsAllowed;
-    this.#allowed.set(budget, allowed);
-    return allowed;
   }
 }

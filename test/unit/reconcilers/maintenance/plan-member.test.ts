@@ -174,7 +174,11 @@ describe('reconcilers/maintenance/plan-member', () => {
   const moving = buildRunning('moving', { status: { move: copying } });
   const down = buildRunning('down', { status: { conditions: [] } });
   const off = buildRunning('off', { spec: { running: false }, status: { member: 'b' } });
+  const claim = { action: 'Overwrite', holder: 'BackupRestore r', uid: 'r' } as const;
+  const staging = buildRunning('staging', { status: { claim, conditions: [buildCondition('Serving')] } });
   for (const [name, spec, more, want] of [
+    ['one that serves under a claim stays if the budget is overdrawn', { maxUnavailable: 0 }, [staging], 0],
+    ['one that serves under a claim is charged once', { maxUnavailable: 2 }, [staging], 2],
     ['eight moves at a time', { minAvailable: 0 }, [moving], 7],
     ['maxUnavailable', { maxUnavailable: 2 }, [], 2],
     ['minAvailable, of those that should run', { minAvailable: 9 }, [off], 3],
