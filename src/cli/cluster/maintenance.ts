@@ -1,15 +1,12 @@
-import { randomBytes } from 'node:crypto';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { isCordoned, readStay, type EvacuationMode } from '../../api/placement/evacuation.ts';
-import type {
-  MaintenanceReviewSpec,
-  MaintenanceReviewStatus,
-} from '../../api/generated/maintenance-review.ts';
+import type { MaintenanceReviewStatus } from '../../api/generated/maintenance-review.ts';
 import type { Member, MemberStatus } from '../../api/generated/member.ts';
-import { instances, maintenanceReviews, members } from '../../api/generated/resources.ts';
+import { instances, members } from '../../api/generated/resources.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { keyOf } from '../../api/resource.ts';
 import { formatTable } from '../../base/format-table.ts';
+import { reviewMaintenance } from '../../runtime/review-maintenance.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import { confirm } from '../shared/ask.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
@@ -17,7 +14,6 @@ import { getMember } from './shared/member-access.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { waitUntilReady } from '../shared/wait-until-ready.ts';
 
 interface MaintenanceFlags<Action> extends WaitFlags {
   readonly action?: Action;
@@ -27,8 +23,6 @@ interface MaintenanceFlags<Action> extends WaitFlags {
   readonly yes?: boolean;
 }
 
-const answerMs = 60_000;
-
 export async function evacuateMember(
   connection: ClusterConnection,
   name: string,
@@ -37,7 +31,7 @@ export async function evacuateMember(
   const { clusterApi, signal } = connection;
   const { action: mode = null, force: ignoreQuorum = null, ignoreBudgets = null } = flags;
   await getMember(clusterApi, name, signal);
-  const plan = await review(connection, { action: 'Evacuate', member: name, mode: flags.action });
+  const plan = await reviewMaintenance(connection, { action: 'Evacuate', member: name, mode: flags.action });
   if (plan.quorumProblem !== undefined && ignoreQuorum !== true)
     throw new UsageError(`${plan.quorumProblem}; pass --force to evacuate it anyway`);
   if (!(await approve(plan, `Evacuate ${name}?`, flags))) return;
@@ -50,7 +44,7 @@ export async function evacuateMember(
     console.error(
       `${keyOf(left)} remains on the member, stopped: ${readStay(left).message ?? 'it is being deleted'}`,
     );
-  const { obstacles = [] } = await review(connection, {
+  const { obstacles = [] } = await reviewMaintenance(connection, {
     action: 'Evacuate',
     member: name,
     mode: flags.action,
@@ -71,7 +65,7 @@ export async function restoreMember(
   const skipReturn = flags.action === 'skip' || null;
   await getMember(clusterApi, name, signal);
   const ask = async (): Promise<MaintenanceReviewStatus> =>
-    skipReturn ? {} : review(connection, { action: 'Restore', member: name });
+    skipReturn ? {} : reviewMaintenance(connection, { action: 'Restore', member: name });
   if (!(await approve(await ask(), `Restore ${name}?`, flags))) return;
   const evacuation = {
     mode: null,
@@ -99,22 +93,9 @@ export async function restoreMember(
 }
 
 export async function printBalance(connection: ClusterConnection): Promise<void> {
-  const plan = await review(connection, { action: 'Rebalance' });
+  const plan = await reviewMaintenance(connection, { action: 'Rebalance' });
   printPlan(plan);
   console.error(findCondition(plan, readyCondition)?.message);
-}
-
-async function review(
-  { clusterApi }: ClusterConnection,
-  spec: MaintenanceReviewSpec,
-): Promise<MaintenanceReviewStatus> {
-  const signal = AbortSignal.timeout(answerMs);
-  const { apiVersion, kind } = maintenanceReviews;
-  const metadata = { name: `${spec.action.toLowerCase()}-${randomBytes(4).toString('hex')}` };
-  const asked = await clusterApi.create(maintenanceReviews, { apiVersion, kind, metadata, spec }, signal);
-  const { status = {} } = await waitUntilReady({ clusterApi, signal }, maintenanceReviews, asked);
-  await clusterApi.delete(maintenanceReviews, metadata, {}, signal);
-  return status;
 }
 
 function printPlan({ instances: entries = [] }: MaintenanceReviewStatus): void {

@@ -92,6 +92,18 @@ function isUnderWay({ metadata, spec, status = {} }: Member): boolean {
   return isJustAsked && status.observedGeneration !== metadata.generation;
 }
 
+function Evacuated({ member: { metadata, spec } }: { readonly member: Member }) {
+  const asked = { action: 'Evacuate', member: metadata.name, mode: spec.evacuation?.mode } as const;
+  const obstacles = planFor(asked).value?.obstacles ?? [];
+  return obstacles.length === 0 ? (
+    <Notice tone="good">{metadata.name} is evacuated. You can power off its host.</Notice>
+  ) : (
+    <Notice tone="warn">
+      {metadata.name} is evacuated, but instances are down or left behind: {obstacles.join('; ')}.
+    </Notice>
+  );
+}
+
 /** Shows the evacuation plan, then its progress, then the plan for the restore. */
 export function Maintenance({ member }: { readonly member: Member }) {
   const mode = useSignal<keyof typeof modes>('auto');
@@ -121,7 +133,7 @@ export function Maintenance({ member }: { readonly member: Member }) {
           <Button label={`Restore ${name}`} look="primary" whyNot={whyNot} onPress={write(null, {})} />
         )}
       >
-        <Notice tone="good">{name} is evacuated. You can power off its host.</Notice>
+        <Evacuated member={member} />
       </Plan>
     );
   const chosen = mode.value === 'auto' ? {} : { mode: mode.value };

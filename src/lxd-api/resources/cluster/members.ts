@@ -1,3 +1,4 @@
+import { ignoreReasons } from '../../../api/api-error.ts';
 import { findNameProblem } from '../../../api/cluster/member-name.ts';
 import { listImagesOnlyOn, listVolumesOnlyOn } from '../../../api/cluster/only-on-member.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
@@ -16,6 +17,7 @@ import { keyOf } from '../../../api/resource.ts';
 import { memberForm } from '../../../lxd/forms/cluster-forms.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
 import { showConfig, writeConfig } from '../../../lxd/views/config-view.ts';
+import { reviewMaintenance } from '../../../runtime/review-maintenance.ts';
 import type { Call, Route } from '../../call.ts';
 import { isSet, pathOf, replyWithList } from '../../collection.ts';
 import { diskPatienceMs } from '../../instances/follow.ts';
@@ -201,6 +203,17 @@ async function changeState(call: Call): Promise<Reply> {
         return progress;
       };
       await waitUntil(inner, members, changed, check, diskPatienceMs);
+      if (isLeaving) await requireNoneLeft(inner, changed);
     },
   });
+}
+
+async function requireNoneLeft(call: Call, { metadata, spec }: Member): Promise<void> {
+  const asked = { action: 'Evacuate', member: metadata.name, mode: spec.evacuation?.mode } as const;
+  const { obstacles = [] } = (await reviewMaintenance(call, asked).catch(ignoreReasons('Forbidden'))) ?? {};
+  if (obstacles.length > 0)
+    throw new LxdError(
+      500,
+      `The member is evacuated, but instances are down or left behind: ${obstacles.join('; ')}`,
+    );
 }
