@@ -32,7 +32,10 @@ export function isHeld(instance: Pick<Instance, 'status'>): boolean {
 
 /** Whether it keeps its memory when it is stopped. */
 export function isStopStateful(instance: Instance): boolean {
-  return instance.spec.statefulStop === true || readStay(instance).hold === 'Save';
+  const { spec, status } = instance;
+  // `statefulStop` stays set after a start. An overwrite needs a shutdown, so that its safety snapshot is consistent.
+  const isOverwritten = status?.claim?.action === 'Overwrite' && spec.running !== false;
+  return (spec.statefulStop === true && !isOverwritten) || readStay(instance).hold === 'Save';
 }
 
 /** Held, and no longer running. This stays true when its member is switched off. */

@@ -13,6 +13,7 @@ import { evaluateRunning } from '../../api/instance/instance-progress.ts';
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { heldReason } from '../../api/link/replica.ts';
+import { isHeirOf } from '../../api/placement/is-heir-of.ts';
 import { systemClock } from '../../base/clock.ts';
 import { poll } from '../../export/client.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
@@ -56,6 +57,9 @@ export async function claimInstance(job: Job, instance: Instance): Promise<void>
     };
     await writeClaim(job, free, claim);
   });
+  // A rename that is already waiting would give the restored disk the spec from before. Later ones are refused.
+  const heir = (await listPresent(job, instances)).find((one) => isHeirOf(one, instance));
+  if (heir !== undefined) throw new Error(`instance ${name} is being renamed to ${heir.metadata.name}`);
 }
 
 /**

@@ -22,7 +22,7 @@ export async function undoRestore(job: Job, entries: readonly BackupRestoreStatu
   try {
     for (const entry of entries) await revertDisk(job, entry);
   } catch (error) {
-    // The claims end with the restore, and an instance must not start on disks of which only some are overwritten.
+    // The claims end when the restore is deleted, and the user may still want to repair the disks then.
     for (const instance of await listClaimed(job))
       if (instance.status?.claim?.keepsStopped === true)
         await patch(own, instances, instance, buildRunPatch(instance, false));
