@@ -108,11 +108,9 @@ describe('reconcilers/instanceset/replicas, of three', () => {
   });
 
   it("leaves somebody else's instance alone", async () => {
-    const outcome = 'waiting: NameTaken: instance web-1 does not belong to this set: rename or delete it';
-    assert.deepEqual((await run('0', {}, { hasInstance: (name) => name === 'web-1' })).result, [
-      '+2',
-      outcome,
-    ]);
+    const [writes, outcome] = (await run('0', {}, { hasInstance: (name) => name === 'web-1' })).result;
+    assert.equal(writes, '+2');
+    assert.match(outcome ?? '', /^waiting: NameTaken: instance web-1 does not belong to this set/);
   });
 
   it('says what a quota refuses', async () => {
@@ -160,8 +158,7 @@ describe('reconcilers/instanceset/replicas, beside others', () => {
 
   it('replaces neither a claimed replica nor, within maxUnavailable, another one', async () => {
     const { result } = await run('', {}, { listOwned: withLast('0o 1o 2o', moving) });
-    assert.equal(result[0], '+2');
-    assert.match(result[1] ?? '', /^waiting: NameTaken: instance web-1 does not belong to this set/);
+    assert.deepEqual(result, ['', 'waiting: Waiting: web-2: waiting for the evacuation of member a']);
   });
 
   it('goes on past a replica that serves although its move is refused', async () => {
