@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { findCondition, isTrue } from '../../src/api/conditions.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
-import { instances } from '../../src/api/generated/resources.ts';
+import { instances, members } from '../../src/api/generated/resources.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import type { DisruptionName } from '../support/disruptions/disruptions.ts';
@@ -83,6 +83,14 @@ describe('long: healing and every other disruption', function () {
     });
     ended.abort();
     await cluster().lab.start(cluster().lab.member(3));
+    // A replica that a rollout has replaced waits for the stray of its name.
+    const listStrays = async () => (await cluster().get(members, 'n3')).status?.strays ?? [];
+    const strays = await eventually('the strays', 180_000, async () => {
+      const found = await listStrays();
+      assert(subjects.some(({ id }) => found.some(({ name }) => name === id)));
+      return found;
+    });
+    await muster(`stray discard --yes --member n3 ${strays.map(({ id }) => id).join(' ')}`);
 
     const faults: string[] = [];
     await mapAtOnce([...cases.entries()], Infinity, async ([index, [moment, name]]) => {

@@ -1,3 +1,4 @@
+import { findCondition } from '../../api/conditions.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
@@ -20,4 +21,9 @@ export function locateSnapshot(snapshot: Snapshot): SnapshotRef | undefined {
   const volume = volumeName(nameOwner(namespace, source.name), source.uid);
   const capacity = maxBytes - volume.length - `_${digest}`.length;
   return { volume, snapshot: `${name.slice(0, capacity)}_${digest}` };
+}
+
+/** Whether the snapshot is missing from its pool, as it is after a healing from a standby copy. */
+export function isSnapshotGone({ status }: Snapshot): boolean {
+  return findCondition(status, 'Ready')?.reason === 'Gone';
 }

@@ -10,7 +10,7 @@ import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
 import { parseInstanceHostName } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
-import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
+import { locateSnapshot, isSnapshotGone } from '../snapshot/locate-snapshot.ts';
 import { isVolumeHeld, type HeldVolumeDeps } from './is-volume-held.ts';
 import { isVolumeStillOwn } from './take-up-volume.ts';
 import type { VolumeRecord } from './volume-record.ts';
@@ -55,7 +55,7 @@ export async function restoreVolume(
   const { namespace = 'default', name } = stored.metadata;
   const snapshot = deps.snapshots.get(formatKey({ namespace, name: restore.snapshot }));
   const place = snapshot && locateSnapshot(snapshot);
-  if (place?.volume !== id || snapshot?.status?.takenAt === undefined) {
+  if (place?.volume !== id || snapshot?.status?.takenAt === undefined || isSnapshotGone(snapshot)) {
     const message = `cannot restore snapshot ${restore.snapshot}: ${name} has no such snapshot`;
     return { status: 'False', reason: 'SnapshotNotFound', message, isStalled: true };
   }

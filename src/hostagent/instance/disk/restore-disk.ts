@@ -3,7 +3,7 @@ import type { Snapshot } from '../../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { formatKey } from '../../../api/resource.ts';
 import type { AgentTools } from '../../agent-tools.ts';
-import { locateSnapshot } from '../../snapshot/locate-snapshot.ts';
+import { locateSnapshot, isSnapshotGone } from '../../snapshot/locate-snapshot.ts';
 import type { InstanceDriver, InstanceObservation } from '../driver.ts';
 import type { DiskRecord } from '../instance-records.ts';
 import type { Resolution } from '../spec/resolve-instance.ts';
@@ -55,7 +55,7 @@ export async function restoreDisk(
   const { namespace = 'default', name } = stored.metadata;
   const snapshot = informers.snapshots.get(formatKey({ namespace, name: restore.snapshot }));
   const place = snapshot && locateSnapshot(snapshot);
-  if (place?.volume !== volume || snapshot?.status?.takenAt === undefined) {
+  if (place?.volume !== volume || snapshot?.status?.takenAt === undefined || isSnapshotGone(snapshot)) {
     const message = `cannot restore snapshot ${restore.snapshot}: ${name} has no such snapshot`;
     return { kind: 'blocked', reason: 'SnapshotNotFound', message };
   }
