@@ -46,14 +46,15 @@ export function planOperation(facts: AnyFacts): Step | undefined {
 }
 
 function planAction({ target, ...rest }: AnyFacts): Step {
-  // A stop deletes an ephemeral instance.
-  if (
-    target === undefined &&
-    rest.operation.spec.action === 'ForceStop' &&
-    rest.operation.status?.applied === true
-  )
-    return succeed();
-  if (target === undefined) return fail('Deleted', `${nameSource(rest.operation.spec.of)} was deleted`);
+  const { spec, status } = rest.operation;
+  if (target === undefined && status?.applied === true) {
+    // A stop deletes an ephemeral instance.
+    if (spec.action === 'ForceStop') return succeed();
+    // After a rename the disk lives on, and a failure would suggest that it has its former contents.
+    if (spec.action === 'Restore' || spec.action === 'Rebuild')
+      return succeed(`the disk was replaced, and ${nameSource(spec.of)} was then renamed or deleted`);
+  }
+  if (target === undefined) return fail('Deleted', `${nameSource(spec.of)} was deleted`);
   const facts = { ...rest, target };
   const ofInstance = facts as Facts<Instance>; // admission allows no volume for these actions
   switch (facts.operation.spec.action) {

@@ -176,6 +176,12 @@ describe('operations/plan-operation', () => {
       'end Succeeded',
     ],
     [
+      'has rebuilt an instance that is renamed since',
+      buildOperation(rebuild, { applied: true }),
+      undefined,
+      'end Succeeded',
+    ],
+    [
       'ends when its spec field is removed',
       buildOperation({ ...rebuild, request: 'x' }),
       build(),
