@@ -12,7 +12,7 @@ import { instanceFinalizer } from '../../api/names.ts';
 import { keyBeside, keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import type { Stranded } from '../../reconcilers/maintenance/stranded.ts';
+import type { Stranded } from '../../reconcilers/maintenance/plan.ts';
 import { findSharedPool } from './shared-storage.ts';
 import type { World } from './world.ts';
 

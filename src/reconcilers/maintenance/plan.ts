@@ -1,6 +1,7 @@
 import type { DisruptionBudget } from '../../api/generated/disruption-budget.ts';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { Member, MemberStatusEvacuationInstance } from '../../api/generated/member.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { countMargin, findCost } from '../../api/placement/disruption.ts';
 import type { EvacuationMode } from '../../api/placement/evacuation.ts';
@@ -9,7 +10,12 @@ import type { Devices } from '../instance/devices.ts';
 import type { FindPlace } from '../placement/place.ts';
 import type { BootOf } from '../../api/instance/boot-sequence.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
-import type { Stranded } from './stranded.ts';
+
+/** A local volume whose only user has no member, such as that of a replica which a rollout has replaced. */
+export interface Stranded {
+  readonly volume: StorageVolume;
+  readonly user: Instance;
+}
 
 export interface MaintenanceDeps {
   readonly getMember: (name: string) => Member | undefined;

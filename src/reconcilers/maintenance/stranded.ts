@@ -1,17 +1,9 @@
-import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
-import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { cannotMoveReason } from '../../api/placement/move.ts';
 import { isOnline } from '../member/availability.ts';
 import { findTie } from './find-tie.ts';
-import type { Entry, MaintenanceDeps } from './plan.ts';
-
-/** A local volume whose only user has no member, such as that of a replica which a rollout has replaced. */
-export interface Stranded {
-  readonly volume: StorageVolume;
-  readonly user: Instance;
-}
+import type { Entry, MaintenanceDeps, Stranded } from './plan.ts';
 
 /**
  * Plans the move of a volume whose user cannot be placed on an evacuated member. The volume's controller carries it out.
