@@ -115,6 +115,8 @@ export async function runPairs(cluster: TestCluster, pairs: readonly Pair[]): Pr
       await watching.promise;
     };
     const restore = (): Promise<string> => runMuster(cluster, ['cluster', 'restore', 'n3', '--yes']);
+    // One evacuation moves all of them, eight at a time.
+    if (key === 'evacuated') for (const subject of subjects) subject.waitMs += batch.length * 10_000;
     const cases = batch.map((pair, index) => ({ pair, subject: subjects[index] ?? assert.fail() }));
     await mapAtOnce(
       cases,
