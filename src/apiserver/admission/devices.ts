@@ -28,7 +28,7 @@ export const admitDevices: AdmissionRule = (request, deps) => {
   if (path === undefined || object === undefined || subresource !== undefined) return undefined;
   if (kind.served.plural === instances.plural && readKeptHwaddrs(metadataOf(object)) === undefined) {
     const problem =
-      'must be JSON with a default MAC address for each NIC, such as {"eth0":"00:16:3e:01:02:03"}';
+      'must be JSON that maps NIC names to lower-case MAC addresses beginning with 00:16:3e, such as {"eth0":"00:16:3e:01:02:03"}';
     const field = `metadata.annotations[${hwaddrsAnnotation}]`;
     throw invalidObject(kind.served, place.name, [fieldCause.forbidden(field, problem)]);
   }

@@ -1,6 +1,6 @@
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
-import { listFreeBytes, type Facts, type PlannedDisk, type RestorePlan } from './restore-plan.ts';
+import { listFreeBytes, type Facts, type PlannedDisk, type RestorePlan, isOnline } from './restore-plan.ts';
 
 /** What a member's image store keeps free for the database. */
 const keptFreeBytes = 512 * 1024 ** 2;
@@ -24,6 +24,9 @@ export function checkSpace(
       facts.pools.find(({ metadata }) => metadata.name === pool)?.spec.driver ?? 'dir',
     );
     for (const [member, there] of Map.groupBy(own, (disk) => disk.member)) {
+      const isKnown = facts.members.some(({ metadata }) => metadata.name === member);
+      if (member !== undefined && isKnown && !isOnline(facts, member))
+        throw new Error(`member ${member} is offline; wait for it, or pass --target`);
       if (member === undefined ? free.size === 0 : !free.has(member))
         throw new Error(
           `pool ${pool} is not available on ${member ?? 'any online member'}; pass --storage or --target`,

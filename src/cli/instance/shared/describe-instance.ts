@@ -43,7 +43,11 @@ export function describeInstance(instance: Instance, expanded: ExpandedInstance,
     ['Changed', findDeferred(instance)],
     ...describeHealing(instance),
     ['Description', spec.description],
-    ['Claimed by', claim && `${claim.holder}${deadline === undefined ? '' : `, until ${deadline} at most`}`],
+    [
+      'Claimed by',
+      claim &&
+        `${claim.holder} (${claim.action})${deadline === undefined ? '' : `, until ${deadline} at most`}`,
+    ],
   ];
   return lines
     .map(([title, value]) => (value === undefined ? '' : `${title}: ${plainLine(value)}\n`))

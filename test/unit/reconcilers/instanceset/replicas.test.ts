@@ -196,7 +196,7 @@ describe('reconcilers/instanceset/replicas, beside others', () => {
     const deps = { listOrphans: () => orphans, hasInstance: () => true };
     const refused = (await run('0 2', {}, deps)).result;
     assert.equal(refused[0], '');
-    assert.match(refused.join(), /kubectl label --overwrite instance web-1 /);
+    assert.match(refused.join(), /kubectl label -n default --overwrite instance web-1 /);
     assert.equal((await run('0 2', { updateStrategy: { type: 'InPlace' } }, deps)).result[0], '~1');
   });
 
