@@ -57,8 +57,6 @@ export const restoredFromAnnotation = 'muster.dev/restored-from';
 /** The reason of a BackupRestore that failed after `status.committed`. Nothing was undone. */
 export const restoreNotStartedReason = 'NotStarted';
 
-export const undoFailedReason = 'UndoFailed';
-
 export function isRestoreFinished({ status }: BackupRestore): boolean {
   return ['Succeeded', 'Failed', 'Cancelled'].includes(status?.phase ?? '');
 }

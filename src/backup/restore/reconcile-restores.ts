@@ -1,6 +1,6 @@
 import { isApiError } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
-import { isRestoreFinished, restoreNotStartedReason, undoFailedReason } from '../../api/cluster/backup.ts';
+import { isRestoreFinished, restoreNotStartedReason } from '../../api/cluster/backup.ts';
 import { setCondition } from '../../api/conditions.ts';
 import type {
   BackupRestore,
@@ -168,7 +168,7 @@ async function attempt(
   } catch (error) {
     lasting.throwIfAborted();
     const message = `${outcome?.message ?? 'it was interrupted'}; it could not be undone, and keeps its instances stopped until you delete it; status.restored lists what to check: ${describeError(error)}`;
-    outcome = { phase: 'Failed', reason: undoFailedReason, message };
+    outcome = { phase: 'Failed', reason: 'UndoFailed', message };
   }
   await writeStatus(deps, restore, { phase: outcome.phase }, outcome, lasting);
   // If this deletion fails, the Secret is garbage-collected later through its owner reference.

@@ -1,8 +1,7 @@
-import { findCondition } from '../../api/conditions.ts';
 import type { BackupRestore } from '../../api/generated/backup-restore.ts';
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
-import { isRestoreFinished, undoFailedReason } from '../../api/cluster/backup.ts';
+import { isRestoreFinished } from '../../api/cluster/backup.ts';
 import { findOverwrite, isMoveClaim, isQueued } from '../../api/instance/claim.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
 import { end } from '../move/end.ts';
@@ -29,9 +28,8 @@ export function endLapsedClaims(instance: Instance, deps: HolderDeps): InstanceS
   const isOverdue = Date.parse(shown?.deadline ?? '') < deps.nowMs();
   if (findOverwrite(instance) !== undefined) {
     const holder = deps.listRestores().find(({ metadata }) => metadata.uid === shown?.uid);
-    // Only some of the disks may be overwritten, and a sync from Git would start the instance on them.
-    const isUnsafe =
-      shown?.keepsStopped === true && findCondition(holder?.status, 'Ready')?.reason === undoFailedReason;
+    // After a failed undo or a recovery, only some disks may be overwritten, and the instance must not start on them.
+    const isUnsafe = shown?.keepsStopped === true && holder?.status?.committed !== true;
     if (holder === undefined || (!isUnsafe && (isRestoreFinished(holder) || isOverdue))) delete status.claim;
   }
   // An Operation times out by itself, but its finalizer can be removed by force.

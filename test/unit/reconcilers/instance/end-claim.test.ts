@@ -2,16 +2,15 @@ import assert from 'node:assert/strict';
 import type { BackupRestore } from '../../../../src/api/generated/backup-restore.ts';
 import type { InstanceStatus } from '../../../../src/api/generated/instance.ts';
 import { endLapsedClaims } from '../../../../src/reconcilers/instance/end-claim.ts';
-import { buildCondition, buildInstance } from '../../../support/build-objects.ts';
+import { buildInstance } from '../../../support/build-objects.ts';
 
 const [past, now, future] = ['2026-01-01T00:00:00Z', '2026-01-01T12:00:00Z', '2026-01-02T00:00:00Z'];
 const overwrite = { action: 'Overwrite', holder: 'BackupRestore r', uid: 'r', deadline: future } as const;
 const queued = { to: 'b', reason: 'Evacuation', phase: 'Pending', startedAt: past } as const;
 const copying = { ...queued, phase: 'Copying' } as const;
 
-function end(status: InstanceStatus, phase?: 'Failed' | 'Running', reason = ''): InstanceStatus {
-  const conditions = [buildCondition('Ready', { status: 'False', reason })];
-  const restore = { metadata: { name: 'r', uid: 'r' }, status: { phase, conditions } } as BackupRestore;
+function end(status: InstanceStatus, phase?: 'Failed' | 'Running', committed = false): InstanceStatus {
+  const restore = { metadata: { name: 'r', uid: 'r' }, status: { phase, committed } } as BackupRestore;
   return endLapsedClaims(buildInstance('web', { status: { member: 'a', ...status } }), {
     listRestores: () => (phase === undefined ? [] : [restore]),
     getOperation: () => undefined,
@@ -30,11 +29,12 @@ describe('reconcilers/instance/end-claim', () => {
     assert.deepEqual(claims, [overwrite, undefined, undefined, undefined]);
   });
 
-  it('keeps an instance stopped for as long as a restore that could not be undone exists', () => {
+  it('keeps an instance stopped for as long as a restore that has ended halfway exists', () => {
     const claim = { ...overwrite, keepsStopped: true, deadline: past };
+    const ends = [end({ claim }, 'Failed'), end({ claim }, 'Failed', true), end({ claim })];
     assert.deepEqual(
-      [end({ claim }, 'Failed', 'UndoFailed').claim, end({ claim }).claim],
-      [claim, undefined],
+      ends.map((one) => one.claim),
+      [claim, undefined, undefined],
     );
   });
 
