@@ -53,6 +53,9 @@ export function planInstance(
   const { to = {} } = facts.request;
   const name = to.name ?? original.metadata.name;
   const existing = findObject(facts.present, instances, name);
+  // Its new name would otherwise be reported as another user of its volumes.
+  if (existing?.status?.renamedTo !== undefined)
+    throw new Error(`instance ${name} is claimed by ${findClaim(existing)?.holder ?? ''}`);
   const getProfile: GetProfile = (profile) => findObject(available, profiles, profile);
   const adapted = adaptIdentity(facts, original, name, getProfile);
   const placed =
