@@ -149,6 +149,13 @@ export const disruptions = {
         (seen) => seen && isRestoreFinished(seen),
       );
       assert(status?.phase === 'Succeeded', findCondition(status, 'Ready')?.message);
+      // If a Transfer has finished first, the restore has rightly created another instance in the place that it left.
+      const isNew = status.restored?.some(({ kind, former }) => kind === 'Instance' && former === undefined);
+      if (isNew !== true || subject.name !== subject.id) return;
+      const restored = await subject.read();
+      await subject.remove(kinds.instances, restored);
+      await subject.until(kinds.instances, restored, (seen) => seen === undefined);
+      assert.fail('it was deleted');
     },
   },
   rename: {
@@ -156,7 +163,7 @@ export const disruptions = {
       promised: ({ status }) => status?.renamedTo !== undefined,
       stopped: ({ status }) => status?.renamedTo !== undefined && status.state === 'Stopped',
     },
-    holder: /its rename to/,
+    holder: /its rename to|instance s\w+-\w+ also uses it/,
     endsInstance: true,
     async run(subject) {
       const former = await subject.read();
