@@ -2,10 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { claimsLevel } from '../../api/cluster/feature-level.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { clusters, operations, transfers } from '../../api/generated/resources.ts';
+import { clusters, operations, transfers, storageVolumes } from '../../api/generated/resources.ts';
 import { adoptionHold } from '../../api/instance/adoption.ts';
 import { findClaim, findOverwrite, isFinalClaim, isMoveClaim, type Claim } from '../../api/instance/claim.ts';
-import { clusterName } from '../../api/names.ts';
+import { findOwningSet } from '../../api/instance/instance-set.ts';
+import { clusterName, controllersGroup } from '../../api/names.ts';
 import { findDeadlineMs } from '../../api/operation-deadline.ts';
 import { findDueRequests } from '../../api/storage/disk-requests.ts';
 import { instancePrefix } from '../quota/prefixes.ts';
@@ -16,7 +17,7 @@ import { viewStore, type StoreView } from './store-view.ts';
 const longestMoveMs = 24 * 3_600_000;
 
 /** Refuses a request that cannot wait for the instance's claim, and keeps `status.claim` current in the same write. */
-export const admitClaim: AdmissionRule = ({ kind, place, object, stored }, { clock, store }) => {
+export const admitClaim: AdmissionRule = ({ kind, place, object, stored, user }, { clock, store }) => {
   if (kind.prefix !== instancePrefix || object === undefined || stored === undefined) return undefined;
   const [before, after] = [stored, object] as unknown as [Instance, Instance]; // validated before admission
   if (before.metadata.deletionTimestamp !== undefined) return undefined;
@@ -24,6 +25,10 @@ export const admitClaim: AdmissionRule = ({ kind, place, object, stored }, { clo
   const field = held && findRefusedField(before, after, held);
   if (held !== undefined && field !== undefined)
     throw conflict(kind, place.name, `spec.${field} cannot be set while it is claimed by ${held.holder}`);
+  // A rollout reports and reverts such a change by itself.
+  const isRollout = user.groups.includes(controllersGroup);
+  const problem = isRollout ? undefined : findStrandingMove(before, after, viewStore(store));
+  if (problem !== undefined) throw conflict(kind, place.name, problem);
 
   const [claim, shown] = [findClaim(after), after.status?.claim];
   const isShown = claim?.action === shown?.action && claim?.holder === shown?.holder;
@@ -48,6 +53,24 @@ function findRefusedField(before: Instance, after: Instance, held: Claim): strin
   const isOfHolder = hold !== undefined && restore?.snapshot.includes('.transfer-') === true;
   const isNew = restore !== undefined && !isDeepStrictEqual(restore, before.spec.restore);
   return isNew && !isOfHolder ? 'restore' : undefined;
+}
+
+/** A replica that has just been replaced has no member, so no move would take its volumes along, and it would stay down. */
+function findStrandingMove(before: Instance, after: Instance, view: StoreView): string | undefined {
+  const target = after.spec.placement?.member;
+  if (target === undefined || target === before.spec.placement?.member) return undefined;
+  const owner = findOwningSet(before);
+  if (owner === undefined || before.status?.member !== undefined) return undefined;
+  const { namespace = '' } = before.metadata;
+  const left = Object.values(after.spec.devices ?? {})
+    .flatMap(({ disk }) =>
+      disk?.volume === undefined ? [] : (view.get(storageVolumes, { namespace, name: disk.volume }) ?? []),
+    )
+    .find(({ status }) => status?.scope !== 'Cluster' && (status?.member ?? target) !== target);
+  return (
+    left &&
+    `InstanceSet ${owner.name} has just created it; move it once it has a member, or move its volume ${left.metadata.name} to ${target} first`
+  );
 }
 
 function publish(claim: Claim, instance: Instance, view: StoreView, nowMs: number): Claim {

@@ -57,12 +57,12 @@ export function evaluateOriginal(
   const what = describeDisk(original);
   if (original.metadata.deletionTimestamp !== undefined) return `${what} is being deleted`;
   if (original.spec.hold !== undefined) return `${what} is held by another transfer`;
+  const [owner] = mode === 'Move' ? (original.metadata.ownerReferences ?? []) : [];
+  if (owner !== undefined) return `${what} belongs to ${owner.kind} ${owner.name}, which would recreate it`;
   if (!isMade(original)) return `${what} has no disk yet`;
   if (mode !== 'Move') return undefined;
   const claim = isInstance(original) ? findClaim(original) : undefined;
   if (claim !== undefined && isFinalClaim(claim)) return `${what} is claimed by ${claim.holder}`;
-  const [owner] = original.metadata.ownerReferences ?? [];
-  if (owner !== undefined) return `${what} belongs to ${owner.kind} ${owner.name}, which would recreate it`;
   if (isInstance(original)) return evaluateLeaving(original, origin);
   const other = mapUsers(origin)
     .get(original.metadata.name)

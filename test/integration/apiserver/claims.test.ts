@@ -105,6 +105,34 @@ describe('apiserver: claims', () => {
     assert.match((await create('shop', { renamedFrom: claimed })).text, /is claimed by BackupRestore r/);
   });
 
+  it('refuses to pin a new replica to a member that lacks its volume', async () => {
+    const [sets, volumes] = ['instancesets', 'storagevolumes'].map(
+      (one) => `${root}/namespaces/default/${one}`,
+    );
+    const spec = { replicas: 1, template: { spec: { image: 'i' } } };
+    const set = await admin.send('POST', `${sets}`, {
+      apiVersion,
+      kind: 'InstanceSet',
+      metadata: { name: 'db' },
+      spec,
+    });
+    const volume = { apiVersion, kind: 'StorageVolume', metadata: { name: 'data' }, spec: { pool: 'p' } };
+    await admin.send('POST', `${volumes}`, volume);
+    await admin.send('PATCH', `${volumes}/data/status`, { status: { member: 'a' } }, merge);
+    const owner = {
+      apiVersion,
+      kind: 'InstanceSet',
+      name: 'db',
+      uid: set.body.metadata.uid,
+      controller: true,
+    };
+    const devices = { data: { type: 'disk', disk: { path: '/data', volume: 'data' } } };
+    await create('db-0', { devices }, { ownerReferences: [owner] });
+    const pin = (member: string) => change('db-0', { spec: { placement: { member } } });
+    assert.match((await pin('b')).text, /InstanceSet db has just created it/);
+    assert.equal((JSON.parse((await pin('a')).text) as Instance).spec.placement?.member, 'a');
+  });
+
   it('counts kept MAC addresses as a change of the spec, and refuses malformed ones', async () => {
     const name = await launch();
     const keep = (text: string) =>
