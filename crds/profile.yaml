@@ -965,7 +965,8 @@ spec:
                           source:
                             description: >-
                               A host directory or file that hostAccess of the Cluster grants, or "tmpfs:" for an in-memory file system
-                              that is empty at each start. Every disk except the root disk needs a source or a volume. LXD:
+                              that is empty at each start. Every disk except the root disk needs a source or a volume. It cannot be a
+                              device node, except one that every container has, such as /dev/null. LXD:
                               source.
                             type: string
                             maxLength: 4096

@@ -14,13 +14,7 @@ import type {
   InstanceLinux,
   InstanceRaw,
   InstanceMigration,
-  InstanceDeviceProxy,
-  InstanceDeviceGpu,
-  InstanceDeviceUsb,
-  InstanceDevicePci,
-  InstanceDeviceTpm,
-  InstanceDeviceUnixDevice,
-  InstanceDeviceNic,
+  InstanceDevice,
 } from './instance.ts';
 
 /**
@@ -135,112 +129,6 @@ export interface ProfileSecurity {
   protectedFromStart?: boolean | undefined;
 }
 /**
- * One device. Its settings are in the field named after its type.
- */
-export interface ProfileDevice {
-  /**
-   * The device type. none masks a profile's device with the same name.
-   */
-  type:
-    | 'none'
-    | 'disk'
-    | 'nic'
-    | 'unix-char'
-    | 'unix-block'
-    | 'unix-hotplug'
-    | 'usb'
-    | 'gpu'
-    | 'infiniband'
-    | 'proxy'
-    | 'tpm'
-    | 'pci';
-  /**
-   * Notes for your own use, each named "user.NAME". They have no effect on the device. LXD: user.*.
-   */
-  config?:
-    | {
-        [k: string]: string;
-      }
-    | undefined;
-  disk?: ProfileDeviceDisk | undefined;
-  proxy?: ProfileDeviceProxy | undefined;
-  gpu?: ProfileDeviceGpu | undefined;
-  usb?: ProfileDeviceUsb | undefined;
-  pci?: ProfileDevicePci | undefined;
-  tpm?: ProfileDeviceTpm | undefined;
-  unixDevice?: ProfileDeviceUnixDevice | undefined;
-  nic?: ProfileDeviceNic | undefined;
-}
-/**
- * For type disk. Every instance needs one with path "/", its root disk.
- */
-export interface ProfileDeviceDisk {
-  /**
-   * The mount path in the instance. "/" is the root disk. A block or iso volume has none. LXD: path.
-   */
-  path?: string | undefined;
-  /**
-   * A host directory or file that hostAccess of the Cluster grants, or "tmpfs:" for an in-memory file system that is empty at each start. Every disk except the root disk needs a source or a volume. LXD: source.
-   */
-  source?: string | undefined;
-  /**
-   * The StorageVolume in the same namespace to attach. Several instances on its member may use it at the same time. LXD: source, with pool.
-   */
-  volume?: string | undefined;
-  /**
-   * The size limit, in the same format as an instance's memory; it can be changed while the instance runs. A tmpfs requires a size, which counts as memory. A container's root disk can have one on btrfs or with project quotas, and the image counts towards it; default unlimited. A virtual machine's root disk can have one in any pool, default 10GiB, and can only grow. LXD: size.
-   */
-  size?: string | undefined;
-  /**
-   * The boot order of a virtual machine's root disk and its block and iso volumes: highest first, and the root disk first among equals. Default 0; no effect on containers. LXD: boot.priority.
-   */
-  bootPriority?: number | undefined;
-  /**
-   * The read limit of the root disk per second: bytes, in the same format as memory, or "200iops". LXD: limits.read.
-   */
-  readLimit?: string | undefined;
-  /**
-   * The write limit of the root disk, in the same format. LXD: limits.write.
-   */
-  writeLimit?: string | undefined;
-  /**
-   * The mode of a tmpfs, in octal, such as "1777". Default 0755.
-   */
-  mode?: string | undefined;
-  /**
-   * The owner of a tmpfs in the instance. Default 0.
-   */
-  uid?: number | undefined;
-  /**
-   * The group of a tmpfs in the instance. Default 0.
-   */
-  gid?: number | undefined;
-  /**
-   * Mounts the disk read-only. Default false. LXD: readonly.
-   */
-  readOnly?: boolean | undefined;
-  /**
-   * With rslave, later mounts below the host directory also appear in the instance. Mounts never propagate to the host. Default private. LXD: propagation.
-   */
-  propagation?: ('private' | 'rslave') | undefined;
-  /**
-   * Includes the mounts below the host directory. Default false. LXD: recursive.
-   */
-  recursive?: boolean | undefined;
-  /**
-   * With false, the instance starts even if the host directory is missing, and gets it at a later start. Default true. LXD: required.
-   */
-  required?: boolean | undefined;
-  /**
-   * Maps file owners so that they are the same in the instance as on the host; root in the instance then creates files owned by the host's root. Default false: the files appear owned by nobody, and the instance has only the permissions of "other". LXD: shift.
-   */
-  shifted?: boolean | undefined;
-  /**
-   * The StoragePool of the disk. Required for the root disk. LXD: pool.
-   */
-  pool?: string | undefined;
-}
-/**
  * What the controllers report.
  */
 export interface ProfileStatus {
@@ -270,10 +158,4 @@ export type ProfileBoot = InstanceBoot;
 export type ProfileLinux = InstanceLinux;
 export type ProfileRaw = InstanceRaw;
 export type ProfileMigration = InstanceMigration;
-export type ProfileDeviceProxy = InstanceDeviceProxy;
-export type ProfileDeviceGpu = InstanceDeviceGpu;
-export type ProfileDeviceUsb = InstanceDeviceUsb;
-export type ProfileDevicePci = InstanceDevicePci;
-export type ProfileDeviceTpm = InstanceDeviceTpm;
-export type ProfileDeviceUnixDevice = InstanceDeviceUnixDevice;
-export type ProfileDeviceNic = InstanceDeviceNic;
+export type ProfileDevice = InstanceDevice;
