@@ -8,6 +8,7 @@ import {
   templateHashLabel,
 } from '../../api/instance/instance-set.ts';
 import { rolloutSettings } from '../../api/instance/rollout.ts';
+import { defaultNamespace } from '../../api/names.ts';
 import { isDeleting } from '../finalizers.ts';
 import type { Outcome } from '../step.ts';
 import { isProven, waitFor } from './pace.ts';
@@ -115,7 +116,7 @@ function planScaling(
 
 function describeTaken(set: InstanceSet, name: string): string {
   const labels = `${instanceSetLabel}=${set.metadata.name} ${templateHashLabel}=${hashTemplate(set)}`;
-  return `instance ${name} does not belong to this set, or has another template: rename or delete it, or let the set adopt it, without applying the template, with "kubectl label -n ${set.metadata.namespace ?? ''} --overwrite instance ${name} ${labels}"`;
+  return `instance ${name} does not belong to this set, or has another template: rename or delete it, or let the set adopt it, without applying the template, with "kubectl label -n ${set.metadata.namespace ?? defaultNamespace} --overwrite instance ${name} ${labels}"`;
 }
 
 /** Never hides a failure, and settles only when the rollout, scaling and the other replicas have nothing left to wait for. */

@@ -44,7 +44,7 @@ describe('cli: help', () => {
     ],
     [
       'volume rename p v w',
-      /^muster: "muster volume rename" is not supported yet; the closest is: "muster storage volume copy /,
+      /^muster: "muster volume rename" is not supported yet; the closest is: "muster storage volume move /,
     ],
     ['nonsense --help', /^muster: unknown command "muster nonsense"/],
     ['help nonsense', /^muster: unknown command "muster nonsense"/],
