@@ -95,7 +95,8 @@ describe('consensus: disks that run full', function () {
     await fill([first, second], 50);
     await refusesCreates();
     await assert.rejects(write('old', 9_000), noSpace);
-    await write('old', 5_100);
+    // A leader counts a voter as full until that has reported its level.
+    await eventually('a small growth that is taken', limitMs, () => write('old', 5_100));
     await commit({
       operations: [{ kind: 'put', key: '/test/leaving', value: Buffer.alloc(10) }],
       isRemoval: true,
