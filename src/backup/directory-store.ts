@@ -9,6 +9,7 @@ import { hashUncached } from './hash-uncached.ts';
 const bufferBytes = 1024 * 1024;
 // Below the size from which musterd's malloc maps new pages for each block.
 const readBytes = 192 * 1024;
+const maxAttempts = 20;
 const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
 
 /**
@@ -27,17 +28,16 @@ export function openDirectoryStore(root: string): BackupStore {
     },
     listTree: (directory) => listTree(root, directory),
     async write(directory, file, chunks, signal) {
-      await using parent = await openBelow(root, directory, true);
-      const draft = pathIn(parent, `${file}.part`);
-      await rm(draft, { force: true });
+      const opened = await createDraft(root, directory, file);
+      await using parent = opened.parent;
+      const { draft, handle } = opened;
       try {
-        const handle = await open(draft, 'wx', 0o600).catch(withPath(join(root, directory, file)));
         const stream = handle.createWriteStream({ flush: true, highWaterMark: bufferBytes });
         await pipeline(chunks, stream, { signal });
         await rename(draft, pathIn(parent, file));
       } catch (error) {
         await rm(draft, { force: true });
-        throw ['ENOSPC', 'EDQUOT'].includes(systemCodeOf(error) ?? '') ? new Error(`${root} is full`) : error;
+        throw explainFull(root, error);
       }
       // Must be durable, because older backups are removed once this one is written.
       await sync(parent);
@@ -78,6 +78,31 @@ export function openDirectoryStore(root: string): BackupStore {
       // Some FUSE file systems report no size at all.
       statfs(root).then(({ bavail, blocks, bsize }) => (blocks === 0 ? Infinity : bavail * bsize)),
   };
+}
+
+/** Retries, because the removal of another file also removes its directories if they are still empty. */
+async function createDraft(
+  root: string,
+  directory: string,
+  file: string,
+): Promise<{ readonly parent: FileHandle; readonly draft: string; readonly handle: FileHandle }> {
+  for (let attempt = 1; ; attempt += 1) {
+    let parent: FileHandle | undefined;
+    try {
+      parent = await openBelow(root, directory, true);
+      const draft = pathIn(parent, `${file}.part`);
+      await rm(draft, { force: true });
+      const handle = await open(draft, 'wx', 0o600).catch(withPath(join(root, directory, file)));
+      return { parent, draft, handle };
+    } catch (error) {
+      await parent?.close();
+      if (systemCodeOf(error) !== 'ENOENT' || attempt === maxAttempts) throw explainFull(root, error);
+    }
+  }
+}
+
+function explainFull(root: string, error: unknown): unknown {
+  return ['ENOSPC', 'EDQUOT'].includes(systemCodeOf(error) ?? '') ? new Error(`${root} is full`) : error;
 }
 
 /** Returns a path that stays within this open directory, even if that is renamed or replaced meanwhile. */
