@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
+import { exhaustMap, interval, retry } from 'rxjs';
 import { findCondition, isTrue } from '../../src/api/conditions.ts';
 import type { Instance } from '../../src/api/generated/instance.ts';
 import { instances, members } from '../../src/api/generated/resources.ts';
-import { runMuster } from '../support/clients/run-muster.ts';
+import { runMuster, tryMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import type { DisruptionName } from '../support/disruptions/disruptions.ts';
 import {
@@ -83,14 +84,18 @@ describe('long: healing and every other disruption', function () {
     });
     ended.abort();
     await cluster().lab.start(cluster().lab.member(3));
-    // A replica that a rollout has replaced waits for the stray of its name.
-    const listStrays = async () => (await cluster().get(members, 'n3')).status?.strays ?? [];
-    const strays = await eventually('the strays', 180_000, async () => {
-      const found = await listStrays();
-      assert(subjects.some(({ id }) => found.some(({ name }) => name === id)));
-      return found;
-    });
-    await muster(`stray discard --yes --member n3 ${strays.map(({ id }) => id).join(' ')}`);
+    // A replica that a rollout has replaced waits for the stray of its name. The member reports its strays one by one.
+    const discarding = interval(5_000)
+      .pipe(
+        exhaustMap(async () => {
+          const { strays = [] } = (await cluster().get(members, 'n3')).status ?? {};
+          const ids = strays.map(({ id }) => id);
+          if (ids.length > 0)
+            await tryMuster(cluster(), ['stray', 'discard', '--yes', '--member', 'n3', ...ids]);
+        }),
+        retry(),
+      )
+      .subscribe();
 
     const faults: string[] = [];
     await mapAtOnce([...cases.entries()], Infinity, async ([index, [moment, name]]) => {
@@ -108,6 +113,7 @@ describe('long: healing and every other disruption', function () {
         );
       }
     });
+    discarding.unsubscribe();
     assert(faults.length === 0, faults.join('\n\n'));
   });
 });
