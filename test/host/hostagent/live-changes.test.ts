@@ -63,7 +63,7 @@ describe('host: a live change gives the same result as a boot', function () {
   }
 
   /** Rows are independent of each other, so they share their restarts, which take most of the time. */
-  async function compareWithBoot(rows: Readonly<Record<string, Row | string>>): Promise<void> {
+  async function compareWithBoot(rows: Readonly<Record<string, Row | string>>): Promise<InsideView[]> {
     const all = Object.values(rows).filter((row) => typeof row !== 'string');
     const steps = Array.from({ length: Math.max(...all.map(({ length }) => length)) + 1 }, (_, step) =>
       combine(all.map((row) => row[step] ?? {})),
@@ -85,6 +85,7 @@ describe('host: a live change gives the same result as a boot', function () {
       await change(setting);
       assert.deepEqual({ step, ...viewInside(tenants.host, pid) }, { step, ...booted[step] });
     }
+    return booted;
   }
 
   const run = (script: string): string => tenants.within(web, 'sh', '-c', script).trim();
@@ -139,8 +140,13 @@ describe('host: a live change gives the same result as a boot', function () {
     tenants.host.dispose();
   });
 
-  it('for every type of device that is added, changed and removed', () =>
-    compareWithBoot(listRows(share, block).devices));
+  it('for every type of device that is added, changed and removed', async () => {
+    const views = await compareWithBoot(listRows(share, block).devices);
+    assert.deepEqual(
+      views.map(({ rules }) => rules.length),
+      [1, 1, 0],
+    );
+  });
 
   it('for every limit that is set, changed and removed', () =>
     compareWithBoot(listRows(share, block).limits));

@@ -1,5 +1,6 @@
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { parseDeviceNumber } from '../../../src/hostagent/device/node.ts';
+import { portTable } from '../../../src/hostagent/network/port-rules.ts';
 import { findCgroupFile } from './cgroup-file.ts';
 import type { TestHost } from './test-host.ts';
 
@@ -26,7 +27,6 @@ const limitFiles = [
 /** `pid` is the container's init. Each mount and socket is looked up by its path, so a hidden one shows. */
 export function viewInside(host: TestHost, pid: number): InsideView {
   const root = `/proc/${pid}/root`;
-  const rules = host.run('nft', '--stateless', 'list', 'ruleset');
   return {
     mounts: readLines(`/proc/${pid}/mountinfo`)
       .map((line) => line.split(' '))
@@ -39,8 +39,19 @@ export function viewInside(host: TestHost, pid: number): InsideView {
       ...limitFiles.map(([v1, v2]) => `${v1} ${readFileSync(findCgroupFile(pid, v1, v2), 'utf8').trim()}`),
       `CPUs ${countCpus(pid)}`,
     ],
-    rules: (rules.match(/limit rate over \d+ \w*bytes\/second/g) ?? []).toSorted(),
+    rules: listRateLimits(host),
   };
+}
+
+/** Only those of existing interfaces: the network's next pass removes the table of an unplugged NIC. */
+function listRateLimits(host: TestHost): readonly string[] {
+  const links = JSON.parse(host.run('ip', '-json', 'link')) as { ifname: string }[]; // the format of ip
+  return host
+    .run('nft', '--stateless', 'list', 'ruleset', 'netdev')
+    .split(/^table netdev /m)
+    .filter((table) => links.some(({ ifname }) => table.startsWith(`${portTable(ifname)} `)))
+    .flatMap((table) => table.match(/limit rate over \d+ \w*bytes\/second/g) ?? [])
+    .toSorted();
 }
 
 function readLines(file: string): readonly string[] {
