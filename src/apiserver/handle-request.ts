@@ -72,7 +72,8 @@ async function runStages(
 
   if (route === undefined && isAboutState(info)) await deps.firstSight(exchange.signal);
   const user = await authenticateRequest(exchange, deps);
-  if (log.sender !== anonymousUser) body.countAs(levelOf(user, info) === 'cluster' ? 'cluster' : 'users');
+  if (log.sender !== anonymousUser)
+    body.countAs(levelOf(user, info) === 'cluster' ? 'cluster' : 'users', user.name);
   log.user = user.name;
   refuseWhileBlocked(info, user, deps);
   log.keepsBody = isMoreThanMetadata(deps.audit.levelOf(exchange));

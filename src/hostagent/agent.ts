@@ -3,10 +3,9 @@ import { orAborted } from '../base/or-aborted.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { formatKey, keyOf } from '../api/resource.ts';
 import { isAborted, pause } from '../runtime/backoff.ts';
-import { createImportJobs } from './image/import-jobs.ts';
 import { createInformers } from './informers.ts';
 import { InputSources } from './instance/inputs/input-sources.ts';
-import { ownerOfVolume } from './instance/names.ts';
+import { ownerOfVolume, namespaceOfVolume } from './instance/names.ts';
 import { correctStaleReports } from './instance/status/correct-stale-reports.ts';
 import { Arrivals } from './move/arrivals.ts';
 import { createJobs } from './jobs.ts';
@@ -15,7 +14,7 @@ import type { HostAgentDeps } from './host-agent-deps.ts';
 import { createLoops } from './loops/create-loops.ts';
 import { addInstance, addUnknown } from './loops/instance-loop.ts';
 
-// The limit of concurrent jobs. Each job keeps a disk or a CPU busy.
+// The limit of a namespace's concurrent jobs. Each job keeps a disk or a CPU busy.
 const longJobs = 4;
 const leftoversRetryMs = 10_000;
 
@@ -33,8 +32,9 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   const needed = [clusters, images, instances, members, networks, pools, profiles];
   await orAborted(Promise.all(needed.map(({ synced }) => synced)), signal).catch(() => undefined);
   if (signal.aborted) return;
-  const jobs = createJobs({ maxAtOnce: longJobs, clock: deps.clock, signal });
-  const importJobs = createImportJobs(signal);
+  const jobs = createJobs({ maxAtOnce: longJobs, namespaceOf: namespaceOfVolume, clock: deps.clock, signal });
+  // There is no limit across namespaces, because a tenant's server decides how long a download takes.
+  const importJobs = createJobs({ maxAtOnce: 2, spare: Infinity, signal });
   const arrivals = new Arrivals(deps.clock, signal);
   const fetches = new Arrivals(deps.clock, signal);
   const inputSources = new InputSources(deps.createInformer, deps.clock, signal);

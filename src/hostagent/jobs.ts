@@ -1,4 +1,6 @@
+import { parseKey } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
+import { FairQueue } from '../base/fair-queue.ts';
 
 /** Reports a job's progress as a short, human-readable text. */
 export type ReportProgress = (progress: string) => void;
@@ -39,8 +41,12 @@ export interface Jobs {
 }
 
 export interface JobsOptions {
-  /** The maximum number of concurrent jobs. */
+  /** The maximum number of concurrent jobs of one namespace. */
   readonly maxAtOnce: number;
+  /** The number of further jobs that other namespaces may run beside those. By default, as many again. */
+  readonly spare?: number;
+  /** Returns the namespace of a subject. By default, subjects are object keys. */
+  readonly namespaceOf?: (on: string) => string;
   /**
    * If given, a failure is rethrown during an exponential backoff. A queue's backoff cannot do this, because the
    * reconcile that starts a job succeeds and resets it.
@@ -66,15 +72,16 @@ interface Job {
 const firstPauseMs = 200;
 const longestPauseMs = 30_000;
 
-export function createJobs({ maxAtOnce, clock, signal: stop }: JobsOptions): Jobs {
+export function createJobs(options: JobsOptions): Jobs {
+  const { maxAtOnce, spare = maxAtOnce, namespaceOf = namespaceOfKey, clock, signal: stop } = options;
   const jobs = new Map<string, Job>();
-  const ownTurns = createTurns(maxAtOnce);
-  const foreignTurns = createTurns(2 * maxAtOnce);
+  const ownQueue = new FairQueue({ workers: maxAtOnce, spareWorkers: spare });
+  const foreignQueue = new FairQueue({ workers: 2 * maxAtOnce, spareWorkers: 2 * spare });
 
   async function carryOut({ on, alsoOn = [], isForeign }: JobRequest, job: Job, work: Work): Promise<void> {
     const signal = AbortSignal.any([stop, job.controller.signal]);
     try {
-      using _turn = await (isForeign === true ? foreignTurns : ownTurns)(signal);
+      using _worker = await (isForeign === true ? foreignQueue : ownQueue).take(namespaceOf(on), signal);
       await work((progress) => {
         job.progress = `${job.doing}: ${progress}`;
       }, signal);
@@ -145,37 +152,6 @@ export function createJobs({ maxAtOnce, clock, signal: stop }: JobsOptions): Job
   };
 }
 
-type TakeTurn = (signal: AbortSignal) => Promise<Disposable>;
-
-export function createTurns(most: number): TakeTurn {
-  const waiting = new Set<() => void>();
-  const taken = { count: 0 };
-  const turn: Disposable = {
-    [Symbol.dispose]() {
-      const [next] = waiting;
-      // The longest waiter takes over the slot.
-      if (next === undefined) taken.count -= 1;
-      else next();
-    },
-  };
-  return (signal) =>
-    new Promise((resolve, reject) => {
-      signal.throwIfAborted();
-      if (taken.count < most) {
-        taken.count += 1;
-        resolve(turn);
-        return;
-      }
-      const leave = (): void => {
-        waiting.delete(enter);
-        reject(signal.reason as Error);
-      };
-      const enter = (): void => {
-        waiting.delete(enter);
-        signal.removeEventListener('abort', leave);
-        resolve(turn);
-      };
-      waiting.add(enter);
-      signal.addEventListener('abort', leave, { once: true });
-    });
+function namespaceOfKey(key: string): string {
+  return parseKey(key).namespace ?? '';
 }

@@ -1,6 +1,7 @@
 import { apiError } from '../api/api-error.ts';
-import { Counts } from '../apiserver/flow/counts.ts';
+import { findShareholder } from '../apiserver/authn/user.ts';
 import type { Planner } from '../apiserver/planner.ts';
+import { Counts } from '../base/counts.ts';
 import { describeStack } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { answerPlan } from './answer-plan.ts';
@@ -13,11 +14,12 @@ export function createPlanner(logger: Logger): Planner {
   const running = new Counts();
   return {
     async answerPlan(deps, exchange, user) {
-      if (running.total >= plansAtOnce.total || running.of(user.name) >= plansAtOnce.perUser)
+      const holder = findShareholder(user.name);
+      if (!running.hasShareFor(holder, plansAtOnce.total) || running.of(holder) >= plansAtOnce.perUser)
         throw apiError('TooManyRequests', 'too many plans are being computed; try again', {
           retryAfterSeconds: 1,
         });
-      const release = running.add(user.name);
+      const release = running.add(holder);
       return answerPlan(deps, exchange, user).finally(release);
     },
     forecastWrite: (deps, user, write) =>

@@ -4,6 +4,7 @@ import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { ObjectName } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
+import { Counts } from '../base/counts.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { sha256Hex } from '../base/sha256-hex.ts';
@@ -36,7 +37,8 @@ export interface EventRecorderOptions {
 // A token bucket per object: a burst of Events, and then one per interval, so that a loop cannot fill the store.
 const burst = 25;
 const refillMs = 60_000;
-const pendingMax = 1_000;
+// One namespace gets half of this.
+const maxPending = 2_000;
 const messageCharsMax = 1_024;
 
 interface Pending {
@@ -49,18 +51,25 @@ interface Pending {
 export function createEventRecorder(options: EventRecorderOptions): EventRecorder {
   const { clusterApi, clock, delayMs, logger, random } = options;
   const pending = new Map<string, Pending>();
+  const shares = new Counts();
   const allow = createEventLimit(clock);
+
+  function keep(key: string, entry: Pending): void {
+    pending.set(key, entry);
+    shares.change(entry.name.namespace ?? '', 1);
+  }
 
   async function write(key: string, signal: AbortSignal): Promise<undefined> {
     const entry = pending.get(key);
     if (entry === undefined) return;
     pending.delete(key);
+    shares.change(entry.name.namespace ?? '', -1);
     try {
       await upsert(clusterApi, entry, signal);
     } catch (error) {
       // These errors mean that the namespace or the object is being deleted, so the Event is dropped.
       if (!isApiError(error, 'NotFound', 'Forbidden', 'Invalid')) {
-        if (!pending.has(key)) pending.set(key, entry);
+        if (!pending.has(key)) keep(key, entry);
         throw error;
       }
       logger.debug({ event: key, reason: describeError(error) }, 'event not accepted');
@@ -89,8 +98,8 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
         known.event.lastTimestamp = event.lastTimestamp;
         return;
       }
-      if (pending.size >= pendingMax || !allow(event)) return;
-      pending.set(key, { event, name: { name, namespace }, times: 1 });
+      if (!shares.hasShareFor(namespace, maxPending) || !allow(event)) return;
+      keep(key, { event, name: { name, namespace }, times: 1 });
       if (delayMs === undefined) queue.add(key);
       else queue.addAfter(key, delayMs);
     },
@@ -156,7 +165,7 @@ interface Bucket {
 
 function createEventLimit(clock: Clock): (event: Event) => boolean {
   const buckets = new Map<string, Bucket>();
-  let lookAtSize = pendingMax;
+  let lookAtSize = maxPending;
 
   /** A full bucket is equivalent to a new one. */
   function forgetFull(nowMs: number): void {
@@ -164,7 +173,7 @@ function createEventLimit(clock: Clock): (event: Event) => boolean {
       if (tokens + (nowMs - filledMs) / refillMs >= burst) buckets.delete(key);
     }
     // Doubling the threshold avoids rescanning thousands of active buckets for each new one.
-    lookAtSize = Math.max(pendingMax, 2 * buckets.size);
+    lookAtSize = Math.max(maxPending, 2 * buckets.size);
   }
 
   return ({ involvedObject: { kind = '', namespace = '', name = '' } }) => {

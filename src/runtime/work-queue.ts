@@ -2,13 +2,14 @@ import { isApiError } from '../api/api-error.ts';
 import { parseKey } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
+import { FairQueue, type FairLimits, type WhileIdle, type Worker } from '../base/fair-queue.ts';
 import { inStepIfLong } from '../base/in-step.ts';
 import type { Logger } from '../base/logger.ts';
 import { backoffMs, isAborted, type BackoffRange, type Random } from './backoff.ts';
 
 /**
  * A deduplicating queue of keys. A key is never handled concurrently: if it is added while it is being handled, it is
- * handled again afterwards.
+ * handled again afterwards. Namespaces share the workers as in `FairQueue`.
  */
 export interface WorkQueue {
   add(key: string): void;
@@ -37,13 +38,16 @@ export interface WorkResult {
   readonly recheckMs?: number;
 }
 
-export interface WorkQueueOptions {
+export interface WorkQueueOptions extends FairLimits {
   readonly name: string;
-  readonly workers: number;
-  /** Extra workers for namespaces that have none, so that one tenant's slow keys cannot block the others. */
-  readonly spareWorkers?: number;
+  /** The namespace whose share of the workers a key uses. By default, the key's own. */
+  readonly namespaceOf?: ((key: string) => string) | undefined;
   /** An error is logged and retried with backoff. Write conflicts are not logged. */
-  readonly handle: (key: string, signal: AbortSignal) => Promise<WorkResult | undefined>;
+  readonly handle: (
+    key: string,
+    signal: AbortSignal,
+    whileIdle: WhileIdle,
+  ) => Promise<WorkResult | undefined>;
   /** The longest that one call of `handle` may take before its signal aborts. */
   readonly deadlineMs: number;
   readonly backoff?: BackoffRange;
@@ -65,7 +69,7 @@ interface Timer {
 
 class KeyQueue implements WorkQueue {
   readonly #options: WorkQueueOptions;
-  /** A Set keeps insertion order: it is the FIFO and its own index. */
+  readonly #workers: FairQueue;
   readonly #waiting = new Set<string>();
   readonly #running = new Set<string>();
   /** Keys that were added while running. They go back to `#waiting` when their handler returns. */
@@ -78,6 +82,7 @@ class KeyQueue implements WorkQueue {
 
   constructor(options: WorkQueueOptions) {
     this.#options = options;
+    this.#workers = new FairQueue(options);
   }
 
   get counts(): WorkQueueCounts {
@@ -91,8 +96,11 @@ class KeyQueue implements WorkQueue {
 
   add(key: string): void {
     if (this.#signal?.aborted === true) return;
-    (this.#running.has(key) ? this.#again : this.#waiting).add(key);
-    this.#fill();
+    if (this.#running.has(key)) this.#again.add(key);
+    else if (!this.#waiting.has(key)) {
+      this.#waiting.add(key);
+      if (this.#signal !== undefined) this.#enqueue(key, this.#signal);
+    }
   }
 
   addAfter(key: string, ms: number): void {
@@ -118,7 +126,8 @@ class KeyQueue implements WorkQueue {
     };
     signal.addEventListener('abort', this.#stop, { once: true });
     if (signal.aborted) this.#stop();
-    else this.#fill();
+    // A copy, because a handler that starts at once may add keys.
+    for (const key of Array.from(this.#waiting)) this.#enqueue(key, signal);
     await promise;
   }
 
@@ -130,30 +139,26 @@ class KeyQueue implements WorkQueue {
     if (this.#running.size === 0) this.#idle?.();
   };
 
-  #fill(): void {
-    const signal = this.#signal;
-    if (signal === undefined) return;
-    const { spareWorkers = 0, workers } = this.#options;
-    for (const key of this.#waiting) {
-      if (signal.aborted || this.#running.size >= workers + spareWorkers) return;
-      if (this.#running.size >= workers && this.#isServed(parseKey(key).namespace)) continue;
-      this.#waiting.delete(key);
-      this.#running.add(key);
-      this.#timers.get(key)?.cancel();
-      this.#timers.delete(key);
-      void this.#work(key, signal);
+  #enqueue(key: string, signal: AbortSignal): void {
+    const namespace = this.#options.namespaceOf?.(key) ?? parseKey(key).namespace ?? '';
+    this.#workers.enqueue(namespace, (worker) => void this.#work(key, worker, signal));
+  }
+
+  async #work(key: string, worker: Worker, signal: AbortSignal): Promise<void> {
+    using _worker = worker;
+    if (signal.aborted) {
+      // Releasing the worker at once would start the next dropped key in a nested call, and overflow the stack.
+      await Promise.resolve();
+      return;
     }
-  }
-
-  #isServed(namespace: string | undefined): boolean {
-    return this.#running.values().some((key) => parseKey(key).namespace === namespace);
-  }
-
-  async #work(key: string, signal: AbortSignal): Promise<void> {
     const { clock, deadlineMs, handle, name } = this.#options;
+    this.#waiting.delete(key);
+    this.#running.add(key);
+    this.#timers.get(key)?.cancel();
+    this.#timers.delete(key);
     try {
       using deadline = createDeadline(clock, deadlineMs, `handling ${name} ${key}`, signal);
-      const result = await handle(key, deadline.signal);
+      const result = await handle(key, deadline.signal, (wait) => worker.whileIdle(wait, deadline.signal));
       this.#totals.handled += 1;
       this.#failures.delete(key);
       if (result?.recheckMs !== undefined) this.addAfter(key, inStepIfLong(clock, result.recheckMs));
@@ -162,9 +167,8 @@ class KeyQueue implements WorkQueue {
       if (!isAborted(signal)) this.#retry(key, error);
     }
     this.#running.delete(key);
-    if (this.#again.delete(key)) this.#waiting.add(key);
     if (isAborted(signal)) this.#stop();
-    else this.#fill();
+    else if (this.#again.delete(key)) this.add(key);
   }
 
   #retry(key: string, error: unknown): void {

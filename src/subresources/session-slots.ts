@@ -1,7 +1,7 @@
 import { apiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { defaultNamespace } from '../api/names.ts';
-import { Counts } from '../apiserver/flow/counts.ts';
+import { Counts } from '../base/counts.ts';
 
 export const maxSessions = 1_000; // each is a process on the host
 
@@ -14,8 +14,8 @@ export class SessionSlots {
 
   /** Takes a slot, and returns a function that releases it. Throws `TooManyRequests`. */
   enter({ metadata: { namespace = defaultNamespace } }: Pick<Instance, 'metadata'>): () => void {
+    if (this.#open.hasShareFor(namespace, maxSessions)) return this.#open.add(namespace);
     const count = this.#open.of(namespace);
-    if (count < maxSessions - this.#open.total) return this.#open.add(namespace);
     const message = `this member accepts no more than ${count} sessions of namespace ${namespace} now`;
     throw apiError('TooManyRequests', message, { retryAfterSeconds: 5 });
   }

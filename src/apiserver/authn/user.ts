@@ -33,3 +33,9 @@ export function parseAccount(
   const [, namespace, name] = /^system:serviceaccount:([a-z0-9-]+):([a-z0-9.-]+)$/.exec(user) ?? [];
   return namespace === undefined || name === undefined ? undefined : { namespace, name };
 }
+
+/** Returns whose share of a limit the user draws on. A tenant can create any number of ServiceAccounts, so they have one together. */
+export function findShareholder(user: string): string {
+  const account = parseAccount(user);
+  return account === undefined ? user : `system:serviceaccounts:${account.namespace}`;
+}

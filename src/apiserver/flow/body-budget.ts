@@ -1,5 +1,6 @@
 import { apiError } from '../../api/api-error.ts';
-import { Counts } from './counts.ts';
+import { Counts } from '../../base/counts.ts';
+import { findShareholder } from '../authn/user.ts';
 import { tooManyRequests } from './flow-control.ts';
 
 /** The sender of a body: a member or its controllers, an unauthenticated client, or an authenticated user. */
@@ -8,7 +9,8 @@ export type BodySender = 'cluster' | 'strangers' | 'users';
 interface BodyQuota {
   /** The limit for one body. */
   readonly maxBytes: number;
-  readonly perAddressBytes: number;
+  /** The limit for one user, or for one address before the login. */
+  readonly perHolderBytes: number;
   readonly totalBytes: number;
   /** How long a body may take to arrive. */
   readonly withinMs: number;
@@ -22,13 +24,13 @@ export const bodyQuotas: Readonly<Record<BodySender, BodyQuota>> = {
   // A join request is about 2 kB.
   strangers: {
     maxBytes: 64 * kilobyte,
-    perAddressBytes: megabyte,
+    perHolderBytes: megabyte,
     totalBytes: 16 * megabyte,
     withinMs: 10_000,
   },
   users: {
     maxBytes: largestBytes,
-    perAddressBytes: 24 * megabyte,
+    perHolderBytes: 24 * megabyte,
     totalBytes: 96 * megabyte,
     withinMs: 60_000,
   },
@@ -36,7 +38,7 @@ export const bodyQuotas: Readonly<Record<BodySender, BodyQuota>> = {
   // must not be able to starve them.
   cluster: {
     maxBytes: largestBytes,
-    perAddressBytes: Infinity,
+    perHolderBytes: Infinity,
     totalBytes: Infinity,
     withinMs: 60_000,
   },
@@ -47,18 +49,22 @@ export interface BodyHold extends Disposable {
   readonly capacity: BodyQuota;
   /** Throws if the budget does not allow this many more bytes. */
   take(bytes: number): void;
-  /** Sets the sender's class, once that is known. */
-  countAs(sender: BodySender): void;
+  /** Sets the sender's class, once that is known. A user's bodies count together, from whichever address. */
+  countAs(sender: BodySender, user?: string): void;
 }
 
-/** Budgets the memory for request bodies by class of sender, so that neither one address nor all together can exhaust it. */
+/** Budgets the memory for request bodies by class of sender, so that neither one sender nor all together can exhaust it. */
 export function createBodyBudget(): { open(address: string): BodyHold } {
   const held = { strangers: new Counts(), users: new Counts(), cluster: new Counts() };
   return {
     open(address) {
-      const state: { sender: BodySender; bytes: number } = { sender: 'strangers', bytes: 0 };
+      const state: { sender: BodySender; holder: string; bytes: number } = {
+        sender: 'strangers',
+        holder: address,
+        bytes: 0,
+      };
       const giveBack = (): void => {
-        held[state.sender].change(address, -state.bytes);
+        held[state.sender].change(state.holder, -state.bytes);
         state.bytes = 0;
       };
       return {
@@ -66,16 +72,17 @@ export function createBodyBudget(): { open(address: string): BodyHold } {
           return bodyQuotas[state.sender];
         },
         take(bytes) {
-          const { perAddressBytes, totalBytes } = bodyQuotas[state.sender];
+          const { perHolderBytes, totalBytes } = bodyQuotas[state.sender];
           const counts = held[state.sender];
-          if (counts.of(address) + bytes > perAddressBytes) throw tooManyRequests();
-          if (counts.total + bytes > totalBytes) throw overCapacity();
-          counts.change(address, bytes);
+          if (counts.of(state.holder) + bytes > perHolderBytes) throw tooManyRequests();
+          if (!counts.hasShareFor(state.holder, totalBytes, bytes)) throw overCapacity();
+          counts.change(state.holder, bytes);
           state.bytes += bytes;
         },
-        countAs(sender) {
+        countAs(sender, user) {
           giveBack();
           state.sender = sender;
+          state.holder = user === undefined ? address : findShareholder(user);
         },
         [Symbol.dispose]: giveBack,
       };

@@ -1,8 +1,8 @@
 import { apiError } from '../../api/api-error.ts';
 import { controllersGroup, mastersGroup, membersGroup } from '../../api/names.ts';
-import { type User, anonymousUser } from '../authn/user.ts';
+import { Counts } from '../../base/counts.ts';
+import { type User, anonymousUser, findShareholder } from '../authn/user.ts';
 import type { RequestInfo } from '../http/request-info.ts';
-import { Counts } from './counts.ts';
 
 /**
  * Concurrency limits by client class, so that users cannot starve members and controllers. Nothing is queued: a
@@ -32,9 +32,11 @@ interface LevelLimits {
   readonly requests: number;
   /** The maximum number of concurrent watches and other streams per user. */
   readonly streamsPerUser: number;
-  /** A user may hold no more slots than remain free: a single user gets half, two get a third each, and so on. */
+  /** Whether each user gets only a share of the requests and streams: see `Counts.hasShareFor`. */
   readonly isShared: boolean;
 }
+
+const maxSharedStreams = 20_000;
 
 export const flowLimits: Readonly<Record<LevelName, LevelLimits>> = {
   cluster: { requests: 400, streamsPerUser: 10_000, isShared: false },
@@ -73,6 +75,7 @@ class Level {
   readonly #limits: LevelLimits;
   readonly #requests = new Counts();
   readonly #streams = new Counts();
+  readonly #streamShares = new Counts();
   #rejected = 0;
 
   constructor(name: LevelName, limits: LevelLimits) {
@@ -82,14 +85,21 @@ class Level {
 
   begin(user: string): () => void {
     const { requests, isShared } = this.#limits;
-    const free = requests - this.#requests.total;
-    if (free <= 0 || (isShared && this.#requests.of(user) >= free)) throw this.#reject();
-    return this.#requests.add(user);
+    const holder = findShareholder(user);
+    const isFree = isShared ? this.#requests.hasShareFor(holder, requests) : this.#requests.total < requests;
+    if (!isFree) throw this.#reject();
+    return this.#requests.add(holder);
   }
 
   openStream(user: string): () => void {
-    if (this.#streams.of(user) >= this.#limits.streamsPerUser) throw this.#reject();
-    return this.#streams.add(user);
+    const { isShared, streamsPerUser } = this.#limits;
+    const holder = findShareholder(user);
+    const isOverShare = isShared && !this.#streamShares.hasShareFor(holder, maxSharedStreams);
+    if (isOverShare || this.#streams.of(user) >= streamsPerUser) throw this.#reject();
+    const leaves = [this.#streams.add(user), this.#streamShares.add(holder)];
+    return () => {
+      for (const leave of leaves) leave();
+    };
   }
 
   usage(): LevelUsage {

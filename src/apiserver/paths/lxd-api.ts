@@ -94,7 +94,7 @@ async function admit(
   const user = await authenticate(exchange, deps);
   if (user === undefined) return undefined;
   log.user = user.name;
-  body.countAs('users');
+  body.countAs('users', user.name);
   const leaveAsUser = deps.flow.enter(user, info, true);
   log.leave();
   log.leave = leaveAsUser;

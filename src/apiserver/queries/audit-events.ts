@@ -3,13 +3,14 @@ import { auditEvents, type AuditPage, type AuditSources } from '../../api/access
 import { namespaces } from '../../api/builtin.ts';
 import { musterGroup } from '../../api/meta.ts';
 import type { Clock } from '../../base/clock.ts';
+import { FairQueue } from '../../base/fair-queue.ts';
 import { orAborted } from '../../base/or-aborted.ts';
-import { Turns } from '../../base/turns.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { viewStore } from '../admission/store-view.ts';
 import { parseEntry, passes, type AuditFilter } from '../audit/audit-entry.ts';
 import type { LineFileOptions } from '../audit/line-file.ts';
 import { readLines } from '../audit/read-lines.ts';
+import { findShareholder } from '../authn/user.ts';
 import { behindView, type Authorizer } from '../authz/authorizer.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 import { checkVerb, findResource, type Query, type Question } from './query.ts';
@@ -38,7 +39,7 @@ interface AuditQueryDeps {
 export function createAuditQuery(deps: AuditQueryDeps): Query {
   const { log, memberName, others, clock } = deps;
   // Serialize reads, so that only one window is in memory and a hung disk blocks only one thread.
-  const turns = new Turns();
+  const queue = new FairQueue({ workers: 1 });
   return async (question): Promise<object> => {
     const { parameters, signal } = question;
     const filter = readFilter(deps, question);
@@ -50,10 +51,11 @@ export function createAuditQuery(deps: AuditQueryDeps): Query {
     if (member !== memberName) return passOn(deps, question, member, filter);
     if (log === undefined) throw apiError('NotFound', `member ${memberName} has no audit log`);
     const cursor = parameters.get('cursor') ?? undefined;
-    return orAborted(
-      turns.take('', signal, () => readPage(log, memberName, filter, cursor)),
-      signal,
-    );
+    const read = async (): Promise<object> => {
+      using _worker = await queue.take(findShareholder(question.user.name), signal);
+      return await readPage(log, memberName, filter, cursor);
+    };
+    return orAborted(read(), signal);
   };
 }
 

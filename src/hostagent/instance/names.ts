@@ -35,3 +35,8 @@ export function storageVolumeName(namespace: string, name: string): string {
 export function ownerOfVolume(name: string): string {
   return name.replace(/_[^_]*$/, '');
 }
+
+/** For the volume of an instance or of a StorageVolume. */
+export function namespaceOfVolume(name: string): string {
+  return name.split('_').at(-3) ?? '';
+}

@@ -88,8 +88,7 @@ export function createInstanceLoop(
     strays.noteChecked(instanceHostName(namespace, name));
     return result;
   };
-  // The spare workers are needed because a guest can prolong some passes, for example by not releasing a device.
-  const queue = queueOf(deps, 'instances', 4, reconcileAndNote, 4);
+  const queue = queueOf(deps, 'instances', 4, reconcileAndNote);
   return { queue, records, strays, templates, keys: ownKeys(informers.instances, ownReports.isNews) };
 }
 

@@ -18,12 +18,14 @@ export function queueOf(
   name: string,
   workers: number,
   handle: Reconcile,
-  spareWorkers = 0,
+  namespaceOf?: (key: string) => string,
 ): WorkQueue {
   return createWorkQueue({
     name,
     workers,
-    spareWorkers,
+    // A tenant can prolong some passes, for example with a guest that does not release a device.
+    spareWorkers: workers,
+    namespaceOf,
     handle,
     deadlineMs: longestPassMs,
     clock,

@@ -6,6 +6,7 @@ import { initialKeys, ownKeys } from '../../runtime/key-stream.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
+import { parseInstanceHostName } from '../instance/names.ts';
 import { createRecordStore } from '../record-store.ts';
 import { BackupCommands, type PendingCommand } from '../snapshot/backup-commands.ts';
 import { createSnapshotAgent } from '../snapshot/snapshot-agent.ts';
@@ -35,8 +36,12 @@ export function createSnapshotLoops(
   };
   const pending = createRecordStore<PendingCommand>(join(host.places.records, 'backup-commands'));
   const commands = new BackupCommands({ ...shared, pending, retry: (name) => commandQueue.add(name) });
-  const commandQueue: WorkQueue = queueOf(deps, 'backup commands', 4, (name, signal) =>
-    commands.recover(name, signal),
+  const commandQueue: WorkQueue = queueOf(
+    deps,
+    'backup commands',
+    4,
+    (name, signal) => commands.recover(name, signal),
+    (name) => parseInstanceHostName(name)?.namespace ?? '',
   );
   const snapshotQueue: WorkQueue = queueOf(
     deps,

@@ -1,11 +1,13 @@
 import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { FairQueue } from '../../base/fair-queue.ts';
 import { isHostError } from '../exec/host-error.ts';
-import { createJobs, createTurns, type Jobs, type ReportProgress, type Work } from '../jobs.ts';
+import { createJobs, type Jobs, type ReportProgress, type Work } from '../jobs.ts';
 
 export interface CopyPass {
   /** Identifies the pass. A pass with another ID is different work. */
   readonly id: string;
+  readonly namespace: string;
   /** The instance is stopped during this pass. */
   readonly isLast: boolean;
   /** The instance moves live, so it keeps running. */
@@ -33,11 +35,11 @@ export class Arrivals {
   readonly #clock: Clock;
   readonly #passes = new Map<string, { readonly pass: CopyPass; state: CopyState }>();
   readonly #jobs: Jobs;
-  readonly #first = createTurns(8);
+  readonly #first = new FairQueue({ workers: 8, spareWorkers: 8 });
   /** A separate limit, so that a stopped instance never waits behind running ones. */
-  readonly #last = createTurns(16);
+  readonly #last = new FairQueue({ workers: 16, spareWorkers: 16 });
   /** A separate limit, because a guest can make its live move last for hours. */
-  readonly #live = createTurns(16);
+  readonly #live = new FairQueue({ workers: 16, spareWorkers: 16 });
 
   constructor(clock: Clock, signal: AbortSignal) {
     this.#clock = clock;
@@ -79,21 +81,21 @@ export class Arrivals {
     await this.#jobs.ended();
   }
 
-  /** Each attempt takes its own slot, so that a pass that waits for a retry does not block others. */
+  /** Each attempt takes its own worker, so that a pass that waits for a retry does not block others. */
   async #persist(
-    { work, isLast, isLive }: CopyPass,
+    { namespace, work, isLast, isLive }: CopyPass,
     report: ReportProgress,
     signal: AbortSignal,
   ): Promise<CopyState> {
     const clock = this.#clock;
     const usual = isLast ? this.#last : this.#first;
-    const takeTurn = isLive === true ? this.#live : usual;
+    const queue = isLive === true ? this.#live : usual;
     let failingSinceMs = Infinity;
     for (;;) {
-      const turn = await takeTurn(signal);
+      const worker = await queue.take(namespace, signal);
       const startMs = clock.monotonicMs();
       try {
-        using _turn = turn;
+        using _worker = worker;
         await work(report, signal);
         return { kind: 'done' };
       } catch (error) {

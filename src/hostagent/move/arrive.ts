@@ -91,6 +91,7 @@ function describePass(
   const isShared = findKeptPool(stored) !== undefined;
   return {
     id: `${attempt} ${phase}`,
+    namespace: stored.metadata.namespace ?? '',
     isLast,
     isLive: stored.status?.move?.live === true,
     work: (report, signal) =>

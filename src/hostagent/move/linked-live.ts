@@ -131,6 +131,7 @@ async function receiveFromLink(
   }
   const { kind, message } = await deps.arrivals.ensure(keyOf(stored), {
     id: `${uidOf(stored)} ${stored.spec.hold}`,
+    namespace: stored.metadata.namespace ?? '',
     isLast: true,
     isLive: true,
     work: (progress, until) => fetchMachine(deps, { stored, desired, report: progress }, until),

@@ -2,12 +2,12 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { FairQueue } from '../../base/fair-queue.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { findStillLimitMs } from '../instance/backend/still-limit.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceDriver } from '../instance/driver.ts';
-import { createTurns } from '../jobs.ts';
 import type { SnapshotRef } from '../storage/driver.ts';
 import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
@@ -97,9 +97,9 @@ async function takeAtRest(
     const closedMs = Math.max(stillMs, ...users.map((user) => limitsMs.get(user) ?? 0));
     stack.defer(clock.after(closedMs, () => closure.open()));
   }
-  const takeTurn = createTurns(copiesAtOnce);
+  const queue = new FairQueue({ workers: copiesAtOnce });
   const taking = copies.map(({ part }) => async () => {
-    using _turn = await takeTurn(new AbortController().signal);
+    using _worker = await queue.take('', new AbortController().signal);
     await take(part).catch((error: unknown) => fail(part, describeError(error)));
   });
   const late = new Set<string>();

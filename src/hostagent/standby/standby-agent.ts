@@ -95,6 +95,7 @@ async function refresh(
   const key = keyOf(stored);
   const { kind, message = '' } = await fetches.ensure(key, {
     id: round.at,
+    namespace: stored.metadata.namespace ?? '',
     isLast: false,
     work: (_report, until) => fetchCopy(deps, stored, round, until),
     wake: () => deps.wake(key),

@@ -58,6 +58,7 @@ export async function fetchVolume(
   }
   const { kind, message = '' } = await arrivals.ensure(arrival, {
     id: move.attempt ?? '',
+    namespace: stored.metadata.namespace ?? '',
     isLast: true,
     isLive: false,
     work: (notify, until) => copies.receiveOne(stored, { isLast: true, report: notify }, until),

@@ -5,6 +5,8 @@ import { isParked } from '../../api/placement/evacuation.ts';
 import type { Move } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
+import { Counts } from '../../base/counts.ts';
+import { hasFreeWorker } from '../../base/fair-queue.ts';
 import { isDeleting } from '../finalizers.ts';
 import { isStopMode } from './find-tie.ts';
 import { followMove, mustKeepOff, planLeave } from './leave.ts';
@@ -63,17 +65,11 @@ export function planMember(
   return [...decided, ...stranded.map((one) => planStranded(one, member, deps))];
 }
 
-/**
- * Whether the limit of concurrent moves keeps this instance from moving now. A shutdown may take an hour, so the limit is
- * doubled for namespaces that have no move in progress, at one move each.
- */
-function isFullFor(
-  { metadata: { namespace } }: Instance,
-  moving: readonly Instance[],
-  movesMax: number,
-): boolean {
-  if (moving.length < movesMax) return false;
-  return moving.length >= 2 * movesMax || moving.some(({ metadata }) => metadata.namespace === namespace);
+/** Whether the limit of concurrent moves keeps this instance waiting. A guest can prolong its move, so there are spare workers. */
+function isFullFor({ metadata }: Instance, moving: readonly Instance[], movesMax: number): boolean {
+  const running = new Counts();
+  for (const one of moving) running.change(one.metadata.namespace ?? '', 1);
+  return !hasFreeWorker({ workers: movesMax, spareWorkers: movesMax }, running, metadata.namespace ?? '');
 }
 
 function planInstance(

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { namespaceOfVolume } from '../../../src/hostagent/instance/names.ts';
 import { createJobs, type Jobs, type Work } from '../../../src/hostagent/jobs.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
@@ -127,5 +128,15 @@ describe('hostagent/jobs', () => {
       }
     }
     assert.deepEqual(triedAtMs, [0, 200, 600]);
+  });
+
+  it("starts a namespace's disk job while the jobs of another fill the queue", async () => {
+    const { signal } = new AbortController();
+    const jobs = createJobs({ maxAtOnce: 2, namespaceOf: namespaceOfVolume, signal });
+    const begun: string[] = [];
+    for (const on of ['red_a_1', 'volume_red_b_1', 'red_c_1.spare', 'volume_blue_a_1', 'volume_a_1'])
+      jobs.ensure({ on, doing: 'copying', wake: () => undefined }, () => new Promise(() => begun.push(on)));
+    await settle();
+    assert.deepEqual(begun, ['red_a_1', 'volume_red_b_1', 'volume_blue_a_1', 'volume_a_1']);
   });
 });

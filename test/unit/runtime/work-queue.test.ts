@@ -88,6 +88,22 @@ describe('runtime/work-queue', () => {
     assert.deepEqual(seen, ['red/a@0', 'red/b@0', 'blue/a@0', 'green/a@0']);
   });
 
+  it('handles the key of one namespace before the backlog of another', async () => {
+    const { queue, seen } = start(nothing);
+    for (const key of ['red/a', 'red/b', 'red/c', 'red/d', 'blue/a']) queue.add(key);
+    await turn();
+    assert.deepEqual(seen, ['red/a@0', 'red/b@0', 'blue/a@0', 'red/c@0', 'red/d@0']);
+  });
+
+  it('stops with a long backlog, and handles none of it', async () => {
+    const { queue, seen, stop, done } = start(nothing);
+    for (let index = 0; index < 50_000; index += 1) queue.add(`key-${index}`);
+    stop.abort();
+    await done;
+    await turn();
+    assert.deepEqual(seen, ['key-0@0']);
+  });
+
   it('runs at most as many handlers as it has workers', async () => {
     const { queue, seen } = start(() => new Promise(() => undefined), 2);
     for (const key of ['a', 'b', 'c']) queue.add(key);

@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../base/clock.ts';
+import { FairQueue, type Worker } from '../../../base/fair-queue.ts';
 import type { InstanceDriver } from '../driver.ts';
+import { parseInstanceHostName } from '../names.ts';
 import { runProbe } from './run-probe.ts';
 
 /** Runs readiness commands in the background, because one may hang and a reconcile holds a worker. */
@@ -24,13 +26,15 @@ interface Probe {
   readonly question: Question;
   exitCode?: number;
   dueMs: number;
+  /** Removes the probe from the queue. */
+  leave?: () => void;
 }
 
 /** Stands in for the exit code of a command that hung or could not be run. */
 const noAnswer = -1;
 const pauseMs = 1_000;
-// A tenant with many hung probes delays other probes, but cannot use more of the host.
-const maxAtOnce = 8;
+// A namespace with many hung probes delays only its own.
+const limits = { workers: 8, spareWorkers: 8 };
 
 /** `wake` is called with an instance's name when the result of one of its probes changes. */
 export function createReadyProbes(
@@ -39,22 +43,15 @@ export function createReadyProbes(
   wake: (name: string) => void,
 ): ReadyProbes {
   const probes = new Map<string, Map<string, Probe>>();
-  const waiting = new Set<Probe>();
-  const workers = { count: 0 };
+  const queue = new FairQueue(limits);
 
-  async function work(): Promise<void> {
-    workers.count += 1;
-    for (const probe of waiting) {
-      waiting.delete(probe);
-      const before = probe.exitCode;
-      probe.exitCode = await runProbe(clock, driver, probe.name, probe.question.command).catch(
-        () => noAnswer,
-      );
-      const isSettled = probe.exitCode === 0 && probe.question.isFinal === true;
-      probe.dueMs = isSettled ? Infinity : clock.monotonicMs() + pauseMs;
-      if (probe.exitCode !== before) wake(probe.name);
-    }
-    workers.count -= 1;
+  async function run(probe: Probe, worker: Worker): Promise<void> {
+    using _worker = worker;
+    const before = probe.exitCode;
+    probe.exitCode = await runProbe(clock, driver, probe.name, probe.question.command).catch(() => noAnswer);
+    const isSettled = probe.exitCode === 0 && probe.question.isFinal === true;
+    probe.dueMs = isSettled ? Infinity : clock.monotonicMs() + pauseMs;
+    if (probe.exitCode !== before) wake(probe.name);
   }
 
   return {
@@ -62,18 +59,18 @@ export function createReadyProbes(
       const own = probes.get(name) ?? new Map<string, Probe>();
       const known = own.get(question.subject);
       const isSame = known?.startedAtMs === startedAtMs && isDeepStrictEqual(known.question, question);
-      if (known !== undefined && !isSame) waiting.delete(known);
+      if (!isSame) known?.leave?.();
       const probe: Probe = isSame ? known : { name, startedAtMs, question, dueMs: -Infinity };
       probes.set(name, own.set(question.subject, probe));
       if (probe.dueMs <= clock.monotonicMs()) {
         probe.dueMs = Infinity;
-        waiting.add(probe);
-        if (workers.count < maxAtOnce) void work();
+        const namespace = parseInstanceHostName(name)?.namespace ?? '';
+        probe.leave = queue.enqueue(namespace, (worker) => void run(probe, worker));
       }
       return probe.exitCode;
     },
     forget(name) {
-      for (const probe of probes.get(name)?.values() ?? []) waiting.delete(probe);
+      for (const probe of probes.get(name)?.values() ?? []) probe.leave?.();
       probes.delete(name);
     },
   };

@@ -29,11 +29,11 @@ describe('apiserver/flow/body-budget', () => {
   };
 
   for (const sender of ['strangers', 'users'] as const) {
-    const { perAddressBytes, totalBytes } = bodyQuotas[sender];
+    const { perHolderBytes, totalBytes } = bodyQuotas[sender];
 
     it(`holds so much of ${sender} for one address, and gives it back`, () => {
       const budget = createBodyBudget();
-      const full = { bytes: perAddressBytes, reason: 'TooManyRequests' };
+      const full = { bytes: perHolderBytes, reason: 'TooManyRequests' };
       const first = open(sender, 'a', budget);
       assert.deepEqual(fill(first), full);
       assert.deepEqual(fill(open(sender, 'a', budget)), { ...full, bytes: 0 });
@@ -43,11 +43,32 @@ describe('apiserver/flow/body-budget', () => {
 
     it(`holds so much of ${sender} in total, and leaves the others theirs`, () => {
       const budget = createBodyBudget();
-      const count = totalBytes / perAddressBytes;
-      for (let index = 0; index < count; index += 1) fill(open(sender, `address-${index}`, budget));
+      const held = Array.from(
+        { length: 30 },
+        (_, index) => fill(open(sender, `address-${index}`, budget)).bytes,
+      );
+      assert.equal(
+        held.reduce((sum, bytes) => sum + bytes),
+        totalBytes,
+      );
+      assert(held[totalBytes / perHolderBytes] !== 0, 'the first senders have left nothing');
       assert.deepEqual(fill(open(sender, 'b', budget)), { bytes: 0, reason: 'ServiceUnavailable' });
       open('cluster', 'address-0', budget).take(100 * totalBytes);
       open(sender === 'users' ? 'strangers' : 'users', 'address-0', budget).take(step);
     });
   }
+
+  it("counts the bodies of a namespace's ServiceAccounts together, from whichever address", () => {
+    const budget = createBodyBudget();
+    const fillAs = (account: string, address: string): number => {
+      const hold = budget.open(address);
+      hold.countAs('users', `system:serviceaccount:${account}`);
+      return fill(hold).bytes;
+    };
+    const { perHolderBytes } = bodyQuotas.users;
+    assert.deepEqual(
+      [fillAs('red:a', 'x'), fillAs('red:b', 'y'), fillAs('blue:a', 'x')],
+      [perHolderBytes, 0, perHolderBytes],
+    );
+  });
 });

@@ -94,4 +94,18 @@ describe('apiserver/flow/flow-control', () => {
       }),
     );
   });
+
+  it('gives the ServiceAccounts of a namespace one share together', () => {
+    const flow = createFlowControl();
+    for (const [isStream, share] of [
+      [false, 200],
+      [true, 10_000],
+    ] as const) {
+      let count = 0;
+      while (!isRejected(() => flow.enter(user(`system:serviceaccount:red:a${count}`), configMaps, isStream)))
+        count += 1;
+      assert.equal(count, share);
+      flow.enter(user('system:serviceaccount:blue:a0'), configMaps, isStream);
+    }
+  });
 });

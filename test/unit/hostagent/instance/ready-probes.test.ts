@@ -82,4 +82,12 @@ describe('hostagent/instance/ready-probes', () => {
     await clock.advance(60_000);
     assert.deepEqual([probes.read('web', 1, { ...question, isFinal: true }), asked.length], [0, 1]);
   });
+
+  it("runs a namespace's probe while those of another hang", async () => {
+    const { probes, woken } = open([...Array.from({ length: 8 }, () => undefined), 0]);
+    for (let index = 0; index < 20; index += 1) probes.read(`red_web-${index}`, 1, question);
+    probes.read('blue_web', 1, question);
+    await new Promise(setImmediate);
+    assert.deepEqual(woken, ['blue_web']);
+  });
 });

@@ -18,7 +18,14 @@ describe('hostagent/move/arrivals', () => {
       const arrivals = new Arrivals(clock, neverAborted);
       let tries = 0;
       const work = () => ((tries += 1) > failures ? Promise.resolve() : Promise.reject(error));
-      const pass = { id: '1', isLast: true, work, wake: () => undefined, end: () => Promise.resolve() };
+      const pass = {
+        id: '1',
+        namespace: 'red',
+        isLast: true,
+        work,
+        wake: () => undefined,
+        end: () => Promise.resolve(),
+      };
       await arrivals.ensure('web', pass);
       await settle();
       await clock.advance(afterMs);
@@ -34,7 +41,7 @@ describe('hostagent/move/arrivals', () => {
   it('lets others copy while those that fail wait for their next try', async () => {
     const arrivals = new Arrivals(new FakeClock(), neverAborted);
     const done = () => Promise.resolve();
-    const pass = { id: '1', isLast: false, work: done, wake: () => undefined, end: done };
+    const pass = { id: '1', namespace: 'red', isLast: false, work: done, wake: () => undefined, end: done };
     for (let index = 0; index < 20; index += 1)
       await arrivals.ensure(`red/${index}`, {
         ...pass,
@@ -48,11 +55,34 @@ describe('hostagent/move/arrivals', () => {
   it('keeps no instance stopped behind live moves that never end', async () => {
     const arrivals = new Arrivals(new FakeClock(), neverAborted);
     const done = () => Promise.resolve();
-    const pass = { id: '1', isLast: true, work: done, wake: () => undefined, end: done };
+    const pass = { id: '1', namespace: 'red', isLast: true, work: done, wake: () => undefined, end: done };
     for (let index = 0; index < 20; index += 1)
       await arrivals.ensure(`red/${index}`, {
         ...pass,
         isLive: true,
+        work: () => new Promise(() => undefined),
+      });
+    await arrivals.ensure('blue/web', pass);
+    await settle();
+    assert.equal((await arrivals.ensure('blue/web', pass)).kind, 'done');
+  });
+
+  it("receives a namespace's live move while those of another never end", async () => {
+    const arrivals = new Arrivals(new FakeClock(), neverAborted);
+    const done = () => Promise.resolve();
+    const pass = {
+      id: '1',
+      namespace: 'blue',
+      isLast: true,
+      isLive: true,
+      work: done,
+      wake: done,
+      end: done,
+    };
+    for (let index = 0; index < 40; index += 1)
+      await arrivals.ensure(`red/${index}`, {
+        ...pass,
+        namespace: 'red',
         work: () => new Promise(() => undefined),
       });
     await arrivals.ensure('blue/web', pass);

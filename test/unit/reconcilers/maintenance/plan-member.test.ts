@@ -151,15 +151,12 @@ describe('reconcilers/maintenance/plan-member', () => {
     assert.deepEqual(entry?.change?.evacuation, { from: 'c', evictedFrom: undefined, epoch: 2, attempts: 1 });
   });
 
-  it('begins one move for a namespace while those of another have all turns', () => {
+  it('begins moves for a namespace while those of another have all turns', () => {
     const slow = Array.from({ length: 8 }, (_, number) =>
       buildRunning(`slow-${number}`, { status: { move: copying } }),
     );
     const others = ['one', 'two'].map((name) => buildRunning(name, { namespace: 'other' }));
-    assert.equal(
-      describeEntries(plan(evacuated, [...slow, ...others]).slice(8)),
-      'due Move b; waiting Move (waiting for its turn)',
-    );
+    assert.equal(describeEntries(plan(evacuated, [...slow, ...others]).slice(8)), 'due Move b; due Move b');
   });
 
   it('waits for no move of a deleted instance, which a finalizer may keep for ever', () => {

@@ -7,6 +7,22 @@ export class Counts {
     return this.#byHolder.get(holder) ?? 0;
   }
 
+  /**
+   * The rule for everything that tenants share: a holder may have no more than remains free. One holder alone gets half
+   * of the capacity, two get a third each, and so on, so that some is left for the next.
+   */
+  hasShareFor(holder: string, capacity: number, amount = 1): boolean {
+    return this.of(holder) + amount <= capacity - this.total;
+  }
+
+  /** Returns the holder that has the most. */
+  findLargest(): string | undefined {
+    let largest: string | undefined;
+    for (const [holder, count] of this.#byHolder)
+      if (largest === undefined || count > this.of(largest)) largest = holder;
+    return largest;
+  }
+
   /** Adds one. Returns an idempotent function that subtracts it again. */
   add(holder: string): () => void {
     this.change(holder, 1);
