@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { mastersGroup } from '../api/names.ts';
 import type { Clock } from '../base/clock.ts';
+import { Counts } from '../base/counts.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { JsonObject } from '../base/json-object.ts';
 import {
@@ -31,15 +32,22 @@ const inert = {
   finished: Promise.resolve(),
 };
 
+interface Expiry {
+  readonly atMs: number;
+  readonly project: string;
+  readonly units: number;
+}
+
 /** The operations that this member follows. They only observe: the work itself is stored in objects, and survives a restart. */
 export class Operations implements OperationRegistry {
   readonly #clock: Clock;
   readonly #location: string;
   readonly #all = new Map<string, Tracked>();
   /** When each finished one is forgotten, oldest first. */
-  readonly #expiries = new Map<string, { readonly atMs: number; readonly units: number }>();
-  #finishedUnits = 0;
-  readonly #runningCounts = new Map<string, number>();
+  readonly #expiries = new Map<string, Expiry>();
+  /** By project. */
+  readonly #finishedUnits = new Counts();
+  readonly #runningUnits = new Counts();
   readonly #listeners = new Set<(tracked: Tracked) => void>();
 
   constructor(clock: Clock, location: string) {
@@ -49,11 +57,11 @@ export class Operations implements OperationRegistry {
 
   start(call: Call, order: OperationOrder): Tracked {
     const owner = keyOfCaller(call.caller);
-    if ((this.#runningCounts.get(owner) ?? 0) >= maxRunningPerCaller)
+    if (this.#runningUnits.of(owner) >= maxRunningPerCaller)
       throw new LxdError(429, 'You have too many running operations on this member; wait for some to finish');
     const shown = this.#describe(order);
     const units = countUnits(shown);
-    this.#count(owner, units);
+    this.#runningUnits.change(owner, units);
     const cancelled = new AbortController();
     const report = (metadata: JsonObject): void =>
       this.#update(tracked, { metadata: { ...tracked.shown.metadata, ...metadata } });
@@ -71,7 +79,7 @@ export class Operations implements OperationRegistry {
           err: describeError(error) || 'Failed',
         });
       } finally {
-        this.#count(owner, -units);
+        this.#runningUnits.change(owner, -units);
       }
     };
     const tracked: Tracked = {
@@ -134,8 +142,8 @@ export class Operations implements OperationRegistry {
     // Drop the functions of the running operation: they retain its request, body and connection.
     this.#all.set(shown.id, { ...inert, owner, project, shown });
     const units = countUnits(shown);
-    this.#expiries.set(shown.id, { atMs: this.#clock.monotonicMs() + keptMs, units });
-    this.#finishedUnits += units;
+    this.#expiries.set(shown.id, { atMs: this.#clock.monotonicMs() + keptMs, project, units });
+    this.#finishedUnits.change(project, units);
     this.#forgetOld();
   }
 
@@ -144,16 +152,13 @@ export class Operations implements OperationRegistry {
     for (const listener of this.#listeners) listener(tracked);
   }
 
-  #count(owner: string, change: number): void {
-    const count = (this.#runningCounts.get(owner) ?? 0) + change;
-    if (count === 0) this.#runningCounts.delete(owner);
-    else this.#runningCounts.set(owner, count);
-  }
-
+  /** Beyond the limit, the project that keeps the most loses its oldest, so that it cannot displace the results of others. */
   #forgetOld(): void {
-    for (const [id, { atMs, units }] of this.#expiries) {
-      if (atMs > this.#clock.monotonicMs() && this.#finishedUnits <= maxFinished) return;
-      this.#finishedUnits -= units;
+    for (const [id, expiry] of this.#expiries) {
+      const isOver = expiry.atMs <= this.#clock.monotonicMs();
+      if (!isOver && this.#finishedUnits.total <= maxFinished) return;
+      if (!isOver && expiry.project !== this.#finishedUnits.findLargest()) continue;
+      this.#finishedUnits.change(expiry.project, -expiry.units);
       this.#expiries.delete(id);
       this.#all.delete(id);
     }

@@ -107,8 +107,9 @@ async function runRecorded(call: Call, path: string, report: Report): Promise<nu
   try {
     const code = await runWith(call, path, { stdout: stdout.stream, stderr: stderr.stream });
     report({ return: code, output: { 1: stdout.path, 2: stderr.path } });
-    if (!stdout.isTruncated && !stderr.isTruncated) return code;
-    throw new Error('The command has finished, but its output was too large to record whole; use websockets');
+    const truncation = stdout.truncation ?? stderr.truncation;
+    if (truncation === undefined) return code;
+    throw new Error(`The command has finished, but ${truncation}; use websockets`);
   } finally {
     recordings.end(call, [stdout, stderr]);
   }

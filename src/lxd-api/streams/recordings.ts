@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { Writable } from 'node:stream';
+import { Counts } from '../../base/counts.ts';
 import { keyOfCaller, type Call } from '../call.ts';
 import { pathOf } from '../collection.ts';
 import { LxdError } from '../reply.ts';
@@ -8,26 +9,30 @@ import { LxdError } from '../reply.ts';
 interface Recording {
   readonly file: string;
   readonly path: string;
+  readonly namespace: string;
   /** The caller and the instance. */
   readonly scope: string;
   readonly stream: Writable;
   /** The first `size` bytes are used. */
   buffer: Buffer;
   size: number;
-  isTruncated: boolean;
+  /** Why the rest of the output was dropped. */
+  truncation?: string | undefined;
   /** Set once the command has ended. */
   cancelExpiry?: () => void;
 }
 
 const maxFileBytes = 16 * 1024 ** 2;
-const maxTotalBytes = 64 * 1024 ** 2;
-const maxFiles = 4_000;
+/** One namespace gets half of this: see `Counts.hasShareFor`. */
+const maxTotalBytes = 128 * 1024 ** 2;
+/** What even an empty recording counts as, which limits their number. */
+const minFileBytes = 16 * 1024;
 const keptMs = 10 * 60_000;
 
-/** Recorded output, held in this member's memory like its operation. The oldest recordings are evicted for new output. */
+/** Recorded output, held in this member's memory like its operation. Each namespace has a share of that memory. */
 class Recordings {
   readonly #all = new Set<Recording>();
-  #totalBytes = 0;
+  readonly #bytes = new Counts();
 
   constructor(stopping: AbortSignal) {
     stopping.addEventListener('abort', () => {
@@ -36,8 +41,8 @@ class Recordings {
   }
 
   begin(call: Call): readonly [stdout: Recording, stderr: Recording] {
-    if (!this.#evictUntil(() => this.#all.size < maxFiles))
-      throw new LxdError(429, 'Too many commands are being recorded on this member');
+    if (!this.#makeRoom(call.namespace, 2 * minFileBytes))
+      throw new LxdError(429, `Cannot record another command: ${describeFull(call.namespace)}`);
     const id = randomUUID();
     return [this.#add(call, `exec_${id}.stdout`), this.#add(call, `exec_${id}.stderr`)];
   }
@@ -55,47 +60,66 @@ class Recordings {
 
   remove(recording: Recording): void {
     recording.cancelExpiry?.();
-    if (this.#all.delete(recording)) this.#totalBytes -= recording.buffer.length;
+    if (this.#all.delete(recording))
+      this.#bytes.change(recording.namespace, -countBytes(recording.buffer.length));
   }
 
   #add(call: Call, file: string): Recording {
     const write = (chunk: Buffer, _encoding: string, done: () => void): void => {
-      recording.isTruncated ||= !this.#reserve(recording, recording.size + chunk.length);
-      if (!recording.isTruncated) recording.size += chunk.copy(recording.buffer, recording.size);
+      recording.truncation ??= this.#reserve(recording, recording.size + chunk.length);
+      if (recording.truncation === undefined) recording.size += chunk.copy(recording.buffer, recording.size);
       done();
     };
     const recording: Recording = {
       // Clients append `?project=` themselves.
       file,
       path: pathOf(['instances', call.param('name'), 'logs', file]),
+      namespace: call.namespace,
       scope: scopeOf(call),
       stream: new Writable({ write }),
       buffer: Buffer.alloc(0),
       size: 0,
-      isTruncated: false,
     };
     this.#all.add(recording);
+    this.#bytes.change(call.namespace, minFileBytes);
     return recording;
   }
 
-  #reserve(recording: Recording, size: number): boolean {
-    const { buffer } = recording;
-    if (size <= buffer.length) return true;
-    if (size > maxFileBytes || !this.#all.has(recording)) return false;
-    const growth = Math.min(size * 2, maxFileBytes) - buffer.length;
-    if (!this.#evictUntil(() => this.#totalBytes + growth <= maxTotalBytes)) return false;
-    this.#totalBytes += growth;
-    recording.buffer = Buffer.concat([buffer], buffer.length + growth);
-    return true;
+  /** Returns why the recording cannot have that size, if so. */
+  #reserve(recording: Recording, size: number): string | undefined {
+    const { buffer, namespace } = recording;
+    if (size <= buffer.length) return undefined;
+    if (size > maxFileBytes) return 'its output was too large to record whole';
+    const length = Math.min(size * 2, maxFileBytes);
+    const growth = countBytes(length) - countBytes(buffer.length);
+    if (!this.#all.has(recording) || (growth > 0 && !this.#makeRoom(namespace, growth)))
+      return `its output was not recorded whole, because ${describeFull(namespace)}`;
+    this.#bytes.change(namespace, growth);
+    recording.buffer = Buffer.concat([buffer], length);
+    return undefined;
   }
 
-  #evictUntil(fits: () => boolean): boolean {
-    for (const recording of this.#all) {
-      if (fits()) break;
-      if (recording.cancelExpiry !== undefined) this.remove(recording);
-    }
+  /** Evicts finished output, oldest first: the namespace's own, and then that of namespaces which would still have more. */
+  #makeRoom(namespace: string, bytes: number): boolean {
+    const fits = (): boolean => this.#bytes.hasShareFor(namespace, maxTotalBytes, bytes);
+    const isOwn = (one: Recording): boolean => one.namespace === namespace;
+    const isOfLarger = (one: Recording): boolean =>
+      this.#bytes.of(one.namespace) > this.#bytes.of(namespace) + bytes;
+    for (const mayEvict of [isOwn, isOfLarger])
+      for (const recording of this.#all) {
+        if (fits()) return true;
+        if (recording.cancelExpiry !== undefined && mayEvict(recording)) this.remove(recording);
+      }
     return fits();
   }
+}
+
+function countBytes(bufferLength: number): number {
+  return Math.max(minFileBytes, bufferLength);
+}
+
+function describeFull(namespace: string): string {
+  return `the running commands of project ${namespace} use its share of this member's memory for recorded output`;
 }
 
 const byMember = new WeakMap<Call['operations'], Recordings>();

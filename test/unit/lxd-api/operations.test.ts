@@ -43,4 +43,11 @@ describe("LXD's API: operations", () => {
     for (let count = 0; count < 210; count += 1) await operations.start(call, large).finished;
     assert.equal(operations.list(caller).length, 200);
   });
+
+  it("keeps a project's result while another finishes more operations than are kept", async () => {
+    const own = operations.start({ ...call, namespace: 'blue' }, order);
+    await own.finished;
+    for (let count = 0; count < 210; count += 1) await operations.start(call, large).finished;
+    assert.equal(operations.find(caller, own.shown.id)?.shown.status, 'Success');
+  });
 });
