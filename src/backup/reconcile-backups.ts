@@ -46,6 +46,9 @@ export async function reconcileBackups(deps: BackupDeps, signal: AbortSignal): P
   const queue = createWorkQueue({
     name: resource.plural,
     workers: 4,
+    // A tenant can prolong the backups that cover its namespace.
+    spareWorkers: 4,
+    namespaceOf: (name) => informer.get(name)?.spec.namespaces?.toSorted().join() ?? '',
     deadlineMs: longestRunMs,
     clock,
     random,

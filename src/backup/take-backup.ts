@@ -10,7 +10,7 @@ import { nameSubject, type BackupIndex, type BackupItem, type BackupLabel } from
 import type { Chunks } from './backup-store.ts';
 import type { BackupWriter } from './backup-writer.ts';
 import { captureGroup } from './capture/capture-group.ts';
-import { groupSubjects, type Group } from './capture/group-subjects.ts';
+import { groupSubjects, type Group, alternateNamespaces } from './capture/group-subjects.ts';
 import { explainAbsence } from './explain-absence.ts';
 import { isRemnant, listWanted, type Selection, type Wanted } from './list-wanted.ts';
 import type { ContentDeps } from './open-content.ts';
@@ -62,7 +62,7 @@ export async function takeBackup(
   const failed = new AbortController();
   const until = AbortSignal.any([signal, failed.signal]);
   const progress: Progress = { atStart, total: wanted.length, items: [], missing: [] };
-  const images = wanted.filter(({ kind }) => kind === 'Image').map((one) => [one]);
+  const images = alternateNamespaces(wanted.filter(({ kind }) => kind === 'Image').map((one) => [one]));
   const savingStore = whileMoving(
     deps.clock,
     (moved, still) =>
@@ -70,7 +70,7 @@ export async function takeBackup(
     until,
   );
   const savingDisks = (writer.isConcurrent ? Promise.resolve() : savingStore).then(() =>
-    saveGroups(deps, order, { groups: groupSubjects(wanted, objects), progress }, until),
+    saveGroups(deps, order, { groups: alternateNamespaces(groupSubjects(wanted, objects)), progress }, until),
   );
   // The disks' members send the disks, so this member can save the images meanwhile. Only one of the two reports progress.
   let report: BackupOrder['report'] = () => Promise.resolve();

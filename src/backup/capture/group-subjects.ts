@@ -39,6 +39,14 @@ export function groupSubjects(wanted: readonly Wanted[], objects: Objects): read
   );
 }
 
+/** Takes one group from each namespace in turn, so that no namespace's disks wait for all those of another. */
+export function alternateNamespaces(groups: readonly Group[]): readonly Group[] {
+  return [...Map.groupBy(groups, ([first]) => first?.namespace).values()]
+    .flatMap((own) => own.map((group, round) => ({ group, round })))
+    .toSorted((a, b) => a.round - b.round)
+    .map(({ group }) => group);
+}
+
 function listAttachments({ instances, volumes, profiles }: Objects): readonly Attachment[] {
   const volumesByKey = new Map(volumes.map((one) => [keyOf(one), one]));
   const profilesByKey = new Map(profiles.map((one) => [keyOf(one), one]));

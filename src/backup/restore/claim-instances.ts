@@ -23,6 +23,7 @@ import { listPresent, patch, reread, waitUntil, type Job } from './restore-job.t
 export const longestRunMs = 7 * 24 * 3_600_000;
 /** How long a restore waits for another disruption to end, and for a shutdown. */
 const patienceMs = 15 * 60_000;
+const usualShutdownMs = 30_000;
 const releaseMs = 20_000;
 
 export function isClaimedBy({ restore }: Pick<Job, 'restore'>, instance: Instance): boolean {
@@ -36,15 +37,19 @@ export async function claimInstance(job: Job, instance: Instance): Promise<void>
   const findOther = (seen: Instance): Claim | undefined =>
     isClaimedBy(job, seen) ? undefined : findClaim(seen);
   await retryOnConflict(async () => {
-    const first = findOther(await reread(own, instances, instance));
+    const current = await reread(own, instances, instance);
+    const first = findOther(current);
     if (first !== undefined) await job.report(`instance ${name}: ${describeClaim(first)}`);
     const endMs = systemClock.monotonicMs() + patienceMs;
-    const free = await waitUntil(own, instances, instance, (seen) => {
+    const isFree = (seen: Instance): boolean => {
       const other = findOther(seen);
       if (other !== undefined && (isFinalClaim(other) || systemClock.monotonicMs() > endMs))
         throw new Error(`instance ${name} is claimed by ${other.holder}`);
       return other === undefined;
-    });
+    };
+    const free = isFree(current)
+      ? current
+      : await job.whileIdle(() => waitUntil(own, instances, instance, isFree));
     if (isClaimedBy(job, free)) return;
     const nowMs = systemClock.now();
     const claim: Claim = {
@@ -79,7 +84,13 @@ export async function keepStopped(job: Job, instance: Instance): Promise<Instanc
     // Only this reason shows that the member has seen the claim, and has no start under way.
     return seen.status?.member === undefined || findCondition(seen.status, 'Running')?.reason === heldReason;
   };
-  return waitUntil(own, instances, instance, hasStopped, patienceMs);
+  // The worker is kept through an ordinary shutdown, because waiting for another would prolong the downtime.
+  const endMs = systemClock.monotonicMs() + usualShutdownMs;
+  const isOver = (seen: Instance): boolean => hasStopped(seen) || systemClock.monotonicMs() > endMs;
+  const seen = await waitUntil(own, instances, instance, isOver);
+  return hasStopped(seen)
+    ? seen
+    : job.whileIdle(() => waitUntil(own, instances, instance, hasStopped, patienceMs));
 }
 
 /** Throws unless the instance cannot have run since `keepStopped` returned it as `stopped`. */

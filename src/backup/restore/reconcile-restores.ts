@@ -10,6 +10,7 @@ import type {
 } from '../../api/generated/backup-restore.ts';
 import { backupRestores as resource, backupSchedules, members } from '../../api/generated/resources.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { mastersGroup } from '../../api/names.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -17,12 +18,14 @@ import type { Logger } from '../../base/logger.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import type { Random } from '../../runtime/backoff.ts';
+import { pause } from '../../runtime/backoff.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { commit } from '../../runtime/commit.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import { createInformer } from '../../runtime/create-informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
+import { watchUntil } from '../../runtime/watch-until.ts';
 import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
 import { longestRunMs } from './claim-instances.ts';
 import { nameContentsSecret } from './read-contents.ts';
@@ -43,9 +46,11 @@ export interface RestoreDeps extends RunDeps {
   readonly logger: Logger;
 }
 
+type WorkerDeps = Pick<Job, 'whileIdle'> & RestoreDeps;
+
 const fieldManager = 'muster-restore';
 const maxAttempts = 3;
-const watchEveryMs = 500;
+const rewatchMs = 500;
 const recheckMs = 5_000;
 const cancelled = {
   phase: 'Cancelled',
@@ -60,19 +65,28 @@ export async function reconcileRestores(deps: RestoreDeps, signal: AbortSignal):
   const queue = createWorkQueue({
     name: 'restores',
     workers: 8,
+    spareWorkers: 8,
+    namespaceOf: (name) => findShare(informer.get(name)),
     deadlineMs: longestRunMs,
     clock,
     random,
     logger,
-    handle: (name, until) => reconcile(deps, name, until),
+    handle: (name, until, whileIdle) => reconcile({ ...deps, whileIdle }, name, until),
   });
   informer.start(signal);
   ownKeys(informer).feed(queue, signal);
   await queue.run(signal);
 }
 
+/** Administrators have a share of their own, so that they do not wait behind the tenant whose disks they restore. */
+function findShare(restore: BackupRestore | undefined): string {
+  const { of, to, user } = restore?.spec ?? {};
+  const isTenant = user !== undefined && !user.groups.includes(mastersGroup);
+  return isTenant ? (to?.namespace ?? of?.namespace ?? '') : '';
+}
+
 async function reconcile(
-  deps: RestoreDeps,
+  deps: WorkerDeps,
   name: string,
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
@@ -109,7 +123,7 @@ async function reconcile(
 }
 
 async function attempt(
-  deps: RestoreDeps,
+  deps: WorkerDeps,
   restore: BackupRestore,
   of: BackupRestoreOf,
   refusal: Outcome | undefined,
@@ -126,6 +140,7 @@ async function attempt(
     const common = { namespace: restore.spec.to?.namespace ?? of.namespace, signal, lasting };
     return {
       restore,
+      whileIdle: deps.whileIdle,
       user: { ...user, ...common },
       own: { clusterApi: deps.clusterApi, endpoint: deps.endpoint, ...common },
       async report(message, status) {
@@ -195,16 +210,16 @@ async function watch(
   { lost, deleted }: Readonly<Record<'deleted' | 'lost', AbortController>>,
   signal: AbortSignal,
 ): Promise<void> {
-  while (!signal.aborted) {
-    try {
-      await clock.sleep(watchEveryMs, signal);
-      const seen = await clusterApi.get(resource, claimed.metadata, signal);
-      if (!isSameAttempt(claimed, seen)) lost.abort(new Error('another member has taken over the restore'));
-      else if (seen.metadata.deletionTimestamp !== undefined) deleted.abort(new Error(cancelled.message));
-    } catch {
-      // A failed read is repeated by the next poll. If the API stays unreachable, the restore's own requests fail.
-    }
-  }
+  const evaluate = (seen: BackupRestore | undefined): undefined => {
+    if (!isSameAttempt(claimed, seen)) lost.abort(new Error('another member has taken over the restore'));
+    else if (seen.metadata.deletionTimestamp !== undefined) deleted.abort(new Error(cancelled.message));
+  };
+  // A failed watch begins again. If the API stays unreachable, the restore's own requests fail.
+  do
+    await watchUntil({ clusterApi, clock, signal }, resource, claimed.metadata, evaluate).catch(
+      () => undefined,
+    );
+  while (await pause(clock, rewatchMs, signal));
 }
 
 async function writeStatus(

@@ -8,6 +8,7 @@ import type { Condition, KubernetesObject } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { Resource } from '../../api/resource.ts';
 import { systemClock } from '../../base/clock.ts';
+import type { WhileIdle } from '../../base/fair-queue.ts';
 import { read, waitFor, type Client } from '../../export/client.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
 
@@ -20,6 +21,7 @@ export interface Job {
   readonly own: Client;
   /** Stores fields of the status, and the message of `Ready`. */
   readonly report: (message: string, status?: BackupRestoreStatus) => Promise<void>;
+  readonly whileIdle: WhileIdle;
 }
 
 interface Reported extends KubernetesObject {

@@ -47,8 +47,8 @@ export async function openClientSource(job: Job): Promise<Source> {
   const { namespace, name } = nameContentsSecret(job.restore);
   const readPacked = async () => (await read({ ...own, namespace }, secrets, name))?.data?.['contents'];
   await report('waiting for a client to upload the objects');
-  if (!(await poll(own, clientPatienceMs, async () => (await readPacked()) !== undefined)))
-    throw new Error(noClient);
+  const isUploaded = async (): Promise<boolean> => (await readPacked()) !== undefined;
+  if (!(await job.whileIdle(() => poll(own, clientPatienceMs, isUploaded)))) throw new Error(noClient);
   return {
     contents: unpackContents((await readPacked()) ?? ''),
     async fill(image, { uid, name: itemName }) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Instance, InstanceDevice } from '../../../src/api/generated/instance.ts';
 import type { Profile } from '../../../src/api/generated/profile.ts';
 import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
-import { groupSubjects } from '../../../src/backup/capture/group-subjects.ts';
+import { groupSubjects, alternateNamespaces } from '../../../src/backup/capture/group-subjects.ts';
 import { listWanted } from '../../../src/backup/list-wanted.ts';
 
 const apiVersion = 'muster.dev/v1alpha1';
@@ -56,4 +56,12 @@ describe('backup: groupSubjects', () => {
       );
     });
   }
+
+  it('lets the namespaces take turns', () => {
+    const groups = ['a1', 'a2', 'a3', 'b1', 'c1', 'c2'].map((name) => [
+      { kind: 'Instance', namespace: name.charAt(0), name, uid: name } as const,
+    ]);
+    const names = alternateNamespaces(groups).map(([first]) => first?.name);
+    assert.equal(names.join(' '), 'a1 b1 c1 a2 c2 a3');
+  });
 });
