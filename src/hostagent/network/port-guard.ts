@@ -23,6 +23,8 @@ export interface PortGuard {
    * interface is still on this network, because it would be left unfiltered.
    */
   remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<boolean>;
+  /** Whether the NIC's rules are this network's, and let it send from any address. */
+  isUnfiltered(network: NetworkRef, id: string): Promise<boolean>;
   /** Returns `known`, and the other NICs that have rules of this network. */
   list(network: NetworkRef, known: readonly string[]): Promise<readonly string[]>;
   /** Throws `NotSupported` if the kernel cannot attach rules to one interface. */
@@ -94,6 +96,10 @@ export function createPortGuard(commands: CommandRunner, directory: string): Por
         return true;
       }),
 
+    async isUnfiltered(network, id) {
+      const text = await readText(pathOf(id));
+      return text.startsWith(`${markOf(network)}\n`) && !text.includes('policy drop;');
+    },
     async list(network, known) {
       const ids = new Set(known);
       // A name with a dot is a NIC's script or route list, or a temporary file.

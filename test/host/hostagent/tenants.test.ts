@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { networks } from '../../../src/api/generated/resources.ts';
+import { networks, instances } from '../../../src/api/generated/resources.ts';
 import { openTenants, type Running, type Tenants } from '../../support/host/tenants.ts';
 import { eventually, type TestHost } from '../../support/host/test-host.ts';
 
@@ -194,6 +194,22 @@ describe('host: tenants on one network', function () {
       assert.deepEqual([isServedBy(red), isServedBy(router)], [false, true]);
     } finally {
       process.kill(service, 'SIGCONT');
+    }
+  });
+
+  it('an unfiltered NIC is cut off while its profile is missing, so that it cannot keep a revoked grant', async () => {
+    const { status } = await tenants.until('red', 'router', () => true);
+    const router = { ...red, pid: status?.pid ?? 0 };
+    const name = { namespace: 'red', name: 'router' };
+    for (const [profiles, isConnected] of [
+      [['absent'], false],
+      [null, true],
+    ] as const) {
+      await tenants.agent.ask({ verb: 'patch', resource: instances, name, patch: { spec: { profiles } } });
+      await eventually(
+        () => pings(router, gateway),
+        (passes) => passes === isConnected,
+      );
     }
   });
 

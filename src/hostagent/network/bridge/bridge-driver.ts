@@ -316,8 +316,14 @@ async function removeHost(
   id: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await tools.routing.remove(id, signal);
-  if (await tools.ports.remove(network, id, signal)) await forgetHost(tools, network.interface, id, signal);
+  const { ports, routing } = tools;
+  await routing.remove(id, signal);
+  if (await ports.remove(network, id, signal)) await forgetHost(tools, network.interface, id, signal);
+  else if (await ports.isUnfiltered(network, id)) {
+    // No spec has the NIC, as when its profile was deleted, so a revoked grant would never reach it.
+    await ports.put(network, id, buildBarredPort(id), signal);
+    await ports.enforce([id], signal, network.interface);
+  }
 }
 
 async function forgetHost(
