@@ -312,8 +312,8 @@ spec:
                           pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?/(\*|[a-z]([a-z0-9-]*[a-z0-9])?))$
                       paths:
                         description: >-
-                          Host directories that disk devices may mount, including everything below them. Symbolic links in these
-                          paths are not followed.
+                          Host directories that disk devices may mount, including everything below them. Symbolic links below
+                          these directories are not followed, also after the grant is revoked.
                         type: array
                         maxItems: 100
                         x-kubernetes-list-type: set

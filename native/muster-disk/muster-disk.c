@@ -3,6 +3,12 @@
  *
  *   muster-disk look MARK FOLDER
  *       Prints the line in the file MARK, then the names in the directory. Prints nothing if there is no mark.
+ *   muster-disk resolve LEDGER PATH
+ *       Prints the path without links, whether it exists or not. Fails at a link that an instance may have made: see host-path.c.
+ *   muster-disk grant LEDGER PATH
+ *       Records that instances may write to the directory.
+ *   muster-disk guard LEDGER NAME PATH new|old
+ *       Records the path of a pool, and fails if an instance may have replaced a part of it.
  *   muster-disk measure FOLDER
  *       Prints the block size, the total and the free number of blocks, and then the directory's resolved path.
  *   muster-disk space FOLDER...
@@ -65,6 +71,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../shared/host-path.h"
 #include "disk.h"
 
 void fail(const char *doing, const char *what)
@@ -177,8 +184,29 @@ static void await_unlocked(const char *device)
 	puts("busy");
 }
 
+/* Returns false for a verb that does not use the ledger. */
+static bool use_host_path(int argc, char **argv)
+{
+	char resolved[PATH_MAX];
+	use_ledger(argc > 3 ? argv[2] : NULL);
+	if (argc == 4 && strcmp(argv[1], "resolve") == 0) {
+		if (open_host_path(argv[3], resolved) < 0 && errno != ENOENT && errno != ENOTDIR)
+			refuse_host_path(argv[3]);
+		fputs(resolved, stdout);
+	} else if (argc == 4 && strcmp(argv[1], "grant") == 0) {
+		record_grant(argv[3]);
+	} else if (argc == 6 && strcmp(argv[1], "guard") == 0) {
+		guard_pool(argv[3], argv[4], strcmp(argv[5], "new") == 0);
+	} else {
+		return false;
+	}
+	return true;
+}
+
 int main(int argc, char **argv)
 {
+	if (use_host_path(argc, argv))
+		return 0;
 	if (argc == 4 && strcmp(argv[1], "look") == 0) {
 		look(argv[2], argv[3]);
 		return 0;

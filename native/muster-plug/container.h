@@ -49,7 +49,7 @@ void plug_nic(const char *pid, char **args);
 /* proxy.c */
 void run_proxy(struct container container, const char *pid, char **args);
 void end_proxy(const char *lock);
-void remove_proxy_socket(char *listen);
+void remove_proxy_socket(char *listen, bool is_on_host);
 /* Kills the current holder of the lock. */
 int take_lock(const char *path);
 

@@ -7,6 +7,7 @@
  *   muster-plug node      PID c|b MAJOR MINOR MODE UID GID TARGET
  *   muster-plug unplug    PID TARGET
  *   muster-plug keeping   COUNT PATH... VERB ...       one of the above, which keeps these mounts: see nested.c
+ *   muster-plug ledger    DIRECTORY VERB ...           any verb, with the ledger that decides on links: see host-path.c
  *   muster-plug sysctl    PID NAME VALUE               a parameter of its network, IPC or UTS namespace
  *   muster-plug intercept PID SOCKET                   see intercept.c
  *   muster-plug remap     TARGET SOURCE UID_MAP GID_MAP   on the host: SOURCE with its owners mapped
@@ -31,7 +32,6 @@
 #include <grp.h>
 #include <linux/mount.h>
 #include <linux/magic.h>
-#include <linux/openat2.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -47,6 +47,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../shared/host-path.h"
 #include "../shared/serve-fuse.h"
 #include "container.h"
 
@@ -145,28 +146,6 @@ static void set_attributes(int tree, uint64_t attributes, uint64_t propagation, 
 {
 	struct mount_attr attr = { .attr_set = attributes, .propagation = propagation, .userns_fd = users < 0 ? 0 : users };
 	must(syscall(SYS_mount_setattr, tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof attr), "preparing", what);
-}
-
-static int open_below(const char *base, const char *path, bool is_optional)
-{
-	struct open_how how = {
-		.flags = O_PATH | O_CLOEXEC,
-		.resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_MAGICLINKS,
-	};
-	int folder = open(base, O_PATH | O_CLOEXEC);
-	/* BASE itself may be a file, in which nothing can be looked up. */
-	if (folder >= 0 && strcmp(path, ".") == 0)
-		return folder;
-	int found = folder < 0 ? -1 : syscall(SYS_openat2, folder, path, &how, sizeof how);
-	if (found < 0 && errno == ENOENT && is_optional)
-		exit(EXIT_SUCCESS);
-	must(folder, "opening", base);
-	if (found < 0 && (errno == ELOOP || errno == EXDEV)) {
-		fprintf(stderr, "opening %s in %s: it leads through a link\n", path, base);
-		exit(EXIT_FAILURE);
-	}
-	close(folder);
-	return must(found, "opening", path);
 }
 
 /*
@@ -286,7 +265,11 @@ static void plug_directory(struct container container, char **args)
 	if (strchr(flags, 'r') != NULL)
 		attributes |= MOUNT_ATTR_RDONLY;
 	unsigned depth = strchr(flags, 'b') != NULL ? AT_RECURSIVE : 0;
-	int tree = clone_tree(open_below(args[1], path, strchr(flags, 'o') != NULL), "", depth, path);
+	enum mount_access access = strchr(flags, 'r') != NULL ? READ_ONLY : is_mapped ? AS_ROOT : AS_STRANGER;
+	int source = open_for_mount(args[1], path, access, strchr(flags, 'o') != NULL);
+	if (source < 0)
+		return;
+	int tree = clone_tree(source, "", depth, path);
 	/* By default, the copy of a shared mount is its peer, and mounts would propagate in both directions. */
 	uint64_t propagation = strchr(flags, 's') != NULL ? MS_SLAVE : MS_PRIVATE;
 	set_attributes(tree, attributes, propagation, is_mapped ? container.users : -1, path);
@@ -455,6 +438,11 @@ int main(int argc, char **argv)
 		argc -= kept_count + 2;
 		argv += kept_count + 2;
 	}
+	if (argc > 3 && strcmp(argv[1], "ledger") == 0) {
+		use_ledger(argv[2]);
+		argc -= 2;
+		argv += 2;
+	}
 	if ((argc == 6 && strcmp(argv[1], "remap") == 0) || (argc == 3 && strcmp(argv[1], "unremap") == 0)) {
 		umount2(argv[2], MNT_DETACH | UMOUNT_NOFOLLOW);
 		if (argc == 6)
@@ -483,7 +471,7 @@ int main(int argc, char **argv)
 			enter(container);
 		}
 		if (argc >= 4)
-			remove_proxy_socket(argv[3]);
+			remove_proxy_socket(argv[3], argc == 4);
 		return EXIT_SUCCESS;
 	}
 	for (unsigned index = 0; index < sizeof verbs / sizeof *verbs; index++) {

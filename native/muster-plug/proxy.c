@@ -34,6 +34,7 @@
 #include <unistd.h>
 
 #include "../shared/hold-rules.h"
+#include "../shared/host-path.h"
 #include "container.h"
 
 #define PORTS_MAX 256
@@ -44,6 +45,8 @@
 
 struct address {
 	int type;
+	/* A socket file on the host, whose path may have a part that an instance can replace by a link. */
+	bool is_host_file;
 	unsigned port_count;
 	socklen_t length;
 	union {
@@ -121,11 +124,52 @@ static int open_socket(const struct address *address)
 	return socket(address->at.any.sa_family, address->type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 }
 
+static struct address on_host(struct address address)
+{
+	address.is_host_file = address.at.any.sa_family == AF_UNIX && address.at.local.sun_path[0] == '/';
+	return address;
+}
+
+/* Opens the directory of a host's socket file, and changes the address to name the file in it. Returns -1 on failure. */
+static int pin_directory(struct address *address)
+{
+	char path[sizeof address->at.local.sun_path], resolved[PATH_MAX];
+	strcpy(path, address->at.local.sun_path);
+	char *name = strrchr(path, '/');
+	*name++ = '\0';
+	int directory = open_host_path(path, resolved);
+	if (directory < 0)
+		return -1;
+	int result = fchdir(directory);
+	close(directory);
+	/* An empty name would be an abstract address. */
+	strcpy(address->at.local.sun_path, *name == '\0' ? "." : name);
+	return result;
+}
+
+/* connect() follows every link, so a host's socket file is opened first, and reached through its descriptor. */
+static int connect_to(int client, const struct address *address)
+{
+	char resolved[PATH_MAX];
+	const char *path = address->at.local.sun_path;
+	if (!address->is_host_file)
+		return connect(client, &address->at.any, address->length);
+	int file = path[0] == '/' ? open_host_path(path, resolved) : open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	if (file < 0)
+		return -1;
+	struct sockaddr_un opened = { .sun_family = AF_UNIX };
+	snprintf(opened.sun_path, sizeof opened.sun_path, "/proc/self/fd/%d", file);
+	int result = connect(client, (struct sockaddr *)&opened, sizeof opened), cause = errno;
+	close(file);
+	errno = cause;
+	return result;
+}
+
 /* A datagram socket finds out without making a connection: a stream listener refuses it as being of the wrong type. */
 static bool is_bound(const struct address *address)
 {
 	int probe = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	bool is_in_use = probe < 0 || connect(probe, &address->at.any, address->length) == 0 || errno == EPROTOTYPE;
+	bool is_in_use = probe < 0 || connect_to(probe, address) == 0 || errno == EPROTOTYPE;
 	if (probe >= 0)
 		close(probe);
 	return is_in_use;
@@ -158,6 +202,28 @@ static int start_listening(const struct address *address, const char *text)
 	if (address->type == SOCK_STREAM)
 		must(listen(listener, 128), "listening at", text);
 	return listener;
+}
+
+static int listen_on_host(struct address address, const char *text)
+{
+	if (address.is_host_file && pin_directory(&address) < 0)
+		refuse_host_path(text + strlen("unix:"));
+	int listener = start_listening(&address, text);
+	must(chdir("/"), "listening at", text);
+	return listener;
+}
+
+/* Each connection is checked again. This check only gives the reason to the user. */
+static void refuse_link(const struct address *target)
+{
+	char resolved[PATH_MAX];
+	if (!target->is_host_file)
+		return;
+	int file = open_host_path(target->at.local.sun_path, resolved);
+	if (file >= 0)
+		close(file);
+	else if (errno == ELOOP)
+		refuse_host_path(target->at.local.sun_path);
 }
 
 /* --- Namespaces and locks -------------------------------------------------------------------------- */
@@ -252,10 +318,11 @@ void end_proxy(const char *path)
 	unlink(path);
 }
 
-void remove_proxy_socket(char *listen)
+void remove_proxy_socket(char *listen, bool is_on_host)
 {
-	struct address address = parse_address(listen);
-	remove_stale_socket(&address);
+	struct address address = is_on_host ? on_host(parse_address(listen)) : parse_address(listen);
+	if (!address.is_host_file || pin_directory(&address) == 0)
+		remove_stale_socket(&address);
 }
 
 /* --- Connections ----------------------------------------------------------------------------------- */
@@ -377,7 +444,7 @@ static void accept_one(int listener, const struct address *target)
 		return;
 	struct pair *pair = index == PAIRS_MAX ? NULL : calloc(1, sizeof *pair);
 	int server = pair == NULL ? -1 : open_socket(target);
-	if (server < 0 || (connect(server, &target->at.any, target->length) < 0 && errno != EINPROGRESS)) {
+	if (server < 0 || (connect_to(server, target) < 0 && errno != EINPROGRESS)) {
 		if (server >= 0)
 			close(server);
 		close(client);
@@ -409,7 +476,7 @@ static struct peer *find_peer(int listener, const struct sockaddr_storage *addre
 			oldest = peer;
 	}
 	int server = open_socket(target);
-	if (server < 0 || (connect(server, &target->at.any, target->length) < 0 && errno != EINPROGRESS)) {
+	if (server < 0 || (connect_to(server, target) < 0 && errno != EINPROGRESS)) {
 		if (server >= 0)
 			close(server);
 		return NULL;
@@ -511,6 +578,9 @@ void run_proxy(struct container container, const char *pid, char **args)
 	int network = open_namespace(pid, "net");
 	int process = must(syscall(SYS_pidfd_open, atoi(pid), 0), "looking at container", pid);
 	int lock = take_lock(args[3]);
+	if (!is_host)
+		target = on_host(target);
+	refuse_link(&target);
 	connects_to_udp = target.type == SOCK_DGRAM;
 	if (args[4] != NULL) {
 		names_client = strchr(args[4], 'p') != NULL;
@@ -521,7 +591,7 @@ void run_proxy(struct container container, const char *pid, char **args)
 	int nothing = must(open("/dev/null", O_RDWR | O_CLOEXEC), "opening", "/dev/null");
 	for (unsigned index = 0; index < place.port_count; index++) {
 		struct address one = pick_port(place, index);
-		listeners[index] = is_host ? start_listening(&one, args[1]) : listen_inside(container, network, &one, args[1]);
+		listeners[index] = is_host ? listen_on_host(on_host(one), args[1]) : listen_inside(container, network, &one, args[1]);
 	}
 	if (args[4] != NULL && args[6] != NULL)
 		hold_rules(args[6]);

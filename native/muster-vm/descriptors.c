@@ -1,5 +1,6 @@
 /* The descriptors that root opens on behalf of QEMU. Sockets are in the current directory. */
 #include "vm.h"
+#include "../shared/host-path.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -153,6 +154,20 @@ void lend(int descriptor, const char *set, const char *command)
 		exit(EXIT_FAILURE);
 }
 
+static int open_node(const char *path, int mode)
+{
+	char resolved[PATH_MAX], own[32];
+	int node = open_host_path(path, resolved);
+
+	if (node < 0)
+		refuse_host_path(path);
+	snprintf(own, sizeof own, "/proc/self/fd/%d", node);
+	int file = open(own, mode), cause = errno;
+	close(node);
+	errno = cause;
+	return file;
+}
+
 /*
  * Flags: b a block device, c a character device, and otherwise a regular file, which is verified because a tenant's backup
  * may have put anything there; d direct I/O; n no exclusive open of a block device; r read-only; s others may write too. The
@@ -164,7 +179,10 @@ int open_device(const struct options *options)
 	bool is_alone = !has_flag(options, 'r') && !has_flag(options, 's');
 	/* O_EXCL makes the open fail while the host has the device mounted. */
 	int care = type == S_IFREG ? O_NOFOLLOW | O_NONBLOCK : type == S_IFBLK && is_alone && !has_flag(options, 'n') ? O_EXCL : 0;
-	int file = must(open(options->file, (has_flag(options, 'r') ? O_RDONLY : O_RDWR) | O_NOCTTY | care), "opening", options->file);
+	int mode = (has_flag(options, 'r') ? O_RDONLY : O_RDWR) | O_NOCTTY | care;
+	/* The path of a volume's disk is Muster's own, and that of any other device is a grant. */
+	bool is_own = type == S_IFREG || has_flag(options, 'n');
+	int file = must(is_own ? open(options->file, mode) : open_node(options->file, mode), "opening", options->file);
 	struct stat found;
 
 	must(fstat(file, &found), "looking at", options->file);

@@ -1,5 +1,5 @@
 /*
- * Runs virtiofsd in a jail whose /disk is PATH below BASE, resolved without following links. It has to create files for every
+ * Runs virtiofsd in a jail whose /disk is PATH below BASE, opened as host-path.c says. It has to create files for every
  * user of the guest, so it is root of a user namespace with the VM's IDs, and has the privileges there that a container would.
  * It listens at NAME, as descriptor 100.
  *
@@ -9,11 +9,11 @@
  * With --fuse, /disk is what that program serves: see serve-fuse.c.
  */
 #include "vm.h"
+#include "../shared/host-path.h"
 #include "../shared/serve-fuse.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/openat2.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -54,15 +54,16 @@ static int make_users(uid_t root)
 
 static int take_tree(const struct options *options, int users)
 {
-	struct open_how how = { .flags = O_PATH | O_DIRECTORY | O_CLOEXEC, .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS };
 	struct mount_attr wanted = { .attr_set = MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSUID, .propagation = MS_PRIVATE };
-	int base = open(options->file, O_PATH | O_CLOEXEC);
-	int found = base < 0 ? -1 : syscall(SYS_openat2, base, options->below, &how, sizeof how);
+	enum mount_access access = has_flag(options, 'r') ? READ_ONLY : has_flag(options, 'i') ? AS_ROOT : AS_STRANGER;
+	int found = open_for_mount(options->file, options->below, access, has_flag(options, 'o'));
+	struct stat root;
 
-	if (found < 0 && errno == ENOENT && has_flag(options, 'o'))
+	if (found < 0)
 		exit(puts("missing") < 0);
-	must(base, "opening", options->file);
-	must(found, "opening, through no link,", options->below);
+	must(fstat(found, &root), "opening", options->file);
+	errno = ENOTDIR;
+	must(S_ISDIR(root.st_mode) ? 0 : -1, "sharing a file in", options->file);
 	unsigned depth = has_flag(options, 'b') ? AT_RECURSIVE : 0;
 	int tree = must(open_tree(found, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH | depth), "taking", options->below);
 	if (has_flag(options, 'r'))
@@ -72,7 +73,6 @@ static int take_tree(const struct options *options, int users)
 		wanted.userns_fd = users;
 	}
 	must(mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &wanted, sizeof wanted), "preparing", options->below);
-	close(base);
 	close(found);
 	return tree;
 }

@@ -16,6 +16,7 @@
  *                                          serves a device of that QEMU until "end" with the same --name: see helper.c
  *
  * JAIL is --user=ID [--disk=FOLDER] [--show=FILE]... [--kvm] [--pci=ADDRESS]...: see jail.c.
+ * --ledger=DIRECTORY decides which links in --file are followed: see host-path.c.
  * TAPS is [--queues=COUNT] [--vhost]: see open_tap.
  *
  * QEMU opens no socket and no interface itself. It inherits the serial line as descriptor 100, the TPM as 101, and from 102 on
@@ -23,6 +24,7 @@
  * A raw root disk is descriptor 99.
  */
 #include "vm.h"
+#include "../shared/host-path.h"
 #include "../shared/serve-fuse.h"
 
 #include <getopt.h>
@@ -73,6 +75,7 @@ static void read_options(int count, char **words, struct options *options)
 		{ "etc", required_argument, NULL, 'E' },    { "program", required_argument, NULL, 'X' },
 		{ "network", no_argument, NULL, 'W' },      { "door", required_argument, NULL, 'D' },
 		{ "queues", required_argument, NULL, 'q' }, { "vhost", no_argument, NULL, 'v' },
+		{ "ledger", required_argument, NULL, 'G' },
 		{ NULL, 0, NULL, 0 },
 	};
 
@@ -103,6 +106,7 @@ static void read_options(int count, char **words, struct options *options)
 		case 'D': add(&options->relays, optarg); break;
 		case 'q': options->queues = strtoul(optarg, NULL, 10); break;
 		case 'v': options->has_vhost = true; break;
+		case 'G': use_ledger(optarg); break;
 		default: refuse();
 		}
 	}

@@ -2,6 +2,7 @@ import { constants } from 'node:fs';
 import { lstat, mkdir, open, readdir, rename, rm, rmdir, statfs, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { openWithoutLinks, pathIn } from '../base/open-without-links.ts';
 import { ignoreCodes, systemCodeOf } from '../base/system-code-of.ts';
 import type { BackupStore, TreeFile } from './backup-store.ts';
 import { hashUncached } from './hash-uncached.ts';
@@ -12,17 +13,27 @@ const readBytes = 192 * 1024;
 const maxAttempts = 20;
 const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
 
+interface Root {
+  readonly place: string;
+  readonly resolved: string | undefined;
+}
+
 /**
  * Opens a backup store in a directory. The directory itself is never created: if it is missing, a disk is probably not mounted.
  * A file server's owner controls the content and root writes here, so no link is followed and no open call can block.
+ * `resolved` is the same directory without links. If it is given, no link on the way to the directory is followed either.
  */
-export function openDirectoryStore(root: string): BackupStore {
+export function openDirectoryStore(place: string, resolved?: string): BackupStore {
+  const root: Root = { place, resolved };
   return {
     async listDirectories() {
-      const entries = await readdir(root, { withFileTypes: true }).catch((cause: unknown) => {
+      await using handle = await openRoot(root).catch((cause: unknown) => {
         throw systemCodeOf(cause) === 'ENOENT'
-          ? new Error(`directory ${root} does not exist: create or mount it`)
+          ? new Error(`directory ${place} does not exist: create or mount it`)
           : cause;
+      });
+      const entries = await readdir(resolved === undefined ? place : pathIn(handle, ''), {
+        withFileTypes: true,
       });
       return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
     },
@@ -48,7 +59,7 @@ export function openDirectoryStore(root: string): BackupStore {
       const flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
       const handle = await open(pathIn(parent, file), flags)
         .catch(ignoreCodes('ENOENT', 'ELOOP', 'ENXIO'))
-        .catch(withPath(join(root, directory, file)));
+        .catch(withPath(join(root.place, directory, file)));
       if (handle !== undefined && (await handle.stat()).isFile()) {
         const stream = handle.createReadStream({ start, end: end - 1, highWaterMark: readBytes, signal });
         // An abort before the caller starts to read would be an uncaught error. Reading still throws it.
@@ -76,13 +87,13 @@ export function openDirectoryStore(root: string): BackupStore {
     },
     measureFreeBytes: () =>
       // Some FUSE file systems report no size at all.
-      statfs(root).then(({ bavail, blocks, bsize }) => (blocks === 0 ? Infinity : bavail * bsize)),
+      statfs(place).then(({ bavail, blocks, bsize }) => (blocks === 0 ? Infinity : bavail * bsize)),
   };
 }
 
 /** Retries, because the removal of another file also removes its directories if they are still empty. */
 async function createDraft(
-  root: string,
+  root: Root,
   directory: string,
   file: string,
 ): Promise<{ readonly parent: FileHandle; readonly draft: string; readonly handle: FileHandle }> {
@@ -92,7 +103,7 @@ async function createDraft(
       parent = await openBelow(root, directory, true);
       const draft = pathIn(parent, `${file}.part`);
       await rm(draft, { force: true });
-      const handle = await open(draft, 'wx', 0o600).catch(withPath(join(root, directory, file)));
+      const handle = await open(draft, 'wx', 0o600).catch(withPath(join(root.place, directory, file)));
       return { parent, draft, handle };
     } catch (error) {
       await parent?.close();
@@ -101,13 +112,10 @@ async function createDraft(
   }
 }
 
-function explainFull(root: string, error: unknown): unknown {
-  return ['ENOSPC', 'EDQUOT'].includes(systemCodeOf(error) ?? '') ? new Error(`${root} is full`) : error;
-}
-
-/** Returns a path that stays within this open directory, even if that is renamed or replaced meanwhile. */
-function pathIn({ fd }: FileHandle, name: string): string {
-  return `/proc/self/fd/${fd}/${name}`;
+function explainFull(root: Root, error: unknown): unknown {
+  return ['ENOSPC', 'EDQUOT'].includes(systemCodeOf(error) ?? '')
+    ? new Error(`${root.place} is full`)
+    : error;
 }
 
 /** Returns a `catch` handler that makes an error name this path, instead of the file descriptor that was used. */
@@ -123,10 +131,15 @@ function sync(directory: FileHandle): Promise<void> {
   return directory.sync().catch(ignoreCodes('EINVAL'));
 }
 
+function openRoot({ place, resolved }: Root): Promise<FileHandle> {
+  const flags = O_RDONLY | O_DIRECTORY;
+  return resolved === undefined ? open(place, flags) : openWithoutLinks(resolved, flags);
+}
+
 /** Opens one component at a time, because O_NOFOLLOW applies only to the last one of a path. */
-async function openBelow(root: string, directory: string, isCreating = false): Promise<FileHandle> {
-  const explain = withPath(join(root, directory));
-  let handle = await open(root, O_RDONLY | O_DIRECTORY);
+async function openBelow(root: Root, directory: string, isCreating = false): Promise<FileHandle> {
+  const explain = withPath(join(root.place, directory));
+  let handle = await openRoot(root);
   for (const name of directory.split('/')) {
     await using parent = handle;
     const path = pathIn(parent, name);
@@ -139,7 +152,7 @@ async function openBelow(root: string, directory: string, isCreating = false): P
   return handle;
 }
 
-async function listTree(root: string, directory: string): Promise<readonly TreeFile[]> {
+async function listTree(root: Root, directory: string): Promise<readonly TreeFile[]> {
   await using handle = await openBelow(root, directory).catch(ignoreCodes('ENOENT'));
   if (handle === undefined) return [];
   const files: TreeFile[] = [];

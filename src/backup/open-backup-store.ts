@@ -5,8 +5,9 @@ import { isBucket, type BucketAccess, type BackupStore } from './backup-store.ts
 export async function openBackupStore(
   place: string,
   readAccess: () => BucketAccess | Promise<BucketAccess>,
+  resolved?: string,
 ): Promise<BackupStore> {
-  if (!isBucket(place)) return openDirectoryStore(place);
+  if (!isBucket(place)) return openDirectoryStore(place, resolved);
   return (await import('./s3-store.ts')).openS3Store(place, await readAccess());
 }
 

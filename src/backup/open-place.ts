@@ -4,7 +4,7 @@ import type { BackupSchedule } from '../api/generated/backup-schedule.ts';
 import { systemNamespace } from '../api/names.ts';
 import type { ClusterReader } from '../runtime/cluster-api.ts';
 import { BackupDirectory } from './backup-directory.ts';
-import { isBucket, type BackupStore } from './backup-store.ts';
+import { isBucket, type BackupStore, type BucketAccess } from './backup-store.ts';
 import { parseKey, type BackupKey } from './encryption.ts';
 import { openBackupStore } from './open-backup-store.ts';
 import type { OpenedBackup } from './open-backup.ts';
@@ -13,6 +13,8 @@ export interface PlaceDeps {
   readonly clusterApi: Pick<ClusterReader, 'get'>;
   /** Throws if the directory is on a file server that does not respond. */
   readonly probeDirectory: (directory: string, signal: AbortSignal) => Promise<void>;
+  /** Returns the directory's path without links. Throws at a link that an instance may have made. */
+  readonly resolvePath: (directory: string, signal: AbortSignal) => Promise<string>;
 }
 
 /** The destination of a schedule, as a member sees it. */
@@ -28,12 +30,14 @@ export async function openPlace(
 ): Promise<Place> {
   const { to, region, credentialsSecretName = '', keySecretName } = spec;
   if (!isBucket(to)) await deps.probeDirectory(to, signal);
-  const backupStore = await openBackupStore(to, async () => {
+  const resolved = isBucket(to) ? undefined : await deps.resolvePath(to, signal);
+  const readAccess = async (): Promise<BucketAccess> => {
     // One read: the three values are only valid together.
     const { need, find } = await readSecret(deps, credentialsSecretName, signal);
     const [accessKeyId, secretAccessKey] = [need('accessKeyId'), need('secretAccessKey')];
     return { accessKeyId, secretAccessKey, sessionToken: find('sessionToken'), region };
-  });
+  };
+  const backupStore = await openBackupStore(to, readAccess, resolved);
   if (keySecretName === undefined) return { backupStore, key: undefined };
   const { need } = await readSecret(deps, keySecretName, signal);
   return { backupStore, key: await parseKey(need('key'), `Secret ${keySecretName}`) };

@@ -10,6 +10,8 @@ export function describePlaces(dataDir: string) {
     bgp: place('bgp'),
     ceph: place('ceph'),
     git: place('git'),
+    /** The ledger of `host-paths.ts`. */
+    grants: place('grants'),
     images: place('images'),
     imports: place('import'),
     instances: place('instances'),
@@ -39,6 +41,7 @@ export async function makePlaces(dataDir: string): Promise<HostPlaces> {
   // reach its files. Other users cannot list it, and secrets in it have their own restrictive modes.
   await chmod(dataDir, ((await stat(dataDir)).mode & 0o777) | 0o011);
   const ownPlaces = [
+    places.grants,
     places.images,
     places.imports,
     join(places.imports, 'default'),

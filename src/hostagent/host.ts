@@ -7,6 +7,7 @@ import { CephHost } from './ceph/ceph-host.ts';
 import type { CommandRunner } from './exec/command.ts';
 import { createSessionRunner } from './exec/session-runner.ts';
 import { removeDrafts } from './exec/write-file-atomic.ts';
+import { createHostPaths, type HostPaths } from './host-paths.ts';
 import { makePlaces, type HostPlaces } from './host-places.ts';
 import { createImageStore, type ImageStore } from './image/image-store.ts';
 import { createRegistryFinder, type FindInRegistry } from './image/oci/pull-image.ts';
@@ -88,6 +89,8 @@ export interface Host {
   /** Absent where instances are simulated. */
   readonly readSettings?: (signal: AbortSignal) => Promise<HostSettings>;
   readonly places: HostPlaces;
+  /** Absent where instances are simulated. */
+  readonly paths?: HostPaths;
   /** Absent where volumes have no files. */
   readonly fill?: (filling: Filling, report: ReportProgress, signal: AbortSignal) => Promise<boolean>;
   /** Absent where volumes have no owners. */
@@ -115,6 +118,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
   return {
     commands,
     places,
+    paths: createHostPaths(commands, places.grants),
     imageStore,
     cgroupVersion: lxcHost.cgroups.memory,
     readSettings: (signal) =>

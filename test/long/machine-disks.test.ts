@@ -149,7 +149,7 @@ describe('long: disks, folders and ports of virtual machines', function () {
     await share('thief', { path: null, volume: 'copy' });
     await vm.untilTold(/root.img: Too many levels of symbolic links/);
     await share('thief', { volume: null, source: fileOf('granted/link') });
-    await vm.untilTold(/through no link/);
+    await vm.untilTold(/it leads through a link/);
     await share('thief', { source: '/etc' });
     await vm.untilTold(/does not allow default\/vm the path \/etc/);
     await share('thief', { source: fileOf('granted/none'), required: false });

@@ -193,7 +193,7 @@ export interface ClusterHostAcces {
    */
   instances?: string[] | undefined;
   /**
-   * Host directories that disk devices may mount, including everything below them. Symbolic links in these paths are not followed.
+   * Host directories that disk devices may mount, including everything below them. Symbolic links below these directories are not followed, also after the grant is revoked.
    *
    * @maxItems 100
    */

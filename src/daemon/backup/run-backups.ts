@@ -19,7 +19,7 @@ import { openStore } from './open-store.ts';
 import { readNamespaces } from './read-namespaces.ts';
 import { readStagingBytes } from './read-staging-bytes.ts';
 
-export interface RunBackupsDeps extends Pick<BackupDeps, 'events' | 'member'> {
+export interface RunBackupsDeps extends Pick<BackupDeps, 'events' | 'member' | 'resolvePath'> {
   readonly context: MemberContext;
   /** Authenticates as a controller. */
   readonly endpoint: ApiEndpoint;
@@ -52,6 +52,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
     random,
     workDirectory: describePlaces(context.dataDir.root).restic,
     probeDirectory: createDirectoryProbe(clock),
+    resolvePath: deps.resolvePath,
     logger: context.logger.child({ part: 'backups' }),
     packStore: async (until) =>
       (await packStore({ ...own, authority: context.identity.authority }, until)).chunks,

@@ -17,6 +17,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { orAborted } from '../../base/or-aborted.ts';
+import type { ResolvePath } from '../../hostagent/host-paths.ts';
 import type { Host } from '../../hostagent/host.ts';
 import { openSnapshotContent } from '../../hostagent/snapshot/open-content.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
@@ -25,6 +26,7 @@ import { requireStarted, type ServingDeps } from '../../subresources/forward-req
 export interface SendingDeps extends ServingDeps<{ readonly host: Host }> {
   /** Authenticates as a controller, which may read the schedule's Secrets. */
   readonly clusterApi: ClusterApi;
+  readonly resolvePath: ResolvePath;
   readonly logger: Logger;
 }
 
@@ -51,7 +53,7 @@ export function createOwnDiskSender(deps: SendingDeps): StreamedSubresource {
       const { namespace = defaultNamespace, labels } = snapshot.metadata;
       using deadline = createDeadline(clock, reachMs, 'reaching the destination', signal);
       const reaching = reachBackup(
-        { clusterApi, probeDirectory },
+        { clusterApi, probeDirectory, resolvePath: deps.resolvePath },
         labels?.[backupLabel] ?? '',
         host.places.restic,
         deadline.signal,

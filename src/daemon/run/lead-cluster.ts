@@ -12,6 +12,7 @@ import { reconcileManifests } from '../../manifests/reconcile-manifests.ts';
 import { openDnsHook } from '../../membership/acme/dns-hook.ts';
 import { reconcileAcme } from '../../membership/acme/reconcile-acme.ts';
 import { createAuthorityControl } from '../../membership/authority/authority-control.ts';
+import type { ResolvePath } from '../../hostagent/host-paths.ts';
 import { replaceLeakedKeys } from '../../membership/authority/replace-leaked-keys.ts';
 import type { StoredRotation } from '../../membership/authority/stored-rotation.ts';
 import { ensureJoinToken } from '../../membership/client/issue-join-token.ts';
@@ -44,6 +45,7 @@ export interface LeadDeps {
   readonly informers: ControllerInformers;
   readonly events: EventRecorder;
   readonly runHook: RunHook;
+  readonly resolvePath: ResolvePath;
   readonly git: GitFetcher;
   /** Aborts when the member stops, not when a term ends. */
   readonly signal: AbortSignal;

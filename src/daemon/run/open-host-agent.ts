@@ -15,6 +15,7 @@ import { createCommandBroker } from '../../hostagent/exec/command-broker.ts';
 import type { RunHook } from '../../controllers/healing/fence-agents.ts';
 import { runHook } from '../../hostagent/exec/run-hook.ts';
 import { createGitFetcher } from '../../hostagent/git/git-fetcher.ts';
+import { createHostPaths, type ResolvePath } from '../../hostagent/host-paths.ts';
 import { describePlaces } from '../../hostagent/host-places.ts';
 import { announceShutdown } from '../../hostagent/lease/lease-agent.ts';
 import type { Host } from '../../hostagent/host.ts';
@@ -71,6 +72,7 @@ export interface HostAgentPart {
   /** Reconciles this host until the signal aborts. Instances keep running. */
   run(deps: HostAgentDeps, signal: AbortSignal): Promise<void>;
   readonly runHook: RunHook;
+  readonly resolvePath: ResolvePath;
   readonly git: GitFetcher;
   /** If the cluster heals: stops the agent, and reports that the coming outage is planned. */
   announceShutdown(): Promise<void>;
@@ -189,6 +191,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       await held.work;
     },
     git: createGitFetcher(broker, describePlaces(context.dataDir.root).git),
+    resolvePath: createHostPaths(broker, describePlaces(context.dataDir.root).grants).resolve,
     runHook: (...asked) => runHook(broker, ...asked),
     async announceShutdown() {
       const { clock, config, logger } = context;

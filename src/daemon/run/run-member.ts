@@ -164,6 +164,7 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
     events,
     signal,
     runHook: hostAgent.runHook,
+    resolvePath: hostAgent.resolvePath,
     git: hostAgent.git,
   };
   const underOwnName =

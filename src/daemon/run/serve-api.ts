@@ -39,7 +39,7 @@ export interface ServeApiDeps {
   readonly clusterApi: ClusterApi;
   readonly hostAgent: Pick<
     HostAgentPart,
-    'askMember' | 'awaitInstanceStatus' | 'listPools' | 'serving' | 'subresources' | 'usage'
+    'askMember' | 'awaitInstanceStatus' | 'listPools' | 'resolvePath' | 'serving' | 'subresources' | 'usage'
   >;
 }
 
@@ -77,6 +77,7 @@ export async function serveApi(
   const linkProxy = starting.use(createLinkProxy(links, clock));
   const diskSender = createOwnDiskSender({
     ...hostAgent.serving,
+    resolvePath: hostAgent.resolvePath,
     clusterApi,
     logger: context.logger.child({ part: 'backups' }),
   });

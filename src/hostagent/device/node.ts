@@ -1,6 +1,9 @@
-import { stat } from 'node:fs/promises';
+import type { Stats } from 'node:fs';
+import { realpath } from 'node:fs/promises';
 import type { InstanceDevice } from '../../api/generated/instance.ts';
+import { O_PATH, openWithoutLinks } from '../../base/open-without-links.ts';
 import { ignoreCodes } from '../../base/system-code-of.ts';
+import type { ResolvePath } from '../host-paths.ts';
 import type { DeviceDriver, ResolvedNode } from './driver.ts';
 
 export function resolveNode(
@@ -25,10 +28,12 @@ export function resolveNode(
 }
 
 /** The instance gets its own node with the current device numbers of the host's node, which may change after a replug. */
-export function createNodeDriver(): DeviceDriver<ResolvedNode> {
+export function createNodeDriver(
+  resolve: ResolvePath = (path) => realpath(path),
+): DeviceDriver<ResolvedNode> {
   return {
-    async attach({ spec: { kind, source, path: target, mode, uid, gid, dataset } }) {
-      const found = await stat(source).catch(ignoreCodes('ENOENT'));
+    async attach({ spec: { kind, source, path: target, mode, uid, gid, dataset } }, signal) {
+      const found = await resolve(source, signal).then(statWithoutLinks).catch(ignoreCodes('ENOENT'));
       const isBlock = kind === 'block';
       if (found === undefined || !(isBlock ? found.isBlockDevice() : found.isCharacterDevice())) {
         const message = `this member has no ${kind} device ${source}`;
@@ -40,6 +45,11 @@ export function createNodeDriver(): DeviceDriver<ResolvedNode> {
       ];
     },
   };
+}
+
+async function statWithoutLinks(path: string): Promise<Stats> {
+  await using node = await openWithoutLinks(path, O_PATH);
+  return await node.stat();
 }
 
 /** Decodes the C library's `dev_t`, which keeps the low bits of major and minor where they were in the old 16-bit format. */

@@ -1,7 +1,8 @@
 import { constants } from 'node:fs';
-import { lstat, open } from 'node:fs/promises';
-import { join } from 'node:path';
+import { lstat, realpath } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { openWithoutLinks } from '../../base/open-without-links.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import { HostError, hostErrorFrom } from '../exec/host-error.ts';
 import { isSharedFile } from './shared-import-files.ts';
@@ -13,31 +14,39 @@ export interface ImportFile {
 
 // A user who may put files there need not be allowed to read the host's files. A symlink would be followed as
 // root, and a named pipe would block.
-const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
+const flags = constants.O_RDONLY | constants.O_NONBLOCK;
 
 /** Opens a file in the namespace's own directory, or one that an earlier release shared with all namespaces. */
-export async function openImportFile(directory: string, { namespace, file }: ImportFile): Promise<Readable> {
+export async function openImportFile(
+  directory: string,
+  { namespace, file }: ImportFile,
+  resolve?: (path: string) => Promise<string> | undefined,
+): Promise<Readable> {
   for (const name of [namespace, file]) {
     if (name === '' || name === '.' || name === '..' || name.includes('/')) {
       throw new HostError('NotSupported', `importing ${file}: "${name}" is not a plain name`);
     }
   }
   const path = await locate(directory, { namespace, file });
-  const handle = await open(path, flags).catch((cause: unknown) => {
-    if (systemCodeOf(cause) === 'ENOENT') {
-      throw new HostError('NotFound', `importing ${path}: there is no such file; copy it there`, { cause });
-    }
-    if (systemCodeOf(cause) === 'ELOOP') {
-      throw new HostError(
-        'NotSupported',
-        `importing ${path}: it is a symbolic link; copy the file itself there`,
-        {
-          cause,
-        },
-      );
-    }
-    throw hostErrorFrom(cause, `importing ${path}`);
-  });
+  // The administrator may have made the directory a link, and so may an instance that was granted its parent.
+  const resolving = resolve?.(dirname(path)) ?? realpath(dirname(path));
+  const handle = await resolving
+    .then((parent) => openWithoutLinks(join(parent, file), flags))
+    .catch((cause: unknown) => {
+      if (systemCodeOf(cause) === 'ENOENT') {
+        throw new HostError('NotFound', `importing ${path}: there is no such file; copy it there`, { cause });
+      }
+      if (systemCodeOf(cause) === 'ELOOP') {
+        throw new HostError(
+          'NotSupported',
+          `importing ${path}: it is a symbolic link; copy the file itself there`,
+          {
+            cause,
+          },
+        );
+      }
+      throw hostErrorFrom(cause, `importing ${path}`);
+    });
   if ((await handle.stat()).isFile()) return handle.createReadStream();
   await handle.close();
   throw new HostError('NotSupported', `importing ${path}: it is not a file`);

@@ -17,11 +17,14 @@ import {
   type ImageType,
   type RemoteImage,
 } from './remote/simplestreams.ts';
+import type { ResolvePath } from '../host-paths.ts';
 
 export interface SourceDeps {
   readonly web: Web;
   /** Holds the files to import, in one directory per namespace. */
   readonly importDirectory: string;
+  /** Absent where instances are simulated. */
+  readonly resolvePath?: ResolvePath | undefined;
   /** Takes the upload that a client is offering for the image with this key. */
   readonly takeUpload: (key: string) => ImageSource | undefined;
   /** Creates an image from a snapshot on this host. */
@@ -44,7 +47,9 @@ export function createSourceOpener(deps: SourceDeps): OpenSource {
     if (file !== undefined) {
       const sent = deps.takeUpload(keyOf(image));
       if (sent !== undefined) return sent;
-      const content = await openImportFile(deps.importDirectory, { namespace, file });
+      const content = await openImportFile(deps.importDirectory, { namespace, file }, (path) =>
+        deps.resolvePath?.(path, signal),
+      );
       return { description: `import/${namespace}/${file}`, open: () => Promise.resolve(content) };
     }
     if (url !== undefined) return { description: url, ...openFiles(deps.web, [{ url, maxBytes }], report) };

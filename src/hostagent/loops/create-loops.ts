@@ -22,6 +22,7 @@ import { createVirtualAddressAgent } from '../virtual-address/virtual-address-ag
 import { createBgpLoop } from './bgp-loop.ts';
 import { createCephLoop, followCeph } from './ceph-loop.ts';
 import { createDirectoryLoop } from './directory-loop.ts';
+import { createGrantLoop } from './grant-loop.ts';
 import { createImageLoop } from './image-loop.ts';
 import { addInstance, addUnknown, createInstanceLoop } from './instance-loop.ts';
 import { queueOf, type LoopDeps } from './loop.ts';
@@ -65,6 +66,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     records: poolRecords,
     checkSmart: createSmartCheck(host.commands, clock),
     pools: informers.pools,
+    paths: host.paths,
     defaultDirectory: places.pools,
     ceph: {
       configFile: configFileOf(places.ceph),
@@ -147,6 +149,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     directories: createDirectoryLoop(deps, informers),
     bgp,
     zones: createZoneLoop(deps, informers),
+    grants: createGrantLoop(deps, informers),
     stopOrders: createStopOrderLoop(deps, informers),
     update: createUpdateLoop(deps, informers),
     virtualAddress: {

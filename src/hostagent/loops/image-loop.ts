@@ -41,6 +41,7 @@ export function createImageLoop(
     openSource: createSourceOpener({
       web: { clock, listRemotes: () => informers.remotes.list() },
       importDirectory: host.places.imports,
+      resolvePath: host.paths?.resolve,
       publish: (namespace, snapshot) =>
         publishSnapshot({ ...informers, ...ofInstances }, namespace, snapshot),
       takeUpload: uploads.take,

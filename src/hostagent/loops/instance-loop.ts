@@ -70,7 +70,7 @@ export function createInstanceLoop(
     devices: {
       disk: createDiskDriver(),
       nic,
-      node: createNodeDriver(),
+      node: createNodeDriver(host.paths?.resolve),
       proxy: createProxyDriver(nic),
       tpm: createTpmDriver(host.commands),
     },

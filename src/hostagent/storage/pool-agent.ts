@@ -17,6 +17,8 @@ import { reportHealth, type HealthDeps } from './health/report-health.ts';
 import { explainMissing, listTraces, planPool } from './plan.ts';
 import { findOrphans } from './shared/find-orphans.ts';
 import { evaluateDuty, waitsForGuests } from './shared/pool-duty.ts';
+import type { HostPaths } from '../host-paths.ts';
+import { guardSource, mayTouch } from './guard-source.ts';
 
 /** This host's record of a pool. Its source does not change with the object. */
 export interface PoolRecord extends Omit<PoolRef, 'name'> {
@@ -33,6 +35,8 @@ export interface PoolAgentDeps extends AgentTools, HealthDeps {
   readonly drivers: StorageDrivers;
   readonly records: RecordStore<PoolRecord>;
   readonly pools: Informer<StoragePool>;
+  /** Absent where storage is simulated. */
+  readonly paths?: HostPaths | undefined;
   /** The location of pools without a source. */
   readonly defaultDirectory: string;
   /** The managed Ceph cluster. */
@@ -59,6 +63,8 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
     isUsedHere: (stored) => waitsForGuests(stored, deps.memberName),
     create: (stored, record, signal) => reconcilePool(deps, stored, record, signal),
     async tearDown(name, record, signal) {
+      if (!(await mayTouch(deps.paths, locatePool(deps.drivers, name, record), record, signal)))
+        return deps.paths?.releasePool(name);
       if (isSharedDriver(record.driver) && record.isBeingMade !== true)
         await requireEmpty(locatePool(deps.drivers, name, record), signal);
       const stored = deps.pools.get(name);
@@ -68,6 +74,7 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
       if (isSharedDriver(record.driver) && record.isBeingMade === true && stored?.status?.made !== true)
         await giveUpPlace(deps, name, { ...record, isForAll }, signal);
       else await tearDownPool(deps.drivers, name, { ...record, isForAll }, signal);
+      await deps.paths?.releasePool(name);
     },
   });
 }
@@ -112,10 +119,16 @@ async function reconcilePool(
   const record = { uid, driver: driver.name, source, settings: settingsOf(stored, deps), member: memberName };
   const { pool } = locatePool(drivers, name, record);
   if (!isKnown) {
-    if (known !== undefined && known.source !== source) await giveUpPlace(deps, name, known, signal);
+    if (
+      known !== undefined &&
+      known.source !== source &&
+      (await mayTouch(deps.paths, locatePool(drivers, name, known), known, signal))
+    )
+      await giveUpPlace(deps, name, known, signal);
     // Recorded before the first step, so that a crash cannot leave an untracked directory.
     await records.put(name, { ...record, isBeingMade: true });
   }
+  await guardSource(deps.paths, { driver, pool }, !isKnown, signal);
   const { usage: measured, ...observed } = await converge(
     deps,
     driver,

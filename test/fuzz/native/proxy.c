@@ -33,6 +33,8 @@ void enter(struct container container) { abort(); }
 int open_namespace(const char *pid, const char *name) { abort(); }
 void move_beside(const char *pid) { abort(); }
 void hold_rules(const char *rules) { abort(); }
+int open_host_path(const char *path, char resolved[PATH_MAX]) { abort(); }
+void refuse_host_path(const char *path) { abort(); }
 
 void fail(const char *doing, const char *what)
 {

@@ -5,6 +5,7 @@ import {
   chmodSync,
   existsSync,
   mkdirSync,
+  readdirSync,
   readFileSync,
   rmSync,
   statSync,
@@ -17,13 +18,15 @@ import { fileURLToPath } from 'node:url';
 import { isTrue } from '../../../src/api/conditions.ts';
 import { deviceId } from '../../../src/api/instance/device-names.ts';
 import type { Instance, InstanceDevice } from '../../../src/api/generated/instance.ts';
-import { clusters, instances } from '../../../src/api/generated/resources.ts';
+import { clusters, instances, storagePools } from '../../../src/api/generated/resources.ts';
+import type { StoragePool } from '../../../src/api/generated/storage-pool.ts';
 import { findCgroupFile, readCgroupFile } from '../../support/host/cgroup-file.ts';
 import { eventually } from '../../support/host/test-host.ts';
 import { openTenants, type Running, type Tenants } from '../../support/host/tenants.ts';
 import { mountSmallDisk } from '../../support/disks/small-disk.ts';
 
 const fleeting = `/dev/shm/muster-test-${process.pid}`;
+const nodes = `${fleeting}-nodes`;
 const echoDatagrams = `
   const socket = require('node:dgram').createSocket('udp4');
   socket.on('message', (message, { address, port }) => socket.send(message, port, address));
@@ -35,6 +38,7 @@ describe('host: devices', function () {
   let tenants: Tenants;
   let web: Running;
   let share = '';
+  const at = (path: string): string => join(tenants.host.dataDir, path);
 
   const patch = (name: string, spec: object, namespace = 'blue'): Promise<unknown> =>
     tenants.agent.ask({
@@ -90,7 +94,11 @@ describe('host: devices', function () {
     writeFileSync(join(share, 'films', 'one.txt'), 'a film');
     symlinkSync('/etc', join(share, 'escape'));
     chmodSync(share, 0o777);
+    for (const name of ['outside', 'revoked', 'of-red', 'with-pool', 'share/sockets']) mkdirSync(at(name));
+    symlinkSync('share/films', at('own-link'));
+    mkdirSync(nodes);
     const addresses = [
+      ...['sockets/in.sock', 'planted/out.sock'].map((path) => `unix:${join(share, path)}`),
       ...['tcp:127.0.0.1:8080', 'tcp:127.0.0.1:8081', 'udp:127.0.0.1:5300'],
       `unix:${join(share, 'web.sock')}`,
       ...['tcp:127.0.0.1:8082', 'udp:127.0.0.1:5301', 'udp:127.0.0.1:5302', 'unix:@hop'],
@@ -98,20 +106,32 @@ describe('host: devices', function () {
     const hostAccess = [
       {
         instances: ['blue/*'],
-        paths: [share],
-        nodes: ['/dev/null', fleeting],
+        paths: [
+          join(share, 'planted'),
+          share,
+          ...['of-red/sub', 'revoked/sub', 'own-link', 'with-pool'].map(at),
+        ],
+        nodes: ['/dev/null', fleeting, `${nodes}/link`],
         addresses,
         gpus: ['ffff:ff:1f.7'],
       },
+      { instances: ['red/*'], paths: [at('of-red'), nodes] },
       { instances: ['blue/nest'], nesting: true },
       { instances: ['blue/boss'], privileged: true, nodes: ['/dev/kmsg'] },
     ];
-    await tenants.create(clusters, 'cluster', { spec: { hostAccess } });
+    const revoked = { instances: ['red/*'], paths: [at('revoked')] };
+    await tenants.create(clusters, 'cluster', { spec: { hostAccess: [...hostAccess, revoked] } });
     web = await tenants.startInstance('blue', 'web');
+    await tenants.agent.ask({
+      verb: 'patch',
+      resource: clusters,
+      name: { name: 'cluster' },
+      patch: { spec: { hostAccess } },
+    });
   });
 
   after(() => {
-    rmSync(fleeting, { force: true });
+    for (const path of [fleeting, nodes]) rmSync(path, { force: true, recursive: true });
     tenants.host.dispose();
   });
 
@@ -152,6 +172,89 @@ describe('host: devices', function () {
     assert.match(await untilRefused('NotAllowed'), /the cluster does not allow blue\/web the path/);
     await plug('out', null);
     await untilReady();
+  });
+
+  const refuses = async (device: InstanceDevice, want: RegExp): Promise<void> => {
+    await plug('out', device);
+    assert.match(await untilRefused('Failed'), want);
+    await plug('out', null);
+    await untilReady();
+  };
+
+  it("follows an administrator's link in a grant, and none that a tenant can have made", async () => {
+    await plug('all', disk('/srv/all', share, { shifted: true }));
+    await untilSays(['ln', '-s', at('outside'), '/srv/all/planted'], '');
+    await plug('all', disk('/srv/all', at('own-link')));
+    await untilSays(['cat', '/srv/all/one.txt'], 'a film');
+    await plug('all', null);
+    for (const path of ['of-red/sub', 'revoked/sub']) symlinkSync(at('outside'), at(path));
+    symlinkSync('/dev/zero', `${nodes}/link`);
+    const devices: readonly InstanceDevice[] = [
+      ...['share/planted', 'of-red/sub', 'revoked/sub'].map((path) => disk('/srv/out', at(path))),
+      proxy(`unix:${join(share, 'planted/out.sock')}`, 'tcp:127.0.0.1:80'),
+      proxy('tcp:127.0.0.1:7100', `unix:${join(share, 'planted/out.sock')}`, 'instance'),
+      { type: 'unix-char', unixDevice: { source: `${nodes}/link`, path: '/dev/out' } },
+    ];
+    for (const device of devices) await refuses(device, /it leads through a link/);
+    assert.deepEqual(readdirSync(at('outside')), []);
+  });
+
+  it('a proxy follows no link that appears later, neither to connect nor to remove its socket', async () => {
+    const serve = async (path: string, word: string) => {
+      const script = `net.createServer((one) => one.on('error', () => {}).end('${word}')).listen('${path}')`;
+      const server = spawn(process.execPath, ['-e', script], { stdio: 'ignore' });
+      await untilExists(path, true);
+      return server;
+    };
+    const [socket, foreign] = [join(share, 'sockets/in.sock'), at('outside/in.sock')];
+    const servers = [await serve(socket, 'granted'), await serve(foreign, 'foreign')];
+    const ask = ['sh', '-c', '/bin/busybox nc 127.0.0.1 7101 </dev/null || true'];
+    try {
+      await plug('in', proxy('tcp:127.0.0.1:7101', `unix:${socket}`, 'instance'));
+      await untilSays(ask, 'granted');
+      rmSync(socket);
+      symlinkSync(foreign, socket);
+      assert.equal(tries(...ask), '');
+    } finally {
+      for (const server of servers) server.kill('SIGKILL');
+    }
+    rmSync(socket);
+    await plug('in', proxy(`unix:${socket}`, 'tcp:127.0.0.1:80'));
+    await untilExists(socket, true);
+    rmSync(join(share, 'sockets'), { recursive: true });
+    symlinkSync(at('outside'), join(share, 'sockets'));
+    const { metadata } = await untilReady();
+    const lock = at(`instances/blue_web/${deviceId(metadata.uid ?? '', 'in')}.lock`);
+    assert(existsSync(lock));
+    await plug('in', null);
+    await untilExists(lock, false);
+    await untilReady();
+    assert(existsSync(foreign));
+  });
+
+  it('no instance can replace a directory on the way to a pool', async () => {
+    const createPool = async (name: string, source: string) => {
+      await tenants.create(storagePools, name, {
+        spec: { driver: 'dir', members: [{ name: 'm1', source }] },
+      });
+      const read = async () =>
+        ((await tenants.agent.ask({ verb: 'get', resource: storagePools, name: { name } })) as StoragePool)
+          .status?.members?.[0];
+      const part = await eventually(read, (seen) => seen?.state === 'Created' || seen?.state === 'Errored');
+      return part?.message ?? 'created';
+    };
+    assert.match(await createPool('linked', at('of-red/sub/pool')), /it leads through a link/);
+    assert.match(await createPool('exposed', join(share, 'pool')), /could replace the pool/);
+    assert.equal(await createPool('inside', at('with-pool/pool')), 'created');
+    await refuses(disk('/srv/out', at('with-pool'), { shifted: true }), /could replace a storage pool/);
+    await plug('out', disk('/srv/out', at('with-pool')));
+    await untilSays(['ls', '/srv/out'], 'pool');
+    await plug('out', null);
+    for (const name of ['linked', 'exposed']) {
+      await tenants.agent.ask({ verb: 'delete', resource: storagePools, name: { name } });
+      await untilExists(at(`grants/pool-${name}`), false);
+    }
+    assert(!existsSync(at('outside/pool')));
   });
 
   it('one that cannot be had holds up no other', async () => {

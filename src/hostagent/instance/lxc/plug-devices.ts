@@ -11,6 +11,7 @@ import type {
 } from '../../device/driver.ts';
 import type { Command } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
+import { findLedger } from '../../host-paths.ts';
 import { buildLeaseCheck, leaseDirectoryOf } from '../../lease/lease-directory.ts';
 import { portScriptCommand, portUndoCommand } from '../../network/port-script.ts';
 import { countBootsLines } from './count-boots.ts';
@@ -59,17 +60,13 @@ export function plugCommand(
           program: plugProgram,
           args: ['served', pid, flags, target, lockOf(server, own), ...server.words],
         };
-      return { program: plugProgram, args: ['directory', pid, flags, base, source, target] };
+      return withLedger(own, ['directory', pid, flags, base, source, target]);
     }
     case 'proxy': {
       const { side, listen, connect, namesClient, natRules, mode = '755' } = attachment;
       const lock = lockOf(attachment, own);
-      return {
-        program: plugProgram,
-        args: ['proxy', pid, side, listen, connect, lock, formatFlags({ p: namesClient }), mode].concat(
-          natRules ?? [],
-        ),
-      };
+      const words = [side, listen, connect, lock, formatFlags({ p: namesClient }), mode];
+      return withLedger(own, ['proxy', pid, ...words].concat(natRules ?? []));
     }
     case 'tpm': {
       const { stateFile, path, resourceManagerPath } = attachment;
@@ -86,6 +83,11 @@ export function plugCommand(
       return { program: plugProgram, args: ['node', pid, isBlock ? 'b' : 'c', ...numbers, target] };
     }
   }
+}
+
+/** For the verbs that open a path of the host. */
+function withLedger(own: string, args: readonly string[]): Command {
+  return { program: plugProgram, args: ['ledger', findLedger(own), ...args] };
 }
 
 /** Makes a command that mounts or unmounts keep these other mounts. It then prints those below its target that are missing. */
@@ -129,7 +131,7 @@ export function unplugCommand(
   if (attachment.kind === 'proxy') {
     const { listen, side } = attachment;
     const socket = hasSocketFile(attachment) ? [listen, ...(side === 'host' ? [] : [pid])] : [];
-    return { program: plugProgram, args: ['unproxy', lockOf(attachment, own), ...socket] };
+    return withLedger(own, ['unproxy', lockOf(attachment, own), ...socket]);
   }
   if (attachment.kind === 'tpm') {
     const { path, resourceManagerPath } = attachment;

@@ -10,6 +10,7 @@ import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { vmProgram } from '../../exec/jail.ts';
 import { acceptIn, connectIn } from './connect-in.ts';
+import { findLedger } from '../../host-paths.ts';
 
 const answerMs = 30_000;
 // The size of a response is limited, because a guest may have compromised its QEMU.
@@ -81,6 +82,7 @@ export class Monitor {
     const args = [
       'lend',
       `--home=${this.#home}`,
+      `--ledger=${findLedger(this.#home)}`,
       `--file=${file}`,
       `--flags=${flags}`,
       `--name=${set}`,

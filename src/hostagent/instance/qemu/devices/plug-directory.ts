@@ -5,6 +5,7 @@ import type { DirectorySpec } from '../../../device/driver.ts';
 import { formatFlags } from '../../../exec/format-flags.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { readText } from '../../../exec/read-text.ts';
+import { findLedger } from '../../../host-paths.ts';
 import { has, ignoreRefusal } from '../change-machine.ts';
 import { tagOf } from '../guest/guest-mounts.ts';
 import { findJail } from '../find-jail.ts';
@@ -97,7 +98,7 @@ async function startServer(
   const flags = formatFlags({ r: isReadOnly, i: isShifted, b: isRecursive, o: isOptional });
   const origin =
     fuse === undefined
-      ? [`--file=${base}`, `--below=${source}`]
+      ? [`--ledger=${findLedger(tools.home)}`, `--file=${base}`, `--below=${source}`]
       : [`--file=${join(tools.home, `${id}.pid`)}`, ...fuse.map((word) => `--fuse=${word}`)];
   const options = [`--user=${ids.base}`, ...origin, `--flags=${flags}`];
   return startHelper(tools, id, [...options, '--', ...server, '--fd=100', '--rlimit-nofile=0'], signal);

@@ -1,0 +1,38 @@
+import { isHostError } from '../exec/host-error.ts';
+import type { HostPaths } from '../host-paths.ts';
+import type { LocatedPool } from './locate-pool.ts';
+import { volumesOf } from './pool-files.ts';
+import { lieOn } from './pool-ground.ts';
+
+/** Throws if an instance may have put a link on the way to the pool, or could put one on the way to a new pool. */
+export async function guardSource(
+  paths: HostPaths | undefined,
+  { driver, pool }: LocatedPool,
+  isNew: boolean,
+  signal: AbortSignal,
+): Promise<void> {
+  if (paths === undefined || !pool.source.startsWith('/')) return;
+  const isFolder = lieOn(pool.source) === 'folder';
+  // The driver looks first, because it must be the one to notice a disk that hangs. It reports any other error later.
+  if (isFolder)
+    await driver.observe(pool, signal).catch((error: unknown) => {
+      if (isHostError(error, 'Timeout')) throw error;
+    });
+  await paths.guardPool({ name: pool.name, path: isFolder ? volumesOf(pool) : pool.source, isNew }, signal);
+}
+
+/** A new pool that was refused can be deleted, or given another source, without a step that follows its path. */
+export async function mayTouch(
+  paths: HostPaths | undefined,
+  located: LocatedPool,
+  { isBeingMade }: { readonly isBeingMade?: true },
+  signal: AbortSignal,
+): Promise<boolean> {
+  try {
+    await guardSource(paths, located, isBeingMade === true, signal);
+    return true;
+  } catch (error) {
+    if (isBeingMade === true && isHostError(error, 'CommandFailed')) return false;
+    throw error;
+  }
+}
