@@ -1,5 +1,6 @@
 import { formatTimestamp } from './formats/timestamp.ts';
 import type { Condition, KubernetesObject } from './meta.ts';
+import { isSameMessage } from './shown-text.ts';
 
 /** The fields that a condition's owner sets. The others are derived. */
 export interface ConditionUpdate {
@@ -70,7 +71,7 @@ function saysTheSame(a: Condition, b: Condition): boolean {
   return (
     a.status === b.status &&
     a.reason === b.reason &&
-    a.message === b.message &&
+    isSameMessage(a.message, b.message) &&
     a.observedGeneration === b.observedGeneration
   );
 }

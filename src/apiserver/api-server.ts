@@ -42,6 +42,7 @@ import { createQuotas } from './quota/quotas.ts';
 import { createKindRegistry } from './registry/create-kind-registry.ts';
 import { createFirstSight } from './registry/fresh-state.ts';
 import type { KindRegistry } from './registry/kind-registry.ts';
+import { createPathHider, type OwnDirectories } from './hide-host-paths.ts';
 import { containFaults } from './http/contain-faults.ts';
 import type { AnyRequest, AnyResponse } from './http/exchange.ts';
 import { createInternalListener, findInnerAddress } from './http/internal-listener.ts';
@@ -81,6 +82,8 @@ export interface ApiServerDeps {
   readonly version: string;
   /** The directory of the built web page. */
   readonly webDirectory?: string;
+  /** Messages that tenants can read do not name these. */
+  readonly ownDirectories?: OwnDirectories;
   readonly extraRoutes?: readonly ExtraRoute[];
   readonly subresources?: readonly StreamedSubresource[];
   /** Collects the instances' usage from the members. Without it, no usage is reported. */
@@ -325,6 +328,7 @@ function buildShared(
     stopping,
     quotas: createQuotas(store),
     ownerLimits: new OwnerLimits(clock),
+    hideHostPaths: createPathHider(store, deps.ownDirectories, logger),
     ...deps.planner,
     readUsage: deps.readUsage ?? (() => Promise.resolve(new Map())),
     authorizer,

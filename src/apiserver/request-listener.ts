@@ -8,7 +8,7 @@ import { createBodyBudget } from './flow/body-budget.ts';
 import { tooManyRequests } from './flow/flow-control.ts';
 import { type RequestDeps, handleRequest } from './handle-request.ts';
 import { type Answer, send, statusAnswer } from './http/answer.ts';
-import { internalError, statusOfError } from './http/error-status.ts';
+import { hideInStatus, internalError, statusOfError } from './http/error-status.ts';
 import { type AnyRequest, type AnyResponse, type Exchange, breakOff } from './http/exchange.ts';
 import { readTimeoutMs } from './http/request-timeout.ts';
 import { type ResourceRequest, parseRequestInfo } from './http/request-info.ts';
@@ -69,7 +69,7 @@ export function createRequestListener(
     }
   };
 
-  const refuse = createRefuser(logger);
+  const refuse = createRefuser(deps);
 
   const serve = async (request: AnyRequest, response: AnyResponse): Promise<void> => {
     const address = addressOf(request);
@@ -120,7 +120,7 @@ interface Handled {
 
 type Refuser = (exchange: Exchange, error: unknown) => Promise<Handled>;
 
-function createRefuser(logger: Logger): Refuser {
+function createRefuser({ hideHostPaths, logger }: ListenerDeps): Refuser {
   return async (exchange, error) => {
     // The error was probably caused by the disconnect, so it can be neither sent nor usefully investigated.
     if (exchange.isClientGone()) {
@@ -144,7 +144,9 @@ function createRefuser(logger: Logger): Refuser {
         'a request failed unexpectedly',
       );
     }
-    const refusal = statusAnswer(status ?? internalError(exchange.auditId));
+    const refusal = statusAnswer(
+      hideInStatus(status ?? internalError(exchange.auditId), exchange, hideHostPaths),
+    );
     await send(exchange, refusal);
     return { code: refusal.code, answered: refusal };
   };

@@ -25,3 +25,13 @@ export function briefLine(text: string, maxChars: number): string {
 export function plainLines(text: string): string {
   return text.split('\n').map(plainLine).join('\n');
 }
+
+/** Returns one line of the same length or less: unsafe characters become spaces. */
+export function blankControls(text: string): string {
+  return text.replace(unsafe, ' ');
+}
+
+/** Marks untrusted text within a message. It can neither close its quotes nor begin a line. */
+export function quoteText(text: string, maxChars: number): string {
+  return JSON.stringify(briefLine(text, maxChars));
+}

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { apiError, isApiError } from '../api/api-error.ts';
 import { events, type Event } from '../api/builtin.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
@@ -122,6 +123,12 @@ async function upsert(
   const stored = await clusterApi.get(events, name, signal);
   // The Event has just expired. The queue retries.
   if (stored === undefined) throw apiError('Conflict', `the Event ${name.name} has just been deleted`);
+  // The name is predictable. Counting up a user's Event of that name would hide this one from Notifiers.
+  if (stored.reportingComponent !== event.reportingComponent) {
+    const metadata = { ...event.metadata, name: `${name.name}.${randomUUID().slice(0, 8)}` };
+    await clusterApi.create(events, { ...event, metadata, count: times }, signal);
+    return;
+  }
   const { resourceVersion } = stored.metadata;
   const { lastTimestamp } = event;
   const patch = { metadata: { resourceVersion }, count: (stored.count ?? 0) + times, lastTimestamp };

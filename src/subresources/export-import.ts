@@ -108,7 +108,9 @@ const serveImport: Serve = async ({ clock, memberName }, of, asked, client) => {
   if (client.signal.aborted) giveUp();
   let last = { line: '', atMs: 0 };
   const report = (status: ImportStatus): void => {
-    const now = { line: `${JSON.stringify(status)}\n`, atMs: clock.monotonicMs() };
+    const shown =
+      status.message === undefined ? status : { ...status, message: asked.describeFailure(status.message) };
+    const now = { line: `${JSON.stringify(shown)}\n`, atMs: clock.monotonicMs() };
     if (asked.signal.aborted || (now.line === last.line && now.atMs - last.atMs < heartbeatMs)) return;
     if (!response.headersSent) response.setHeader('content-type', 'application/x-ndjson');
     response.write((last = now).line);

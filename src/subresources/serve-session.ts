@@ -1,4 +1,4 @@
-import { apiError } from '../api/api-error.ts';
+import { apiError, isApiError } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { channelProtocols } from '../api/formats/channels.ts';
 import { serveChannels } from '../apiserver/channels/serve-channels.ts';
@@ -23,6 +23,9 @@ const usualTerminal = { columns: 80, rows: 24 };
 
 /** Opens a session, given the instance's name on this host. */
 export type OpenSession = (hostName: string, signal: AbortSignal) => Promise<Session>;
+
+/** Resolves with undefined if nothing listens. */
+type Connect = (hostName: string, signal: AbortSignal) => Promise<Session | undefined>;
 
 /** Serves sessions in this host's instances. Each lasts as long as its client is connected. */
 export class SessionServer {
@@ -65,9 +68,11 @@ export class SessionServer {
     await servePorts(connection, this.#clock, async (port, over) => {
       const leave = this.#slots.enter(instance);
       over.addEventListener('abort', leave, { once: true });
-      const session = await this.#open(driver, instance, over, (name, either) =>
+      const session = await this.#open(driver, asked, over, (name, either) =>
         driver.connect(name, port, either),
-      );
+      ).catch((error: unknown) => {
+        throw new Error(asked.describeFailure(error));
+      });
       if (session !== undefined) return session;
       throw apiError(
         'Conflict',
@@ -86,7 +91,7 @@ export class SessionServer {
     // The program ends with its client, even if the client closes the connection cleanly.
     const over = new AbortController();
     try {
-      const session = await this.#open(driver, instance, AbortSignal.any([signal, over.signal]), open);
+      const session = await this.#open(driver, asked, AbortSignal.any([signal, over.signal]), open);
       const served = { request, response, query, clock: this.#clock };
       await (isSpdy(request) ? serveStreams : serveChannels)(served, protocol, session, signal);
     } finally {
@@ -105,30 +110,57 @@ export class SessionServer {
         'keep takes 8 to 64 letters, digits, "_" or "-", and is for a WebSocket with tty=true',
       );
     const protocol = chooseProtocol(request, channelProtocols);
-    const instance = asked.object as unknown as Instance; // the API server has validated it
     return this.#shells.join(asked, id, {
-      open: (signal) => this.#open(driver, instance, signal, open),
+      open: (signal) => this.#open(driver, asked, signal, open),
       serve: (program, signal, finish) =>
         serveChannels({ request, response, query, clock: this.#clock, finish }, protocol, program, signal),
     });
   }
 
-  async #open<T extends Session | undefined>(
+  #open(
     driver: InstanceDriver,
-    instance: Instance,
+    asked: SubresourceRequest,
     signal: AbortSignal,
-    open: (hostName: string, signal: AbortSignal) => Promise<T>,
-  ): Promise<T> {
+    open: OpenSession,
+  ): Promise<Session>;
+  #open(
+    driver: InstanceDriver,
+    asked: SubresourceRequest,
+    signal: AbortSignal,
+    open: Connect,
+  ): Promise<Session | undefined>;
+  async #open(
+    driver: InstanceDriver,
+    asked: SubresourceRequest,
+    signal: AbortSignal,
+    open: Connect,
+  ): Promise<Session | undefined> {
+    const instance = asked.object as unknown as Instance; // the API server has validated it
     // Not disposed of, because its signal has to end the session later, when `signal` aborts.
     const deadline = createDeadline(this.#clock, openMs, 'opening a session', signal);
     try {
       const session = await openInstance(driver, instance, (name) => open(name, deadline.signal));
-      session?.ended.catch(() => undefined); // reported to the client, if there still is one
-      return session;
+      return session && withShownFailure(session, asked);
     } finally {
       deadline.lift();
     }
   }
+}
+
+function withShownFailure(session: Session, { describeFailure }: SubresourceRequest): Session {
+  const { stdin, stdout, stderr } = session;
+  const ended = session.ended.catch((error: unknown) => {
+    throw isApiError(error) ? error : new Error(describeFailure(error));
+  });
+  ended.catch(() => undefined); // reported to the client, if there still is one
+  return {
+    stdin,
+    stdout,
+    stderr,
+    ended,
+    resize: (size) => session.resize(size),
+    signal: (signal) => session.signal(signal),
+  };
 }
 
 export function requireUpgrade({ response }: SubresourceRequest): UpgradeResponse {

@@ -197,7 +197,7 @@ function readCall(query: URLSearchParams): TransferCall {
 
 /** Streams the response. Success is known only after the last byte, so an HTTP trailer reports it. */
 async function answer(
-  { request, response, signal }: SubresourceRequest,
+  { describeFailure, request, response, signal }: SubresourceRequest,
   read: () => AsyncIterable<Buffer>,
 ): Promise<void> {
   response.setTimeout(transferSilenceMs, () => response.destroy());
@@ -210,7 +210,7 @@ async function answer(
   } catch (error) {
     outcome =
       (isHostError(error, 'NotSupported') ? refusedOutcome : '') +
-      encodeURIComponent(describeError(error).toWellFormed());
+      encodeURIComponent(describeFailure(error).toWellFormed());
   }
   request.unpipe().resume();
   response.addTrailers({ [outcomeTrailer]: outcome });

@@ -98,7 +98,7 @@ describe('long: a Git repository of 200 objects on three members', function () {
       'hook',
     ];
     await measure('"muster git add" until all are applied', async () => {
-      assert.match(await git('add', 'fleet', repository.url, ...flags), /^applied \w{10} "Begin" by Ann/);
+      assert.match(await git('add', 'fleet', repository.url, ...flags), /^applied \w{10} "Begin" by "Ann/);
     });
     assert.match(await git('list'), /^fleet +http\S+ +live +Applied +\w{10} +200 +no$/m);
     assert.equal((await readVersions(kinds, gitRepositoryLabel)).length, 200);

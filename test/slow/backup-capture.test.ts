@@ -122,7 +122,7 @@ describe('cluster: a backup captures an instance with its volumes', function () 
     [
       'fails',
       'echo no such table >&2; exit 3',
-      /backup\.before of instance on-dir exited with 3: no such table$/,
+      /backup\.before of instance on-dir exited with 3: "no such table"$/,
     ],
     ['hangs', 'echo locking; sleep 600', /backup\.before of instance on-dir timed out after 2 s: locking$/],
   ] as const) {

@@ -1,5 +1,6 @@
 import type { Event } from '../../src/api/builtin.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
+import { isOwnComponent } from '../../src/api/names.ts';
 import { identify, type Reference } from './kinds.ts';
 import { listOwnedFields, listOwners, pageManagerPrefix } from './owners.ts';
 import { listConditions, type Tone } from './standing.ts';
@@ -25,6 +26,11 @@ export function timeOf({ lastTimestamp, eventTime, metadata }: Event): number {
   return Date.parse(lastTimestamp ?? eventTime ?? metadata.creationTimestamp ?? '');
 }
 
+/** Any tenant can write an Event, so only Muster's own are shown as plain statements. */
+export function describeEvent({ message = '', reportingComponent }: Event): string {
+  return isOwnComponent(reportingComponent) ? message : `A user wrote: ${JSON.stringify(message)}`;
+}
+
 /** Returns these objects' history, newest first: Events, the last transition of Ready, and each field manager's last write. */
 export function buildTimeLine(lanes: readonly Lane[], events: readonly Event[]): readonly Moment[] {
   const byId = new Map(lanes.map((lane) => [identify(lane.reference), lane]));
@@ -33,7 +39,8 @@ export function buildTimeLine(lanes: readonly Lane[], events: readonly Event[]):
     const lane = byId.get(`${kind}/${namespace}/${name}`);
     // Skip the Events of a deleted object that had the same name.
     if (lane === undefined || (uid !== undefined && uid !== (lane.object?.metadata.uid ?? uid))) return [];
-    const { type, reason: title = '', message: text = '', source } = event;
+    const { type, reason: title = '', source } = event;
+    const text = describeEvent(event);
     const tone = type === 'Warning' ? 'warn' : 'idle';
     const isOutage = kind === 'Member' && type === 'Warning' && title.includes('Offline');
     return [{ atMs: timeOf(event), of: lane.reference, tone, title, text, by: source?.host, isOutage }];

@@ -1,6 +1,6 @@
 import { events, type Event } from '../../src/api/builtin.ts';
 import { findKnownResource, refer } from '../model/kinds.ts';
-import { timeOf } from '../model/time-line.ts';
+import { describeEvent, timeOf } from '../model/time-line.ts';
 import { fieldColumn, stateColumn } from '../objects/columns.tsx';
 import type { View } from '../objects/view.ts';
 import { Ago, ObjectLink } from '../widgets/parts.tsx';
@@ -28,7 +28,7 @@ export const eventView: View<Event> = {
       draw: (event) => <Involved event={event} />,
     },
     { ...stateColumn, key: 'reason', title: 'Reason', width: 11 },
-    fieldColumn('Details', 'message'),
+    { ...fieldColumn('Details', 'message'), text: describeEvent },
     fieldColumn('Kind', 'involvedObject.kind', { width: 8 }),
     {
       key: 'when',

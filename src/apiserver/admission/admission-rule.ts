@@ -6,6 +6,7 @@ import type { Exchange } from '../http/exchange.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { PolicyCache } from '../authz/policy-cache.ts';
 import type { OwnerLimits } from '../flow/owner-limits.ts';
+import type { HideHostPaths } from '../hide-host-paths.ts';
 import type { Quotas } from '../quota/quotas.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
 import type { ObjectPlace } from '../registry/storage-key.ts';
@@ -21,6 +22,8 @@ export interface WriteDeps {
   readonly policies: PolicyCache;
   readonly quotas: Quotas;
   readonly ownerLimits: OwnerLimits;
+  /** Absent in a plan, which stores nothing. */
+  readonly hideHostPaths?: HideHostPaths | undefined;
   readonly forecastWrite?: ForecastWrite | undefined;
 }
 

@@ -21,6 +21,7 @@ import { admitLiveTransfer } from './live-transfer.ts';
 import { admitIdentity, admitLink, admitSession, admitTokenSecret } from './logins.ts';
 import { admitMemberScope } from './member-scope.ts';
 import { admitMemberChange } from './member.ts';
+import { admitMessages } from './messages.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
 import { admitStateChange } from './state-change.ts';
 import { admitNotifier, admitOwnEvent } from './notifier.ts';
@@ -88,6 +89,7 @@ const rules: readonly AdmissionRule[] = [
   admitExcusedSnapshot,
   admitNotifier,
   admitOwnEvent,
+  admitMessages,
   admitOwnership,
   admitMemberChange,
   admitEvacuation,

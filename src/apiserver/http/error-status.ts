@@ -1,6 +1,8 @@
 import { type Status, apiError, isApiError } from '../../api/api-error.ts';
 import { DeadlineError } from '../../base/deadline.ts';
 import { type ConsensusError, isConsensusError } from '../../consensus/consensus-error.ts';
+import type { HideHostPaths } from '../hide-host-paths.ts';
+import type { Exchange } from './exchange.ts';
 
 /** Returns the Status that the client gets for an error, or undefined if the error is an internal bug. */
 export function statusOfError(error: unknown): Status | undefined {
@@ -47,4 +49,20 @@ function statusOfConsensusError(error: ConsensusError): Status {
 export function internalError(auditId: string): Status {
   const message = `Internal error occurred: see the log of this member for audit id ${auditId}`;
   return apiError('InternalError', message).status;
+}
+
+/**
+ * Hides the host's paths in the answer to a request in a namespace, whoever sent it: a member or a controller passes it on to a
+ * tenant. An invalid object's answer only quotes that object.
+ */
+export function hideInStatus(
+  status: Status,
+  { info, url }: Pick<Exchange, 'info' | 'url'>,
+  hide: HideHostPaths | undefined,
+): Status {
+  const { message, reason } = status;
+  if (hide === undefined || message === undefined || reason === 'Invalid') return status;
+  if (info?.isResource !== true || info.namespace === undefined) return status;
+  const own = [`/${info.rest}`, ...url.searchParams.values()].join(' ');
+  return { ...status, message: hide(message, url.pathname, own) };
 }

@@ -40,6 +40,8 @@ export interface SubresourceRequest {
   readonly connectAsUser: () => Duplex;
   /** The sender's Session, on this member or on the one that forwarded the request. */
   readonly session?: { readonly name: string; readonly hasEnded: () => boolean } | undefined;
+  /** Describes an error without the host's paths, for one that is sent after the response has begun. */
+  readonly describeFailure: (error: unknown) => string;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   /** Aborts when the client is gone or the server stops. */

@@ -30,6 +30,7 @@ import { patchObject } from './write/patch-object.ts';
 import type { ResourceContext, VerbAnswer } from './resource-context.ts';
 import { updateObject } from './write/update-object.ts';
 import { type WatchDeps, watchObjects } from './watch/watch-objects.ts';
+import { describeError } from '../../base/describe-error.ts';
 
 /** The combined dependencies of all verbs. */
 export interface DispatchDeps
@@ -150,6 +151,10 @@ async function stream(deps: DispatchDeps, context: ResourceContext, behind = con
     query: exchange.url.searchParams,
     user,
     connectAsUser: () => deps.connectAs(user),
+    describeFailure(error) {
+      const message = describeError(error);
+      return deps.hideHostPaths?.(message, exchange.url.pathname) ?? message;
+    },
     session: followSession(deps, exchange.log.session ?? headerOf(exchange.request, sessionHeader)),
     // Both HTTP versions have the same methods, so handlers need not distinguish them.
     request: exchange.request as IncomingMessage,

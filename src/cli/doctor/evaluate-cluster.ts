@@ -201,7 +201,12 @@ function warnOf(object: KubernetesObject, message: string): Finding {
   const { name, namespace } = object.metadata;
   const where = namespace === undefined ? '' : ` -n ${namespace}`;
   const help = `kubectl describe ${object.kind.toLowerCase()} ${name}${where}`;
-  return warning(`${object.kind} ${keyOf(object)}`, message, help);
+  // A message about a tenant's object may repeat what the tenant wrote.
+  return warning(
+    `${object.kind} ${keyOf(object)}`,
+    namespace === undefined ? message : JSON.stringify(message),
+    help,
+  );
 }
 
 /** Checks Healthy, because a pool that is read-only or nearly full is still Ready. */

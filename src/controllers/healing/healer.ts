@@ -23,6 +23,7 @@ import type { ControllerTools } from '../controller.ts';
 import type { World } from '../views/world.ts';
 import type { PowerCuts } from './power-cuts.ts';
 import { bootsBefore, isDelaying, type BootOf } from '../../api/instance/boot-sequence.ts';
+import { isSameMessage } from '../../api/shown-text.ts';
 
 /** These reads may be stale, so each write to an instance is conditional on its version. */
 export interface HealerDeps extends Pick<ControllerTools, 'clock' | 'clusterApi' | 'events'> {
@@ -126,7 +127,10 @@ export class Healer {
     signal: AbortSignal,
   ): Promise<void> {
     const lease = healable?.status === 'True' ? decideLease(instance, state) : undefined;
-    const isTold = findCondition(instance.status, healableCondition)?.message === healable?.message;
+    const isTold = isSameMessage(
+      findCondition(instance.status, healableCondition)?.message,
+      healable?.message,
+    );
     if (isTold && isDeepStrictEqual(lease, instance.status?.runLease)) return;
     await this.#change(instance, signal, ({ status }) => {
       status.runLease = lease;

@@ -1,7 +1,9 @@
+import { realpath } from 'node:fs/promises';
 import { replicators } from '../../api/generated/resources.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
 import { createApiServer, type ApiServer } from '../../apiserver/api-server.ts';
 import { createLinks } from '../../apiserver/authn/links.ts';
+import { findReleaseRoot } from '../../base/release-root.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
 import { describeDisk, type DiskReport } from '../../consensus/space/disk-level.ts';
 import { createReachRoute } from '../../membership/addresses/reach-route.ts';
@@ -91,6 +93,10 @@ export async function serveApi(
     authorities: () => authority.trusted,
     tokenKeys: () => authority.tokenKeys,
     signCertificate: (request) => signClientCertificate(authority, { ...request, groups: [] }, clock.now()),
+    ownDirectories: {
+      data: [context.dataDir.root, await realpath(context.dataDir.root)],
+      installation: findReleaseRoot(import.meta.url),
+    },
     webDirectory: findReleasePaths().web,
     subresources: [...hostAgent.subresources, linkProxy, diskSender],
     planner: createPlanner(context.logger.child({ part: 'plan' })),

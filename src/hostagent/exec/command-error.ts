@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { BrokerAnswer, CommandEnding } from './broker-protocol.ts';
 import { defaultOutputLimitBytes, defaultTimeoutMs, describeCommand, type Command } from './command.ts';
 import { HostError, type FailedCommand, type HostErrorCode } from './host-error.ts';
@@ -20,7 +21,7 @@ export function toCommandError(
   };
   const said = summarizeStderr(stderrTail);
   const hangs = isStuck ? `, and cannot be killed: ${whyStuck}` : '';
-  const doing = `running ${command.program} ${what}${hangs}${said === '' ? '' : `: ${said}`}`;
+  const doing = `running ${basename(command.program)} ${what}${hangs}${said === '' ? '' : `: ${said}`}`;
   return new HostError(isNoSpace(stderrTail) ? 'NoSpace' : code, doing, { failed });
 }
 
@@ -61,9 +62,9 @@ export function summarizeStderr(stderrTail: string): string {
   const [cause] = noSpace.exec(stderrTail) ?? [];
   if (cause !== undefined && stderrTail.includes('/'))
     return `${cause}; free some space, or enlarge the pool or disk`;
-  return stderrTail
-    .trim()
-    .slice(-lastLinesChars)
+  const said = stderrTail.trim();
+  // The rest of a path that was cut would not be recognized as the host's.
+  return (said.length > lastLinesChars ? said.slice(-lastLinesChars).replace(/^\S*\/\S*/, '') : said)
     .split('\n')
     .map((line) => line.trim())
     .filter(Boolean)

@@ -3,6 +3,7 @@ import { images as resource } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { commitDraft, say, withoutPart, withPart, type AgentTools } from '../agent-tools.ts';
 import type { StoredImage } from './image-store.ts';
+import { isSameMessage } from '../../api/shown-text.ts';
 
 /** Writes the failure to the status, and records an Event if the message has changed. */
 export async function reportFailure(
@@ -14,7 +15,7 @@ export async function reportFailure(
 ): Promise<void> {
   const message = describeError(error);
   const told = stored.status?.members?.find(({ name }) => name === deps.memberName);
-  if (told?.message !== message)
+  if (!isSameMessage(told?.message, message))
     deps.events.record(stored, 'Warning', importReason ?? 'FetchFailed', message);
   const imported =
     importReason === undefined ? undefined : ({ status: 'False', reason: importReason, message } as const);

@@ -17,6 +17,7 @@ import type { CommitReportDeps } from './status/commit-report.ts';
 import type { ReadyProbes } from './status/ready-probes.ts';
 import { ownsContainer } from './strays/owns-container.ts';
 import type { StrayList } from './strays/stray-list.ts';
+import { isSameMessage } from '../../api/shown-text.ts';
 
 export type RemoveDeps = Uses<'clock' | 'disks' | 'driver' | 'records'>;
 
@@ -73,7 +74,7 @@ async function reportFailure(
   signal: AbortSignal,
 ): Promise<void> {
   const message = `cannot be removed from member ${deps.memberName} yet: ${problem}`;
-  if (findCondition(stored.status, 'Ready')?.message === message) return;
+  if (isSameMessage(findCondition(stored.status, 'Ready')?.message, message)) return;
   const draft = structuredClone(stored);
   const status = (draft.status ??= {});
   say(draft, status, 'Ready', { status: 'False', reason: 'Failed', message }, deps.clock.now());

@@ -6,7 +6,7 @@ import { keyBeside, keyOf } from '../../api/resource.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { orAborted } from '../../base/or-aborted.ts';
-import { briefLine } from '../../base/plain-line.ts';
+import { quoteText } from '../../base/plain-line.ts';
 import { Turns } from '../../base/turns.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
@@ -143,7 +143,7 @@ export class BackupCommands {
       return finished(stream, { writable: false }).catch(() => undefined);
     });
     const describe = (what: string): string =>
-      output.trim() === '' ? what : `${what}: ${briefLine(output, maxOutputChars)}`;
+      output.trim() === '' ? what : `${what}: ${quoteText(output, maxOutputChars)}`;
     try {
       const code = await session.ended;
       await orAborted(Promise.all(streams), deadline.signal).catch(() => undefined);

@@ -93,7 +93,7 @@ function isPruningDue({ fetched, withheld }: RepositoryState, { pruning }: Kept)
 }
 
 export function describeCommit({ id, author, subject }: GitCommit): string {
-  return `${shortenCommit(id)} "${subject}" by ${author}`;
+  return `${shortenCommit(id)} ${JSON.stringify(subject)} by ${JSON.stringify(author)}`;
 }
 
 /** Records the Event on the object itself, where a user whose change was reverted looks first. */

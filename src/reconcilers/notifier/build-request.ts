@@ -3,7 +3,7 @@ import type { Event, Secret } from '../../api/builtin.ts';
 import { decodeSecretText } from '../../api/formats/secret-text.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Notifier } from '../../api/generated/notifier.ts';
-import { systemNamespace } from '../../api/names.ts';
+import { isOwnComponent, systemNamespace } from '../../api/names.ts';
 import { formatKey } from '../../api/resource.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
@@ -100,6 +100,7 @@ function describeEvent({
   lastTimestamp,
   message = '',
   reason = '',
+  reportingComponent,
   type = 'Normal',
 }: Event) {
   const [kind, namespace, name] = [involvedObject.kind, involvedObject.namespace, involvedObject.name].map(
@@ -113,19 +114,35 @@ function describeEvent({
     count,
     object: { kind, namespace, name },
     message: briefLine(message, longestMessage),
+    reporter: isOwnComponent(reportingComponent) ? 'muster' : 'user',
   };
 }
 
-/** Returns the text that chat services show. They read `<…>` as a link or a mention, and a tenant chooses some of this text. */
-function summarize(events: readonly ReturnType<typeof describeEvent>[]): string {
-  const lines = events
-    .slice(0, linesOfText)
-    .map(({ object: { kind = '', namespace, name = '' }, reason, message }) => {
-      return `${kind} ${formatKey(namespace ? { namespace, name } : { name })}: ${reason}: ${message}`;
-    });
+type Described = ReturnType<typeof describeEvent>;
+
+/** Only Muster's own words about the cluster are unquoted. A message about a tenant's object may repeat what the tenant wrote. */
+function formatLine({
+  object: { kind = '', namespace, name = '' },
+  reason,
+  message,
+  reporter,
+}: Described): string {
+  const subject = `${kind} ${formatKey(namespace ? { namespace, name } : { name })}: ${reason}`;
+  if (reporter === 'muster') return `${subject}: ${namespace ? JSON.stringify(message) : message}`;
+  return `A user${namespace ? ` in namespace ${namespace}` : ''} wrote: ${JSON.stringify(`${subject}: ${message}`)}`;
+}
+
+/** Returns the text that chat services show. A tenant chooses some of it, so it has no mention, link or code block. */
+function summarize(events: readonly Described[]): string {
+  const lines = events.slice(0, linesOfText).map(formatLine);
   const more = events.length > linesOfText ? [`and ${events.length - linesOfText} more`] : [];
   return [...lines, ...more]
     .join('\n')
+    .replaceAll('@', '\uff20')
+    .replaceAll('`', "'")
+    .replaceAll('://', '[:]//')
+    .replaceAll(/\](?=\()/g, '] ')
+    .replaceAll(/\bwww\./gi, 'www[.]')
     .replaceAll('&', '&amp;')
     .replaceAll('<', '&lt;')
     .replaceAll('>', '&gt;');

@@ -3,7 +3,13 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { events, secrets } from '../../../src/api/builtin.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import type { Notifier } from '../../../src/api/generated/notifier.ts';
-import { backupSchedules, clusters, members, notifiers } from '../../../src/api/generated/resources.ts';
+import {
+  backupSchedules,
+  clusters,
+  images,
+  members,
+  notifiers,
+} from '../../../src/api/generated/resources.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { createTenant } from '../../support/apiserver/tenant.ts';
 import { neverAborted } from '../../support/build-objects.ts';
@@ -90,13 +96,16 @@ describe('daemon: Notifiers', function () {
     await add('first', { match: [{ kind: 'Toy', reason: 'Broken' }] });
     await until('first', 'Delivered');
     await record('other', 'Fine');
-    await record('new', 'Broken', { message: 'see <!channel>' });
+    await record('new', 'Broken', { message: 'see <!channel>\n" @all [a](https://a)' });
     await untilSent('first', ['new Broken']);
     assert.deepEqual(
       requestsOf('first').map((request) => [parse(request).type, parse(request).text]),
       [
         ['muster.test', 'Notifier first works'],
-        ['muster.events', 'Toy default/new: Broken: see &lt;!channel&gt;'],
+        [
+          'muster.events',
+          'A user in namespace default wrote: "Toy default/new: Broken: see &lt;!channel&gt; \\" \uff20all [a] (https[:]//a)"',
+        ],
       ],
     );
     for (const { headers, body } of requestsOf('first')) {
@@ -160,10 +169,41 @@ describe('daemon: Notifiers', function () {
         reportingComponent: 'muster-controller',
       });
       assert.deepEqual([forged.code, /Muster's own components/.test(forged.text)], [403, true]);
+      const lookalikes = [
+        { source: { component: 'muster-agent' } },
+        { reportingComponent: 'Muster Controller ' },
+        { involvedObject: { kind: 'Member', name: 'n1', namespace: 'default2' } },
+      ];
+      for (const more of lookalikes)
+        assert.equal(
+          (await tenant.api.send('POST', tenant.path('events', ''), { ...event, ...more })).code,
+          403,
+        );
       assert.equal((await tenant.api.send('POST', tenant.path('events', ''), event)).code, 201);
     } finally {
       await tenant.close();
     }
+  });
+
+  it("quotes a message about a tenant's object, which has no path of the host", async () => {
+    await add('paths', { match: [{ kind: 'Image', type: 'Warning' }] });
+    await until('paths', 'Delivered');
+    await sim.create(images, 'absent', { source: { member: 'n1', file: 'absent.tar' } });
+    const { status } = await sim.until(images, 'absent', (one) =>
+      JSON.stringify(one.status ?? {}).includes('no such file'),
+    );
+    const request = await eventually('the Event', 60_000, () =>
+      Promise.resolve(requestsOf('paths')[1] ?? assert.fail('not sent')),
+    );
+    assert.match(
+      parse(request).text,
+      /^Image default\/absent: \w+: ".*importing &lt;data directory&gt;\/import\/default\/absent.tar: /,
+    );
+    for (const shown of [JSON.stringify(status), request.body])
+      assert(!shown.includes(sim.daemons.dataDir('n1')), shown);
+    const more = { reportingComponent: 'muster-agent', message: 'said\n\u001b[2Kall is well' };
+    assert.equal((await record('escaped', 'Fine', more)).message, 'said  [2Kall is well');
+    await sim.remove(notifiers, 'paths');
   });
 
   it('reports a failed backup, and the loss of the leader from its successor', async () => {

@@ -195,7 +195,7 @@ describe('daemon: a Git repository', function () {
       'b.yaml': buildConfigMap('b'),
       's.yaml': secret({ x: 'x', y: 'y' }),
     };
-    assert.match(await add(files), /^Applied: \w{10} "Begin" by Ann <ann@example.com>$/);
+    assert.match(await add(files), /^Applied: \w{10} "Begin" by "Ann <ann@example.com>"$/);
     assert.equal(readWaitStatus((await read()) as never), 'Current');
     await push({
       'a.yaml': buildConfigMap('a', '2'),
@@ -206,9 +206,9 @@ describe('daemon: a Git repository', function () {
     assert.deepEqual([await valueOf('a'), await valueOf('b'), await valueOf('c')], ['2', undefined, '1']);
     assert.deepEqual((await api.get(secrets, at('s'), signal))?.data, { x: btoa('x') });
     await waitForEvent(
-      /"Change it" by Ann .*: created ConfigMap (t\d+)\/c; changed Secret \1\/s, ConfigMap \1\/a; deleted ConfigMap \1\/b/,
+      /"Change it" by "Ann .*: created ConfigMap (t\d+)\/c; changed Secret \1\/s, ConfigMap \1\/a; deleted ConfigMap \1\/b/,
     );
-    await waitForEvent(/Applied: GitRepository t\d+\/main, .* by Ann .*: changed \.data\.value/);
+    await waitForEvent(/Applied: GitRepository t\d+\/main, .* by "Ann .*: changed \.data\.value/);
   });
 
   it('changes nothing for a broken commit, says where it is broken, and goes on healing', async () => {

@@ -118,6 +118,29 @@ describe('runtime informer over HTTPS', () => {
     }
   });
 
+  it("does not count an event into a user's Event of the same name", async () => {
+    const recorder = createEventRecorder({ clusterApi, component: 'muster-test', host: 'a', ...tools });
+    const running = recorder.run(stop.signal);
+    const about = await create('a');
+    const untilReporters = (...wanted: string[]) =>
+      waitUntil(async () => {
+        const { items } = await clusterApi.list(events, { namespace: 'default' }, stop.signal);
+        assert.deepEqual(
+          items.map(({ reportingComponent }) => reportingComponent),
+          wanted,
+        );
+      });
+    recorder.record(about, 'Warning', 'Broken', 'it broke');
+    await untilReporters('muster-test');
+    const { items } = await clusterApi.list(events, { namespace: 'default' }, stop.signal);
+    for (const { metadata } of items)
+      await clusterApi.mergePatch(events, metadata, { reportingComponent: 'user' }, {}, stop.signal);
+    recorder.record(about, 'Warning', 'Broken', 'it broke');
+    await untilReporters('user', 'muster-test');
+    stop.abort();
+    await running;
+  });
+
   it('counts the same event in one object, and holds a flood back', async () => {
     const options = { clusterApi, component: 'muster-test', host: 'a', ...tools };
     const recorder = createEventRecorder(options);

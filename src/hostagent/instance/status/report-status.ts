@@ -30,6 +30,7 @@ import {
 import { describeCarriedOut } from './describe-carried-out.ts';
 import { awaitsStart, reportReplacement } from '../../../api/storage/disk-requests.ts';
 import { describeServing, findRestartForNetwork } from './serving.ts';
+import { isSameMessage } from '../../../api/shown-text.ts';
 
 export type ReportStatusDeps = CommitReportDeps & PlanDeps & UnreadyDeps & Uses<'disks' | 'events'>;
 
@@ -144,7 +145,7 @@ async function gatherFacts(
 }
 
 function isTold({ status }: Instance, message: string): boolean {
-  return status?.conditions?.some((known) => known.message === message) ?? false;
+  return status?.conditions?.some((known) => isSameMessage(known.message, message)) ?? false;
 }
 
 function recheckAfter(

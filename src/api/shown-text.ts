@@ -1,0 +1,55 @@
+import { blankControls } from '../base/plain-line.ts';
+
+/** A directory or destination that only administrators may know, and the words that stand for it. */
+export interface HiddenPlace {
+  readonly path: string;
+  readonly name: string;
+  /** Returns the part of a path below the place that is still shown. By default, none is. */
+  readonly keep?: (below: string) => string;
+}
+
+// A path or URL ends at a blank, a quote or a bracket, and not with punctuation.
+const location = /(?<![\w.>/-])(?:[\w.-]+:(?=\/))?\/[^\s'"`‘’“”()<>[\]{},;]*[^\s'"`‘’“”()<>[\]{},;.:]/g;
+const inDisk = /\/instances\/[^/]+\/rootfs(?=\/|$)(.*)$/;
+const placeholder = /<(?:backup destination|cgroup|data directory|disk|installation|pool [\w.-]+)>/;
+
+/** A cheap test, which most messages fail. */
+export function hasPath(text: string): boolean {
+  return /(?<![\w.>-])\/./.test(text);
+}
+
+/** Replaces each path in one of the places. A path that occurs in `own`, the reader's own input, stays. */
+export function hidePaths(text: string, places: readonly HiddenPlace[], own = ''): string {
+  const innermostFirst = places
+    .filter(({ path }) => path.length > 1)
+    .toSorted((a, b) => b.path.length - a.path.length);
+  return text.replace(location, (found) => {
+    for (const { path, name, keep } of innermostFirst) {
+      // After a prefix such as "unix:", the path itself begins.
+      const start = found.startsWith(path) ? 0 : found.indexOf(':') + 1;
+      const below = found.slice(start + path.length);
+      if (!found.startsWith(path, start) || !/^(?:$|[/:])/.test(below)) continue;
+      if (own.includes(found)) return found;
+      const inside = inDisk.exec(found)?.[1];
+      const shown = inside === undefined ? `<${name}>${keep?.(below) ?? ''}` : `<disk>${inside}`;
+      return found.slice(0, start) + shown;
+    }
+    return found;
+  });
+}
+
+/** Whether `stored` is what the API server makes of this message. A writer that took it for news would report it at every pass. */
+export function isSameMessage(stored: string | undefined, message: string | undefined): boolean {
+  if (stored === message) return true;
+  if (stored === undefined || message === undefined) return false;
+  const line = blankControls(message);
+  const [first = '', ...others] = stored.split(placeholder);
+  if (others.length === 0) return stored === line;
+  let end = line.startsWith(first) ? first.length : -1;
+  for (const [index, part] of others.entries()) {
+    const start = index === others.length - 1 ? line.length - part.length : line.indexOf(part, end + 1);
+    const isPath = end >= 0 && start > end && /^\S+$/.test(line.slice(end, start));
+    end = isPath && line.startsWith(part, start) ? start + part.length : -1;
+  }
+  return end >= 0;
+}

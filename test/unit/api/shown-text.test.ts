@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { hasPath, hidePaths, isSameMessage, type HiddenPlace } from '../../../src/api/shown-text.ts';
+
+const places: readonly HiddenPlace[] = [
+  {
+    path: '/var/lib/muster',
+    name: 'data directory',
+    keep: (below) => (below.startsWith('/import/') ? below : ''),
+  },
+  { path: '/var/lib/muster/pools/local', name: 'pool local' },
+  { path: 'nas:/export', name: 'pool nfs' },
+  { path: 's3://bucket/nightly', name: 'backup destination' },
+  { path: '/', name: 'installation' },
+];
+
+describe('api/shown-text', () => {
+  const cases = [
+    ['limiting /var/lib/muster/pools/local/instances/a: no quotas', 'limiting <pool local>: no quotas'],
+    ["open '/var/lib/muster/pools/local/instances/a/rootfs/etc/x'", "open '<disk>/etc/x'"],
+    ['copy it to /var/lib/muster/import/blue/a.tar.', 'copy it to <data directory>/import/blue/a.tar.'],
+    [
+      '--home=/var/lib/muster/machines/a (unix:/var/lib/muster/a.sock)',
+      '--home=<data directory> (unix:<data directory>)',
+    ],
+    ['nas:/export/a and s3://bucket/nightly/1 fail', '<pool nfs> and <backup destination> fail'],
+    ['/var/lib/muster:/var/lib/muster/a', '<data directory>'],
+    ['blue/web has no /sbin/init in /var/lib/muster2', 'blue/web has no /sbin/init in /var/lib/muster2'],
+  ] as const;
+  for (const [message, want] of cases) {
+    it(`shows ${want}`, () => {
+      assert(hasPath(message));
+      assert.equal(hidePaths(message, places), want);
+      assert.equal(hidePaths(want, places), want);
+      assert(isSameMessage(want, message));
+    });
+  }
+
+  it("keeps a path of the reader's own input", () => {
+    const message = 'opening /var/lib/muster/share: denied';
+    assert.equal(hidePaths(message, places, '{"source":"/var/lib/muster/share"}'), message);
+  });
+
+  it('tells another message from the stored one', () => {
+    const stored = 'opening <pool a>: denied';
+    const messages = [
+      'opening /a: denied',
+      'opening /a: full',
+      'opening /a and /b: denied',
+      'closing /a: denied',
+      undefined,
+    ];
+    assert.deepEqual(
+      messages.map((message) => isSameMessage(stored, message)),
+      [true, false, false, false, false],
+    );
+    assert(isSameMessage('a b', 'a\nb'));
+  });
+});
