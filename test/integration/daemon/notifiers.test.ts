@@ -193,11 +193,13 @@ describe('daemon: Notifiers', function () {
       JSON.stringify(one.status ?? {}).includes('no such file'),
     );
     const request = await eventually('the Event', 60_000, () =>
-      Promise.resolve(requestsOf('paths')[1] ?? assert.fail('not sent')),
+      Promise.resolve(
+        requestsOf('paths').find(({ body }) => body.includes('no such file')) ?? assert.fail('not sent'),
+      ),
     );
     assert.match(
       parse(request).text,
-      /^Image default\/absent: \w+: ".*importing &lt;data directory&gt;\/import\/default\/absent.tar: /,
+      /^Image default\/absent: \w+: ".*importing &lt;data directory&gt;\/import\/default\/absent.tar: /m,
     );
     for (const shown of [JSON.stringify(status), request.body])
       assert(!shown.includes(sim.daemons.dataDir('n1')), shown);

@@ -236,11 +236,11 @@ describe('cli/doctor', () => {
         ],
       },
       [
-        /^warning Replicator blue\/safe: Failed, not Ready$/,
-        /^warning Replicator blue\/safe: Running, not Fresh$/,
+        /^warning Replicator blue\/safe: "Failed, not Ready"$/,
+        /^warning Replicator blue\/safe: "Running, not Fresh"$/,
       ],
     ],
-    ['what is not ready', { instances: [failing] }, [/^warning Instance default\/bad: no image$/]],
+    ['what is not ready', { instances: [failing] }, [/^warning Instance default\/bad: "no image"$/]],
   ];
   for (const [name, change, want] of clusters) {
     it(`judges ${name}`, () => {
