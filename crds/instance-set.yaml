@@ -200,6 +200,33 @@ spec:
                   type: integer
                   format: int64
                   default: -1
+                requestedBy:
+                  description: >-
+                    The user who last changed the spec. The audit log has the deletions of replicas under that user.
+                  type: string
+                profileLimits:
+                  description: >-
+                    Internal. The profiles of its templates that a user who may not get all Secrets and ConfigMaps has named.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: What a profile that is created later may reference.
+                    type: object
+                    required: [name]
+                    properties:
+                      name:
+                        description: The name of the Profile.
+                        type: string
+                      uid:
+                        description: The UID of the Profile that had this name then, to which no limit applies.
+                        type: string
+                      readable:
+                        description: What the user who named the profile could get, at most 100 entries.
+                        type: array
+                        x-kubernetes-list-type: atomic
+                        items:
+                          description: Secret/NAME or ConfigMap/NAME. The name * stands for all.
+                          type: string
                 replicas:
                   description: The current number of instances.
                   type: integer

@@ -2448,6 +2448,51 @@ spec:
                   items:
                     description: A network and an address, such as lan/10.0.0.5.
                     type: string
+                assignedAddresses:
+                  description: >-
+                    Internal. The IP addresses that its member has assigned to its NICs, also by DHCP or SLAAC. No other instance
+                    may reserve them. Unlike addresses, the guest cannot influence them.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: One address.
+                    type: object
+                    required: [address, since]
+                    properties:
+                      address:
+                        description: A network and an address, such as lan/10.0.0.5.
+                        type: string
+                      since:
+                        description: When it was first reported.
+                        type: string
+                        format: date-time
+                profileLimits:
+                  description: >-
+                    Internal. The profiles that did not exist when a user who may not get all Secrets and ConfigMaps named them.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: What a profile that is created later may reference.
+                    type: object
+                    required: [name]
+                    properties:
+                      name:
+                        description: The name of the Profile.
+                        type: string
+                      uid:
+                        description: The UID of the Profile that had this name then, to which no limit applies.
+                        type: string
+                      readable:
+                        description: What the user who named the profile could get, at most 100 entries.
+                        type: array
+                        x-kubernetes-list-type: atomic
+                        items:
+                          description: Secret/NAME or ConfigMap/NAME. The name * stands for all.
+                          type: string
+                requestedBy:
+                  description: >-
+                    The user who created it with spec.renamedFrom. The audit log has the deletion of the former instance under that user.
+                  type: string
                 renamedTo:
                   description: >-
                     Internal. The instance that is taking over this one's disk. This one no longer runs, and is deleted next.

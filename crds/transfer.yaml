@@ -193,6 +193,10 @@ spec:
                   type: integer
                   format: int64
                   default: -1
+                requestedBy:
+                  description: >-
+                    The user who last changed the spec. The audit log has its deletions in this cluster under that user.
+                  type: string
                 phase:
                   description: >-
                     Pending: being validated. Preparing: objects are created on the target. Copying: disks are fetched alongside

@@ -130,6 +130,14 @@ export interface InstanceSetStatus {
    */
   observedGeneration?: number | undefined;
   /**
+   * The user who last changed the spec. The audit log has the deletions of replicas under that user.
+   */
+  requestedBy?: string | undefined;
+  /**
+   * Internal. The profiles of its templates that a user who may not get all Secrets and ConfigMaps has named.
+   */
+  profileLimits?: InstanceSetStatusProfileLimit[] | undefined;
+  /**
    * The current number of instances.
    */
   replicas?: number | undefined;
@@ -158,6 +166,23 @@ export interface InstanceSetStatus {
    * Ready is True when the desired number of instances exist, and all have the current template and are ready, or stopped if the template says so. Otherwise it has the progress of the rollout, or why it failed.
    */
   conditions?: Condition[] | undefined;
+}
+/**
+ * What a profile that is created later may reference.
+ */
+export interface InstanceSetStatusProfileLimit {
+  /**
+   * The name of the Profile.
+   */
+  name: string;
+  /**
+   * The UID of the Profile that had this name then, to which no limit applies.
+   */
+  uid?: string | undefined;
+  /**
+   * What the user who named the profile could get, at most 100 entries.
+   */
+  readable?: string[] | undefined;
 }
 /**
  * One template.

@@ -1,5 +1,6 @@
 // generated from crds/instance.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
+import type { InstanceSetStatusProfileLimit } from './instance-set.ts';
 
 /**
  * A system container or virtual machine, created from an image and placed on one member. It stays on that member until it is moved, and keeps running while musterd restarts.
@@ -1347,6 +1348,18 @@ export interface InstanceStatus {
    * Internal. The MAC and IP addresses that its NICs reserve and that no other instance may take, each as NETWORK/ADDRESS.
    */
   heldAddresses?: string[] | undefined;
+  /**
+   * Internal. The IP addresses that its member has assigned to its NICs, also by DHCP or SLAAC. No other instance may reserve them. Unlike addresses, the guest cannot influence them.
+   */
+  assignedAddresses?: InstanceStatusAssignedAddress[] | undefined;
+  /**
+   * Internal. The profiles that did not exist when a user who may not get all Secrets and ConfigMaps named them.
+   */
+  profileLimits?: InstanceStatusProfileLimit[] | undefined;
+  /**
+   * The user who created it with spec.renamedFrom. The audit log has the deletion of the former instance under that user.
+   */
+  requestedBy?: string | undefined;
   renamedTo?: InstanceStatusRenamedTo | undefined;
   /**
    * The value of spec.rebuild, or else the diskID of an Operation, at the last rebuild.
@@ -1592,6 +1605,19 @@ export interface InstanceStatusLastMove {
    * When it ended.
    */
   endedAt: string;
+}
+/**
+ * One address.
+ */
+export interface InstanceStatusAssignedAddress {
+  /**
+   * A network and an address, such as lan/10.0.0.5.
+   */
+  address: string;
+  /**
+   * When it was first reported.
+   */
+  since: string;
 }
 /**
  * Internal. The instance that is taking over this one's disk. This one no longer runs, and is deleted next.
@@ -1992,4 +2018,5 @@ export type InstanceCloudInitSshKeyValueFrom = InstanceCloudInitUserDataFrom;
 export type InstanceEnvValueFrom = InstanceCloudInitUserDataFrom;
 export type InstanceFileSecretRef = InstanceEnvFromSecretRef;
 export type InstanceFileConfigMapRef = InstanceEnvFromConfigMapRef;
+export type InstanceStatusProfileLimit = InstanceSetStatusProfileLimit;
 export type InstanceStatusStandbyNext = InstanceStatusStandbyCopy;

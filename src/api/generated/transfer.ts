@@ -85,6 +85,10 @@ export interface TransferStatus {
    */
   observedGeneration?: number | undefined;
   /**
+   * The user who last changed the spec. The audit log has its deletions in this cluster under that user.
+   */
+  requestedBy?: string | undefined;
+  /**
    * Pending: being validated. Preparing: objects are created on the target. Copying: disks are fetched alongside the existing ones. Applying: they replace those. Snapshots: the snapshots are fetched. Stopping: the original of a move is shut down. MovingLive: instead, it is fetched while it runs. HandingOver: it starts on the target, and the transfer can no longer be cancelled. Tidying: temporary objects are removed.
    */
   phase?:
