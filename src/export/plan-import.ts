@@ -12,7 +12,7 @@ import type { Instance, InstanceSpec } from '../api/generated/instance.ts';
 import { instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { withoutTakenAddresses } from '../api/instance/without-history.ts';
+import { withoutHistory, withoutTakenAddresses } from '../api/instance/without-history.ts';
 import { buildNewVolume } from '../api/storage/new-volume.ts';
 import { nameSnapshotOf } from '../api/storage/snapshot-names.ts';
 import { snapshotSources } from '../api/storage/snapshot-source.ts';
@@ -29,7 +29,7 @@ export interface ImportOrder {
   readonly target?: string | undefined;
   /** The pool of an imported volume. The default is the pool in the file. */
   readonly pool?: string | undefined;
-  /** The sender has adapted the spec in the index to this cluster, so it is taken as it is. */
+  /** The sender has adapted the spec in the index to this cluster. Only its requests about another disk are dropped. */
   readonly isPrepared?: boolean | undefined;
   /** Deletes everything if a member cannot create a disk. By default the objects stay, and continue once that is fixed. */
   readonly isAtomic?: boolean | undefined;
@@ -100,7 +100,7 @@ async function draftInstance(client: Client, order: ImportOrder, { instance }: E
   const { name = instance.name, target, isPrepared = false } = order;
   await requireFreeName(client, name);
   const { spec, notes } = isPrepared
-    ? { spec: instance.spec, notes: [] }
+    ? withoutRequests(instance.spec)
     : await withFreeAddresses(client, specForImport(instance.spec, 'import'));
   const placement = target === undefined ? spec.placement : { member: target };
   const { apiVersion, kind } = instances;
@@ -112,11 +112,24 @@ async function draftInstance(client: Client, order: ImportOrder, { instance }: E
   };
 }
 
+/** A request in a file, such as `renamedFrom`, would act on an object that merely has the same name here. */
+function withoutRequests(wanted: InstanceSpec): {
+  readonly spec: InstanceSpec;
+  readonly notes: readonly string[];
+} {
+  const spec = withoutHistory(wanted);
+  const dropped = Object.keys(wanted).filter((field) => !(field in spec));
+  return {
+    spec,
+    notes: dropped.map((field) => `spec.${field} is left out, because it is about the original's disk`),
+  };
+}
+
 async function draftVolume(client: Client, order: ImportOrder, { volume }: ExportIndex): Promise<Draft> {
   if (volume === undefined) throw apiError('BadRequest', 'the file contains an instance, not a volume');
   const { clusterApi, namespace, signal } = client;
-  const { name = volume.name, pool = volume.spec.pool, target: member, isPrepared = false } = order;
-  const spec = { ...(isPrepared ? volume.spec : volumeSpecForImport(volume.spec)), pool, member };
+  const { name = volume.name, pool = volume.spec.pool, target: member } = order;
+  const spec = { ...volumeSpecForImport(volume.spec), pool, member };
   const { items } = await outlastElection(() => clusterApi.list(storageVolumes, { namespace }, signal));
   const subject = buildNewVolume({ name, namespace }, spec, member, items);
   if (typeof subject === 'string') throw apiError('AlreadyExists', subject);
