@@ -33,6 +33,7 @@ import { findSharedPool, listSharedVolumes } from './views/shared-storage.ts';
 import { isBeside, onAvailability, onChange, onRelief, quietMs } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 import { expandInstance } from '../api/instance/expand-instance.ts';
+import { formatHeldAddress } from '../api/instance/is-address-refused.ts';
 
 export type InstanceDeps = DeletionDeps &
   FinalizerDeps &
@@ -114,17 +115,24 @@ export function createInstanceController(world: World, tools: ControllerTools): 
   );
 }
 
-/** Keys of the instances whose address was taken, whenever an instance with a NIC changes or is deleted. */
+/** Keys of the instances whose address was taken, whenever an instance with a NIC changes, loses an address or is deleted. */
 function onFreedAddress({ informers, indexes, references }: World, clock: Clock): KeyStream {
   return burstKeys(
     informers.instances,
     ({ before, after }) =>
       before !== undefined &&
-      before.metadata.generation !== after?.metadata.generation &&
-      networksOf(references.devicesOf(before)).length > 0,
+      (before.metadata.generation === after?.metadata.generation
+        ? hasLostAddress(before, after)
+        : networksOf(references.devicesOf(before)).length > 0 ||
+          before.status?.assignedAddresses !== undefined),
     () => indexes.addressRefused.list().map(keyOf),
     { quietMs, clock },
   );
+}
+
+function hasLostAddress(before: Instance, after: Instance | undefined): boolean {
+  const kept = new Set(after?.status?.assignedAddresses?.map(({ address }) => address));
+  return before.status?.assignedAddresses?.some(({ address }) => !kept.has(address)) === true;
 }
 
 export function buildInstanceDeps(instance: Instance, world: World, clock: Clock): InstanceDeps {
@@ -146,6 +154,8 @@ export function buildInstanceDeps(instance: Instance, world: World, clock: Clock
     clusterGroups: lookup(informers.clusterGroups),
     hostAccess: findHostAccess(informers.clusters.get(clusterName), instance.metadata),
     claimantsOf: (reservation) => references.instancesWithAddress(reservation).filter(isRival),
+    assigneesOf: ({ network, address }) =>
+      world.indexes.instancesByAssignedAddress.of(formatHeldAddress(network, address)).filter(isRival),
     isDefaultOfAnother: (reservation) => references.instancesWithDefaultHwaddr(reservation).some(isRival),
   };
   return {

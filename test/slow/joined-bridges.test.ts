@@ -131,7 +131,7 @@ describe('cluster: bridges that span the members', function () {
     await cluster().apply(
       buildGuest({ name: 'thief', member: 'n2', nic: { ...nic, ipv4Address: a.address } }),
     );
-    await untilSays('thief', 'default', /is already in use/);
+    await untilSays('thief', 'default', /belongs to another instance/);
     await cluster().kubectl(['delete', 'instance', 'thief']);
   });
 

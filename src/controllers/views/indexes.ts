@@ -27,6 +27,9 @@ export function createIndexes({
     movingByReason: createObjectIndex(instances, (instance) => findActiveMove(instance)?.reason),
     instancesByNamespace: createObjectIndex(instances, ({ metadata }) => metadata.namespace),
     addressRefused: createObjectIndex(instances, (one) => (isAddressRefused(one) ? '' : undefined)),
+    instancesByAssignedAddress: createObjectIndex(instances, ({ status }) =>
+      status?.assignedAddresses?.map(({ address }) => address),
+    ),
     budgetsByNamespace: createObjectIndex(disruptionBudgets, ({ metadata }) => metadata.namespace),
     fenceDevicesByMember: createObjectIndex(fenceDevices, ({ spec }) => spec.member),
     portsByInstance: createObjectIndex(networkPorts, (port) => keyBeside(port, port.spec.instance)),

@@ -10,22 +10,25 @@ export interface ObjectIndex<T> {
   readonly close: () => void;
 }
 
-/** `groupOf` returns undefined for an object that is in no group. */
+/** `groupOf` returns an object's group or groups, or undefined if it is in none. */
 export function createObjectIndex<T extends KubernetesObject>(
   informer: Informer<T>,
-  groupOf: (object: T) => string | undefined,
+  groupOf: (object: T) => readonly string[] | string | undefined,
 ): ObjectIndex<T> {
   const groups = new Map<string, Map<string, T>>();
+  const listGroups = (object: T): readonly string[] => {
+    const found = groupOf(object) ?? [];
+    return typeof found === 'string' ? [found] : found;
+  };
   const add = (object: T): void => {
-    const group = groupOf(object);
-    if (group !== undefined)
+    for (const group of listGroups(object))
       groups.set(group, (groups.get(group) ?? new Map<string, T>()).set(keyOf(object), object));
   };
   const remove = (object: T): void => {
-    const group = groupOf(object);
-    if (group === undefined) return;
-    groups.get(group)?.delete(keyOf(object));
-    if (groups.get(group)?.size === 0) groups.delete(group);
+    for (const group of listGroups(object)) {
+      groups.get(group)?.delete(keyOf(object));
+      if (groups.get(group)?.size === 0) groups.delete(group);
+    }
   };
   for (const object of informer.list()) add(object);
   return {

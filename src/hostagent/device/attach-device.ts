@@ -4,16 +4,16 @@ import type {
   DeviceTrouble,
   ResolvedDevice,
   ResolvedDisk,
-  ResolvedNic,
   ResolvedNode,
   ResolvedProxy,
   ResolvedTpm,
 } from './driver.ts';
+import type { NicDriver } from './nic-driver.ts';
 
 /** One driver for each device type that needs host resources. */
 export interface DeviceDrivers {
   readonly disk: DeviceDriver<ResolvedDisk>;
-  readonly nic: DeviceDriver<ResolvedNic>;
+  readonly nic: NicDriver;
   readonly node: DeviceDriver<ResolvedNode>;
   readonly proxy: DeviceDriver<ResolvedProxy>;
   readonly tpm: DeviceDriver<ResolvedTpm>;

@@ -9,10 +9,13 @@ import type { Nic, DeviceDriver, DeviceTrouble, ResolvedNic } from './driver.ts'
 import { attachmentOf } from './nic.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
 import type { Network } from '../../api/generated/network.ts';
+import { spansMembers } from '../../api/network/network.ts';
 
 export interface NicDriver extends DeviceDriver<ResolvedNic> {
   /** Reserves the NIC's addresses on its network. Throws `InUse` if another NIC has one of them. */
   takeAddresses(nic: Nic, signal: AbortSignal): Promise<DeviceTrouble | undefined>;
+  /** Returns the IP addresses that the NIC has on a managed network, whether or not it reserves them. */
+  listAssigned(nic: Nic): Promise<readonly string[]>;
 }
 
 /**
@@ -52,6 +55,11 @@ export function createNicDriver(
   };
   return {
     takeAddresses,
+    async listAssigned({ network, host }) {
+      if (spansMembers(network))
+        return [host.ipv4Address, host.ipv6Address].filter((one) => one !== undefined);
+      return (await drivers[network.spec.type]?.listAssigned?.(network.metadata, host.id)) ?? [];
+    },
     async attach(nic, signal) {
       const trouble = await takeAddresses(nic, signal);
       if (trouble !== undefined) return trouble;

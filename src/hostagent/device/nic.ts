@@ -1,6 +1,6 @@
 import { networkSettings } from '../../api/defaults.ts';
 import { deviceId, nicHwaddr } from '../../api/instance/device-names.ts';
-import { holdsAddress, isAddressRefused } from '../../api/instance/is-address-refused.ts';
+import { awaitsAddress, holdsAddress, isAddressRefused } from '../../api/instance/is-address-refused.ts';
 import type { Instance, InstanceDeviceNic } from '../../api/generated/instance.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
@@ -27,7 +27,9 @@ export function resolveNic(
   // runs, it is therefore unplugged first, and only then rejected.
   const trouble = isParentType(network.spec.type)
     ? undefined
-    : (findUnserved(nic, network) ?? findDenied(instance, nic, network));
+    : (findUnserved(nic, network) ??
+      findDenied(instance, nic, network) ??
+      findAwaited(instance, nic, network));
   if (trouble !== undefined) return trouble;
   const desired = buildNetworkHost(instance, device, nic, network);
   const host = withPort(desired, network, port);
@@ -78,18 +80,41 @@ function findDenied(instance: Instance, nic: InstanceDeviceNic, network: Network
   return undefined;
 }
 
+/** The NetworkPorts do the same for a network that spans members. */
+function findAwaited(
+  instance: Instance,
+  nic: InstanceDeviceNic,
+  network: Network,
+): DeviceTrouble | undefined {
+  if (network.spec.type !== 'bridge' || spansMembers(network)) return undefined;
+  const address = [nic.ipv4Address, nic.ipv6Address].find(
+    (one) => one !== undefined && awaitsAddress(instance, nic.network, one),
+  );
+  if (address === undefined) return undefined;
+  return isAddressRefused(instance)
+    ? {
+        reason: 'AddressTaken',
+        message: `address ${address} on network ${nic.network} belongs to another instance; choose another`,
+      }
+    : { reason: 'NetworkNotReady', message: `network ${nic.network} has not assigned ${address} yet` };
+}
+
 export function attachmentOf({ type: _type, id: hostName, routes: _routes, ...nic }: NicSpec): NicAttachment {
   return { kind: 'nic', hostName, ...nic };
 }
 
 /** Describes a NIC for its network's DHCP and DNS. */
 export function buildNetworkHost(
-  { metadata: { name, namespace = defaultNamespace, uid = '', labels = {} }, spec, status }: Instance,
+  instance: Instance,
   device: string,
   nic: InstanceDeviceNic,
   network: Network,
 ): NetworkHost {
-  const { hwaddr, ipv4Address, ipv6Address, ingressLimit, egressLimit } = nic;
+  const { metadata, spec, status } = instance;
+  const { name, namespace = defaultNamespace, uid = '', labels = {} } = metadata;
+  const { hwaddr, ingressLimit, egressLimit } = nic;
+  // The NIC keeps its present addresses meanwhile.
+  const { ipv4Address, ipv6Address } = findAwaited(instance, nic, network) === undefined ? nic : {};
   const { granted, denied } = validateNicRequests({ namespace, name }, nic, network);
   const isMachine = spec.type === 'virtual-machine';
   const nicInfo = describeNic({ instance: { namespace, name }, isMachine, device, nic, denied }, network);

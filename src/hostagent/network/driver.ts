@@ -25,6 +25,9 @@ export interface NetworkDriver {
   releaseNic?(id: string, keeper: string, signal: AbortSignal): Promise<void>;
   readState?(network: Pick<NetworkRef, 'interface' | 'name'>, signal: AbortSignal): Promise<NetworkState>;
 
+  /** Returns the IP addresses that this host has assigned to a NIC. */
+  listAssigned?(network: Pick<NetworkRef, 'name'>, id: string): Promise<readonly string[]>;
+
   /** Sets the names and routes of a network that spans members. */
   putDirectory?(network: NetworkRef, directory: Directory, signal: AbortSignal): Promise<void>;
 

@@ -7,6 +7,8 @@ import type { Reservation } from './devices.ts';
 export interface AddressHolders {
   /** Returns the instances that reserve the same address. */
   readonly claimantsOf: (reservation: Reservation) => readonly Instance[];
+  /** Returns the instances whose members have assigned them the address, as by DHCP. */
+  readonly assigneesOf: (reservation: Reservation) => readonly Instance[];
   /** Whether the address is the default MAC address of another instance's NIC. */
   readonly isDefaultOfAnother: (reservation: Reservation) => boolean;
 }
@@ -37,13 +39,27 @@ export function listHeldAddresses(
 function isTaken(
   instance: Instance,
   reservation: Reservation,
-  { claimantsOf, isDefaultOfAnother }: AddressHolders,
+  { assigneesOf, claimantsOf, isDefaultOfAnother }: AddressHolders,
 ): boolean {
   const rank = rankOf(instance, reservation);
   return (
     isDefaultOfAnother(reservation) ||
+    assigneesOf(reservation).some((other) => wasAssignedFirst(other, instance, reservation)) ||
     claimantsOf(reservation).some((other) => rankOf(other, reservation) < rank)
   );
+}
+
+/**
+ * A reservation that was granted stays: each member of a standard bridge leases addresses without knowing the others'. For the
+ * same reason two instances can have one lease, and the first may reserve it.
+ */
+function wasAssignedFirst(other: Instance, instance: Instance, { network, address }: Reservation): boolean {
+  if (instance.status?.member !== undefined && holdsAddress(instance, network, address)) return false;
+  const [theirs, own] = [other, instance].map(
+    ({ status }) =>
+      status?.assignedAddresses?.find((one) => one.address === formatHeldAddress(network, address))?.since,
+  );
+  return theirs !== undefined && (own === undefined || theirs < own);
 }
 
 function rankOf(instance: Instance, reservation: Reservation): string {

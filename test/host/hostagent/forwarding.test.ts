@@ -188,7 +188,7 @@ describe('host: what is forwarded to an instance', function () {
       devices: { eth0: nicInfo({ network: 'muster1' }) },
     });
     await aimAt(near.address);
-    await untilSays('red', 'far', /another instance on this member has it/);
+    await untilSays('red', 'far', /belongs to another instance/);
     assert.doesNotMatch(tenants.host.run('nft', 'list ruleset'), /8600 : /);
   });
 

@@ -335,6 +335,43 @@ describe('controllers', function () {
     });
   }
 
+  for (const [field, address] of Object.entries({
+    ipv4Address: '10.0.0.77',
+    ipv6Address: 'fd42::216:3eff:fe00:77',
+  }))
+    it(`keeps the leased ${field} of an instance for it, whatever another guest reports`, async () => {
+      const onLan = (name: string, nic: object = {}) =>
+        buildInstance(name, {
+          spec: { devices: { eth0: { type: 'nic', nic: { network: 'lan', ...nic } } } },
+        });
+      const expect = (name: string, want: RegExp) =>
+        waitUntil(async () => {
+          const seen = await cluster.get(instances, name);
+          assert.equal(
+            findCondition(seen?.status, 'Resolved')?.observedGeneration,
+            seen?.metadata.generation,
+          );
+          assert.match(told(seen, 'Resolved'), want);
+        });
+      for (const name of ['liar', 'first']) await cluster.create(instances, onLan(name));
+      await waitUntil(async () =>
+        assert.match(told(await cluster.get(instances, 'first'), 'Placed'), /^True/),
+      );
+      const assignedAddresses = [{ address: `lan/${address}`, since: '2026-01-01T00:00:00Z' }];
+      const addresses = [{ interface: 'eth0', family: 'inet', address, network: 'lan' }];
+      await cluster.report(instances, 'liar', { addresses });
+      await cluster.report(instances, 'first', { assignedAddresses });
+      await cluster.create(instances, onLan('later', { [field]: address }));
+      await expect('later', /^False AddressTaken/);
+      for (const value of [address, null]) {
+        await cluster.patch(instances, 'first', { spec: onLan('first', { [field]: value }).spec });
+        await expect('first', /^True/);
+        await expect('later', /^False AddressTaken/);
+      }
+      await cluster.report(instances, 'first', { assignedAddresses: null });
+      await expect('later', /^True/);
+    });
+
   it('lets no instance reserve the default MAC address of another, until that one is gone', async () => {
     const onLan = (name: string, nic: object = {}) =>
       buildInstance(name, { spec: { devices: { eth0: { type: 'nic', nic: { network: 'lan', ...nic } } } } });

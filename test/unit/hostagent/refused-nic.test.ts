@@ -23,4 +23,24 @@ describe('hostagent/device/nic', () => {
     );
     assert.deepEqual(marks, [undefined, undefined, true]);
   });
+
+  it('gives a NIC a reserved IP address only once the controller has granted it', () => {
+    const network: Network = {
+      apiVersion: '',
+      kind: 'Network',
+      metadata: { name: 'lan' },
+      spec: { type: 'bridge' },
+    };
+    const given = (reason: string, observedGeneration: number, heldAddresses: string[] = []) => {
+      const verdict = { type: 'Resolved', status: 'False', message: '', lastTransitionTime: '' } as const;
+      const status = { conditions: [{ ...verdict, reason, observedGeneration }], heldAddresses };
+      const instance = buildInstance('web', { generation: 2, status });
+      return buildNetworkHost(instance, 'eth0', { network: 'lan', ipv6Address: 'FD42:0::A' }, network)
+        .ipv6Address;
+    };
+    assert.deepEqual(
+      [given('AddressTaken', 2), given('Resolved', 1), given('AddressTaken', 1, ['lan/fd42::a'])],
+      [undefined, undefined, 'FD42:0::A'],
+    );
+  });
 });

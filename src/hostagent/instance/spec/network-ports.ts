@@ -65,7 +65,8 @@ export function concernsNetworks({ before, after }: InformerChange<Instance>): b
     spec.profiles,
     spec.devices,
     spec.dnsAliases,
-    isAddressRefused({ status }) && (status?.heldAddresses ?? []),
+    isAddressRefused({ status }),
+    status?.heldAddresses,
   ];
   return !isDeepStrictEqual(wiringOf(before), wiringOf(after));
 }

@@ -31,8 +31,13 @@ import { describeCarriedOut } from './describe-carried-out.ts';
 import { awaitsStart, reportReplacement } from '../../../api/storage/disk-requests.ts';
 import { describeServing, findRestartForNetwork } from './serving.ts';
 import { isSameMessage } from '../../../api/shown-text.ts';
+import type { DeviceDrivers } from '../../device/attach-device.ts';
+import { readAssignedAddresses } from './assigned-addresses.ts';
 
-export type ReportStatusDeps = CommitReportDeps & PlanDeps & UnreadyDeps & Uses<'disks' | 'events'>;
+export type ReportStatusDeps = CommitReportDeps &
+  PlanDeps &
+  UnreadyDeps &
+  Uses<'disks' | 'events'> & { readonly devices: Pick<DeviceDrivers, 'nic'> };
 
 const blockedRecheckMs = 2_000;
 const hardwareRecheckMs = 3_000;
@@ -83,6 +88,7 @@ export async function reportStatus(
   if (pass.disk !== undefined)
     Object.assign(status, describeCarriedOut(stored, pass.disk), { recovery: undefined });
   const hasLevel = (pass.world.featureLevel ?? 0) >= claimsLevel;
+  if (hasLevel) status.assignedAddresses = await readAssignedAddresses(deps.devices.nic, pass, clock.now());
   if (hasLevel && pass.disk !== undefined && status.healed?.disk === 'Standby') status.healed.promoted = true;
   if (pass.disk !== undefined && (await deps.disks.isShared(pass.disk.pool)))
     status.sharedPool = pass.disk.pool;

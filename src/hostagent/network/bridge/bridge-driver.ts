@@ -98,6 +98,10 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
         await tools.policies.putAgain(signal);
       }
     },
+    async listAssigned(network, id) {
+      const { ipv4Address = [], ipv6Addresses = [] } = (await toolsOf(network).openBook()).get(id) ?? {};
+      return [ipv4Address, ipv6Addresses].flat();
+    },
     readState: (network, signal) => readBridgeState(toolsOf(network), network, signal),
     async putPolicies(network, plan, signal) {
       const { openBook, policies } = toolsOf(network);

@@ -214,6 +214,7 @@ describe('reconcilers/instance/resolved', () => {
         networks: lookup(...(given.networks ?? [buildNetwork('lan')])),
         members: lookup(...(given.members ?? [buildMember('a')])),
         clusterGroups: lookup(),
+        assigneesOf: () => [],
         claimantsOf: () => [],
         isDefaultOfAnother: () => false,
         hostAccess: {

@@ -4,6 +4,7 @@ import { findTakenAddress } from '../../../../src/reconcilers/instance/taken-add
 import { buildInstance } from '../../../support/build-objects.ts';
 
 const wanted = { network: 'lan', address: '10.0.0.5' };
+const nobody = { assigneesOf: () => [], claimantsOf: () => [], isDefaultOfAnother: () => false };
 
 /** Placed, and resolved when its spec was of that generation. */
 function build(createdDay: number, resolvedGeneration?: number): Instance {
@@ -46,7 +47,7 @@ describe('reconcilers/instance/taken-address', () => {
   for (const { name, one, other } of cases) {
     it(name, () => {
       const takenFrom = (instance: Instance, rival: Instance) =>
-        findTakenAddress(instance, [wanted], { claimantsOf: () => [rival], isDefaultOfAnother: () => false });
+        findTakenAddress(instance, [wanted], { ...nobody, claimantsOf: () => [rival] });
       assert.deepEqual([takenFrom(one, other), takenFrom(other, one)], [undefined, wanted]);
     });
   }
@@ -54,7 +55,28 @@ describe('reconcilers/instance/taken-address', () => {
   it('a holder that is refused another address keeps its own from an older one', () => {
     const holder = refused(build(2, 2));
     holder.status = { ...holder.status, heldAddresses: ['lan/10.0.0.5'] };
-    const holders = { claimantsOf: () => [build(1, 1)], isDefaultOfAnother: () => false };
+    const holders = { ...nobody, claimantsOf: () => [build(1, 1)] };
     assert.equal(findTakenAddress(holder, [wanted], holders), undefined);
   });
+
+  const leasing = (day: number, status: Instance['status'] = {}): Instance => {
+    const assignedAddresses = [{ address: 'lan/10.0.0.5', since: `2026-02-0${day}T00:00:00Z` }];
+    return buildInstance('web', { status: { member: 'a', assignedAddresses, ...status } });
+  };
+  for (const [name, instance, want] of [
+    ['refuses it to an older instance', build(1, 2), wanted],
+    ['refuses it to an instance that got the same lease later', leasing(3), wanted],
+    ['leaves it to an instance that got the same lease earlier', leasing(1), undefined],
+    [
+      'leaves it to an instance that has reserved it before',
+      leasing(3, { heldAddresses: ['lan/10.0.0.5'] }),
+      undefined,
+    ],
+  ] as const)
+    it(`a lease of the address ${name}`, () => {
+      assert.equal(
+        findTakenAddress(instance, [wanted], { ...nobody, assigneesOf: () => [leasing(2)] }),
+        want,
+      );
+    });
 });
