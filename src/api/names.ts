@@ -77,6 +77,11 @@ export const memberServerName = 'member.muster.internal';
 export const membersGroup = 'system:members';
 /** The group of controllers, and of other member components that act for the whole cluster. */
 export const controllersGroup = 'system:controllers';
+/**
+ * On a controller's request: the URI-encoded name of the user for whom it acts, under whom the audit log has it. It grants and
+ * limits nothing. Like all headers of impersonation, it is not forwarded to another member.
+ */
+export const requesterHeader = 'impersonate-requester';
 export const mastersGroup = 'system:masters';
 
 /** Returns the name of the ConfigMap in which `muster host create` records a host. */

@@ -5,7 +5,7 @@ import { planPath } from '../api/plan.ts';
 import { asStateChange } from './admission/state-change.ts';
 import type { AuditLog } from './audit/audit-log.ts';
 import { isMoreThanMetadata } from './audit/audit-policy.ts';
-import { impersonate } from './authn/impersonation.ts';
+import { findRequester, impersonate } from './authn/impersonation.ts';
 import { type User, anonymousUser } from './authn/user.ts';
 import { checkRight, forbidden } from './authz/authorizer.ts';
 import { asContentAccess } from './authz/disk-rights.ts';
@@ -76,7 +76,9 @@ async function runStages(
     body.countAs(levelOf(user, info) === 'cluster' ? 'cluster' : 'users', user.name);
   log.user = user.name;
   refuseWhileBlocked(info, user, deps);
-  log.keepsBody = isMoreThanMetadata(deps.audit.levelOf(exchange));
+  const auditLevel = deps.audit.levelOf(exchange);
+  log.keepsBody = isMoreThanMetadata(auditLevel);
+  if (auditLevel !== 'None') log.dependents = [];
   log.leave = deps.flow.enter(user, info, exchange.isStream);
   checkTimeout(exchange.url.searchParams);
   authorizeRequest(exchange, { info, user, deps });
@@ -112,6 +114,7 @@ async function authenticateRequest(exchange: Exchange, deps: RequestDeps): Promi
   if (session !== undefined) log.session = session.metadata.name;
   const other = impersonate(user, request, deps.authorizer);
   if (other !== user) log.actsAs = other;
+  log.requester = findRequester(user, other, request);
   return other;
 }
 

@@ -51,7 +51,9 @@ export function createInstanceSetController(
     nowMs: () => clock.now(),
     // These errors mean that the cache is stale. The missing change requeues the key when it arrives.
     write: (write, signal) =>
-      send(clusterApi, write, signal).catch(ignoreReasons('AlreadyExists', 'Conflict', 'NotFound')),
+      send(clusterApi, write, set.status?.requestedBy, signal).catch(
+        ignoreReasons('AlreadyExists', 'Conflict', 'NotFound'),
+      ),
   });
   const on = <T extends KubernetesObject>(
     informer: Informer<T>,
@@ -85,7 +87,12 @@ function keyInLabel(object: KubernetesObject, label: string): string | undefined
   return name && keyBeside(object, name);
 }
 
-function send(clusterApi: Writer, write: Write, signal: AbortSignal): Promise<unknown> {
+function send(
+  clusterApi: Writer,
+  write: Write,
+  requestedBy: string | undefined,
+  signal: AbortSignal,
+): Promise<unknown> {
   const { object } = write;
   const target: Resource<KubernetesObject> =
     otherResources.find(({ kind }) => kind === object.kind) ?? instances;
@@ -95,7 +102,7 @@ function send(clusterApi: Writer, write: Write, signal: AbortSignal): Promise<un
     case 'delete': {
       const { uid = '', resourceVersion = '' } = object.metadata;
       const options = write.isConditional === true ? { uid, resourceVersion } : { uid };
-      return clusterApi.delete(target, object.metadata, options, signal);
+      return clusterApi.delete(target, object.metadata, { ...options, requestedBy }, signal);
     }
     case 'update':
       return commitDraft(clusterApi, { resource: target, stored: write.before, draft: object }, signal);

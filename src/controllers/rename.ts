@@ -32,7 +32,7 @@ export function createRenameController(
       throw error;
     };
     if (step === 'finish' && heir !== undefined) {
-      await finish(clusterApi, former, heir.metadata.name, signal).catch(reportRefusal);
+      await finish(clusterApi, former, heir, signal).catch(reportRefusal);
       events.record(heir, 'Normal', 'Renamed', `has taken over the disk of ${former.metadata.name}`);
       return;
     }
@@ -84,7 +84,7 @@ export function createRenameController(
 async function finish(
   clusterApi: ClusterApi,
   { metadata }: Instance,
-  heir: string,
+  { metadata: { name: heir }, status: { requestedBy } = {} }: Instance,
   signal: AbortSignal,
 ): Promise<void> {
   const { namespace = defaultNamespace, uid = '' } = metadata;
@@ -103,5 +103,5 @@ async function finish(
     const draft = renameTargets(stored, metadata.name, heir);
     await commitDraft(clusterApi, { resource: networkForwards, stored, draft }, signal);
   }
-  await clusterApi.delete(resource, { namespace, name: metadata.name }, { uid }, signal);
+  await clusterApi.delete(resource, { namespace, name: metadata.name }, { uid, requestedBy }, signal);
 }

@@ -43,12 +43,11 @@ export async function advanceOperation(
   for (let writes = 1; ; writes += 1) {
     const step = planOperation(await readFacts(clients.own, operation, nowMs, signal));
     if (step === undefined || !('object' in step)) return report(operation, step, nowMs);
-    // The operation's result is deleted as the requester, because it is recognized by an annotation that the
-    // requester could put on any object.
+    // The operation's result is deleted as the requester, because it is recognized by an annotation.
     const deletesResult = step.kind === 'delete' && step.object.kind !== snapshots.kind;
     const isOwn = step.kind === 'handOver' || (isCleanup && !deletesResult);
     try {
-      await write(isOwn ? clients.own : clients.requester, step, signal);
+      await write(isOwn ? clients.own : clients.requester, step, operation.status?.requester?.name, signal);
     } catch (error) {
       if (isApiError(error, 'Conflict', 'AlreadyExists') && writes < maxWrites) continue;
       if (isCleanup) throw error;
@@ -95,7 +94,12 @@ async function readFacts(
 }
 
 /** A change is conditional on the version that was planned with. */
-async function write(api: ClusterWriter, step: Write, signal: AbortSignal): Promise<unknown> {
+async function write(
+  api: ClusterWriter,
+  step: Write,
+  requestedBy: string | undefined,
+  signal: AbortSignal,
+): Promise<unknown> {
   const resourceOf = ({ kind }: KubernetesObject): Resource<KubernetesObject> => resources[kind] ?? snapshots;
   const { object } = step;
   const { uid = '', resourceVersion } = object.metadata;
@@ -106,7 +110,7 @@ async function write(api: ClusterWriter, step: Write, signal: AbortSignal): Prom
       // A misspelled field in `spec.to.patch` must not be dropped.
       return api.create(resourceOf(object), object, signal, { fieldValidation: 'Strict' });
     case 'delete':
-      return api.delete(resourceOf(object), object.metadata, { uid }, signal);
+      return api.delete(resourceOf(object), object.metadata, { uid, requestedBy }, signal);
     case 'patch': {
       const metadata = { ...(step.patch as Partial<KubernetesObject>).metadata, resourceVersion }; // a merge patch of an object
       return api.mergePatch(resourceOf(object), object.metadata, { ...step.patch, metadata }, {}, signal);

@@ -93,6 +93,8 @@ export interface ApplyOptions {
 export interface DeleteOptions {
   readonly uid?: string;
   readonly resourceVersion?: string;
+  /** The user for whom a controller deletes, for the audit log. */
+  readonly requestedBy?: string | undefined;
 }
 
 export interface ObjectList<T> {

@@ -8,6 +8,7 @@ import { openApiConnection, type ApiEndpoint } from './api-connection.ts';
 import type { ClusterApi, ListOptions } from './cluster-api.ts';
 import { createRequester, type Query, type RequesterOptions } from './request.ts';
 import { watchResource } from './watch-resource.ts';
+import { requesterHeader } from '../api/names.ts';
 
 export interface ClusterApiOptions extends ApiEndpoint, Pick<RequesterOptions, 'onWarning'> {
   /** The longest that one request, other than a watch, may take. */
@@ -104,9 +105,10 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
       return send({ method: 'PATCH', path, query, body: object, contentType }, signal);
     },
 
-    async delete(resource, name, { uid, resourceVersion }, signal) {
+    async delete(resource, name, { uid, resourceVersion, requestedBy }, signal) {
+      const headers = requestedBy === undefined ? {} : { [requesterHeader]: encodeURIComponent(requestedBy) };
       const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { uid, resourceVersion } };
-      await send({ method: 'DELETE', path: resourcePath(resource, name), body }, signal).catch(
+      await send({ method: 'DELETE', path: resourcePath(resource, name), headers, body }, signal).catch(
         ignoreReasons('NotFound'),
       );
     },

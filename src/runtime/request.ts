@@ -13,6 +13,7 @@ export interface ApiRequest {
   readonly method: 'DELETE' | 'GET' | 'PATCH' | 'POST' | 'PUT';
   readonly path: string;
   readonly query?: Query;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly body?: object;
   /** The body's type, if it is not JSON or, for PATCH, a merge patch. */
   readonly contentType?: string;
@@ -83,13 +84,17 @@ async function exchange(
  */
 async function sendWithRetries(
   { connection, clock }: RequesterOptions,
-  { method, path, query = {}, body, contentType = defaultContentType(method) }: ApiRequest,
+  { method, path, query = {}, headers, body, contentType = defaultContentType(method) }: ApiRequest,
   signal: AbortSignal,
 ): ReturnType<ApiConnection['send']> {
   const request = {
     method,
     path: withQuery(path, query),
-    headers: { accept: 'application/json', ...(body === undefined ? {} : { 'content-type': contentType }) },
+    headers: {
+      ...headers,
+      accept: 'application/json',
+      ...(body === undefined ? {} : { 'content-type': contentType }),
+    },
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
   };
   for (const delayMs of method === 'GET' ? resetRetryDelaysMs : []) {

@@ -45,8 +45,14 @@ export const restoreRejectedReason = 'Rejected';
 /** The reason of a BackupRestore that was undone because the API refused one of its requester's writes. */
 export const restoreRefusedReason = 'Refused';
 
-/** On the objects that a BackupRestore has created: the restore's UID, by which a failed restore finds and deletes them. */
+/**
+ * On the objects that a BackupRestore has created: the restore's UID, by which a failed restore finds and deletes them. Unlike
+ * a UID in the status, it is stored together with the object. Admission keeps users from forging it.
+ */
 export const restoredByAnnotation = 'muster.dev/restored-by';
+
+/** An extra attribute of the user as whom a BackupRestore writes. No login or impersonation can have it. */
+export const restoreExtra = 'authentication.muster.dev/backup-restore';
 
 /**
  * On an instance whose disk came from a backup, and on the Snapshot that delivers such a disk: the instance's name in the

@@ -1,4 +1,5 @@
 import { UsageError } from '../../base/usage-error.ts';
+import { restoredByAnnotation } from '../cluster/backup.ts';
 import { gitRepositoryLabel } from '../cluster/git.ts';
 import type { Instance } from '../generated/instance.ts';
 import { findDueRequests } from '../storage/disk-requests.ts';
@@ -10,8 +11,12 @@ export function buildRenamed(former: Instance, name: string): Instance {
   const { name: from, namespace = '', labels: allLabels = {}, annotations: all = {} } = former.metadata;
   const problem = findRenameLoss(former);
   if (problem !== undefined) throw new UsageError(problem);
-  // kubectl's annotation describes the object under its old name.
-  const { 'kubectl.kubernetes.io/last-applied-configuration': _applied, ...annotations } = all;
+  // kubectl's annotation describes the object under its old name, and no restore has created the new one.
+  const {
+    'kubectl.kubernetes.io/last-applied-configuration': _applied,
+    [restoredByAnnotation]: _restore,
+    ...annotations
+  } = all;
   const { [gitRepositoryLabel]: _repository, ...labels } = allLabels;
   const spec = { ...withoutHistory(former.spec), renamedFrom: from };
   return {

@@ -20,6 +20,7 @@ import { admitLinkSnapshot, admitLinkUse } from './link-use.ts';
 import { admitLiveTransfer } from './live-transfer.ts';
 import { admitIdentity, admitLink, admitSession, admitTokenSecret } from './logins.ts';
 import { admitMemberScope } from './member-scope.ts';
+import { admitMarks } from './marks.ts';
 import { admitMemberChange } from './member.ts';
 import { admitMessages } from './messages.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
@@ -29,12 +30,14 @@ import { admitOperation } from './operation.ts';
 import { admitOwnership } from './ownership.ts';
 import { admitPlacementProgram } from './placement-program.ts';
 import { admitPolicy } from './policy.ts';
+import { admitProfileLimits } from './profile-limits.ts';
 import { admitProtection } from './protection.ts';
 import { admitQuota } from './quota.ts';
 import { admitReferences } from './references.ts';
 import { admitRename } from './rename.ts';
 import { admitHeir, admitReplica, admitReplicaMode } from './replica.ts';
 import { admitReports } from './reports.ts';
+import { admitRequestedBy } from './requested-by.ts';
 import { admitRestorePoint } from './restore-point.ts';
 import { admitRestriction } from './restriction.ts';
 import { admitCapacity } from './capacity.ts';
@@ -91,11 +94,14 @@ const rules: readonly AdmissionRule[] = [
   admitOwnEvent,
   admitMessages,
   admitOwnership,
+  admitMarks,
   admitMemberChange,
   admitEvacuation,
   admitInstanceSet,
   admitDevices,
+  admitProfileLimits,
   admitReferences,
+  admitRequestedBy,
   ...objectRules,
   admitEphemeral,
   admitRestriction,

@@ -7,6 +7,7 @@ import {
   pluralOfSource,
   type Reference,
 } from '../../api/instance/inputs.ts';
+import { findWithheld } from '../../api/instance/withheld-profile.ts';
 import { transferUser } from '../../api/link/replica.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { systemNamespace } from '../../api/names.ts';
@@ -37,9 +38,12 @@ export const admitReferences: AdmissionRule = (request, deps) => {
   const view = viewStore(deps.store);
   const list = (of: JsonObject): readonly Reference[] => {
     const spec = asObject(valueAt(of, path)) as InstanceSpec; // validated before admission, or by admitInstanceSet for a template
-    return plural === profiles.plural
-      ? listReferences(spec)
-      : listReferencesWithProfiles(spec, (name) => view.get(profiles, { namespace, name }));
+    if (plural === profiles.plural) return listReferences(spec);
+    // The object does not get the references of a withheld profile, so they must not count as known.
+    return listReferencesWithProfiles(spec, (name) => {
+      const profile = view.get(profiles, { namespace, name });
+      return profile && findWithheld(of, profile) === undefined ? profile : undefined;
+    });
   };
   const known = new Set((stored === undefined ? [] : list(stored)).map(identify));
   for (const reference of list(object))

@@ -1,7 +1,7 @@
 import { formatMicroTime } from '../../api/formats/timestamp.ts';
 import { isMoreThanMetadata, type AuditLevel } from './audit-policy.ts';
 import type { User } from '../authn/user.ts';
-import { type Exchange, headerOf } from '../http/exchange.ts';
+import { type Dependent, type Exchange, headerOf } from '../http/exchange.ts';
 
 export interface AuditedAnswer {
   readonly level: AuditLevel;
@@ -34,8 +34,10 @@ export function buildAuditEvent(exchange: Exchange, answer: AuditedAnswer): obje
     stage: 'ResponseComplete',
     requestURI: url.pathname + url.search,
     verb: info?.verb ?? method.toLowerCase(),
-    user: describeUser(log.sender),
-    ...(log.actsAs === undefined ? {} : { impersonatedUser: describeUser(log.actsAs) }),
+    user: describeUser(log.requester ?? log.sender),
+    ...(log.actsAs === undefined || log.requester !== undefined
+      ? {}
+      : { impersonatedUser: describeUser(log.actsAs) }),
     ...(address === undefined ? {} : { sourceIPs: [address] }),
     userAgent: headerOf(request, 'user-agent') ?? '',
     ...(info?.isResource === true ? { objectRef: describeObject(exchange) } : {}),
@@ -47,6 +49,21 @@ export function buildAuditEvent(exchange: Exchange, answer: AuditedAnswer): obje
     requestReceivedTimestamp: formatMicroTime(receivedMs),
     stageTimestamp: formatMicroTime(nowMs),
     ...describeDecision(exchange),
+  };
+}
+
+/** The deletion of an object that the garbage collector deletes because of the request in `event`. */
+export function buildDependentEvent(event: object, { url }: Exchange, dependent: Dependent): object {
+  const { group, version, ...named } = dependent;
+  return {
+    ...event,
+    level: 'Metadata',
+    verb: 'delete',
+    objectRef: { ...named, apiGroup: group || undefined, apiVersion: version },
+    responseStatus: { metadata: {}, code: 200 },
+    requestObject: undefined,
+    responseObject: undefined,
+    annotations: { 'muster.dev/deleted-with': url.pathname },
   };
 }
 

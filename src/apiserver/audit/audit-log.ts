@@ -3,7 +3,7 @@ import type { Logger } from '../../base/logger.ts';
 import { anonymousUser } from '../authn/user.ts';
 import type { Answer } from '../http/answer.ts';
 import type { Exchange } from '../http/exchange.ts';
-import { type AuditedAnswer, buildAuditEvent } from './audit-event.ts';
+import { type AuditedAnswer, buildAuditEvent, buildDependentEvent } from './audit-event.ts';
 import { type AuditLevel, type AuditPolicy, auditLevelOf } from './audit-policy.ts';
 import { defaultAuditPolicy } from './default-audit-policy.ts';
 import { type LineFileOptions, createLineFile } from './line-file.ts';
@@ -41,12 +41,14 @@ export function createAuditLog(options: AuditOptions, { clock, logger, dropped }
   const file = createLineFile(options, { logger, dropped });
   const { policy = defaultAuditPolicy } = options;
   const levelOf = ({ log, info }: Exchange): AuditLevel =>
-    auditLevelOf(policy, { user: log.sender ?? anonymousUser, info });
+    auditLevelOf(policy, { user: log.requester ?? log.sender ?? anonymousUser, info });
   const write = (stage: string, exchange: Exchange, answer: Omit<AuditedAnswer, 'level' | 'nowMs'>): void => {
     const level = levelOf(exchange);
     if (level === 'None') return;
     const event = buildAuditEvent(exchange, { ...answer, level, nowMs: clock.now() });
     file.write(JSON.stringify({ ...event, stage }));
+    for (const dependent of exchange.log.dependents ?? [])
+      file.write(JSON.stringify(buildDependentEvent(event, exchange, dependent)));
   };
   return {
     levelOf,

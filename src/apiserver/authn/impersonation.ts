@@ -1,4 +1,6 @@
+import { unescape } from 'node:querystring';
 import { apiError } from '../../api/api-error.ts';
+import { controllersGroup, requesterHeader } from '../../api/names.ts';
 import { type Authorizer, checkRight } from '../authz/authorizer.ts';
 import { type AnyRequest, headerOf } from '../http/exchange.ts';
 import { type User, authenticatedGroup, parseAccount, userOfAccount } from './user.ts';
@@ -22,6 +24,15 @@ export function impersonate(user: User, request: AnyRequest, authorizer: Authori
   const account = groups.length === 0 ? parseAccount(name) : undefined;
   if (account !== undefined) return userOfAccount(account.namespace, account.name);
   return { name, groups: [...groups, authenticatedGroup] };
+}
+
+/** Returns the user for whom a controller acts, as `actor`. No other sender can put a request under another name. */
+export function findRequester(sender: User, actor: User, request: AnyRequest): User | undefined {
+  const header = headerOf(request, requesterHeader);
+  if (header === undefined || !sender.groups.includes(controllersGroup)) return undefined;
+  const name = unescape(header);
+  const groups = name === actor.name ? actor.groups : [];
+  return { name, groups, extra: { 'authentication.muster.dev/controller': [sender.name] } };
 }
 
 /** Requires permission to impersonate that user and each of the groups. */

@@ -96,8 +96,11 @@ async function remove(
   const { name, namespace, deletionTimestamp } = metadataOf(object);
   if (deletionTimestamp !== undefined) return;
   const removal = { kind, place: { name, namespace }, options, user: controllerUser, term: context.term };
-  // The object is already gone or was replaced. The next pass sees what is left.
-  await removeObject(context, removal, context.signal).catch(ignoreReasons('NotFound', 'Conflict'));
+  // The object is already gone, was replaced, or is protected from deletion, which must not hold up the others. The next
+  // pass sees what is left.
+  await removeObject(context, removal, context.signal).catch(
+    ignoreReasons('NotFound', 'Conflict', 'Forbidden'),
+  );
 }
 
 /** Deletes the entries in one transaction, ignoring finalizers. Deletes none if any of them has changed. */

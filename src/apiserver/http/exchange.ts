@@ -9,6 +9,14 @@ import type { RequestInfo } from './request-info.ts';
 export type AnyRequest = Http2ServerRequest | IncomingMessage;
 export type AnyResponse = Http2ServerResponse | ServerResponse;
 
+export interface Dependent {
+  readonly group: string;
+  readonly version: string;
+  readonly resource: string;
+  readonly namespace: string | undefined;
+  readonly name: string;
+}
+
 export interface RequestLog {
   /** The effective user. */
   user: string;
@@ -17,6 +25,8 @@ export interface RequestLog {
   /** The authenticated user, and the one impersonated with `--as`. */
   sender?: User;
   actsAs?: User;
+  /** The user for whom the sender, a controller, acts. The audit log has the request under that user. */
+  requester?: User | undefined;
   /** The name of the sender's Session. */
   session?: string;
   decision?: { readonly isAllowed: boolean; readonly reason: string };
@@ -26,6 +36,8 @@ export interface RequestLog {
   isDryRun?: boolean;
   /** Set by an update that succeeded. A function, so that only an audited request pays for the comparison. */
   listChangedFields?: () => readonly string[];
+  /** Present if the request is audited. Its deletions add what the garbage collector deletes after them. */
+  dependents?: Dependent[];
   /** Set if the audit policy logs bodies. */
   keepsBody?: boolean;
   requestBody?: Buffer;

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { restoredByAnnotation, restoredFromAnnotation } from '../../api/cluster/backup.ts';
+import { restoredFromAnnotation } from '../../api/cluster/backup.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { wantsRunning } from '../../api/defaults.ts';
 import type { BackupRestoreStatusRestored } from '../../api/generated/backup-restore.ts';
@@ -19,7 +19,16 @@ import { mergeDiff } from '../../runtime/commit.ts';
 import { listVolumeNames, type GetProfile } from './adapt-spec.ts';
 import { isClaimedBy, keepStopped, requireKeptStopped } from './claim-instances.ts';
 import { findResource, findObject, selectKind } from './kinds.ts';
-import { createMarked, patch, remove, reread, waitUntil, type Job, listPresent } from './restore-job.ts';
+import {
+  createMarked,
+  isCreatedBy,
+  patch,
+  remove,
+  reread,
+  waitUntil,
+  type Job,
+  listPresent,
+} from './restore-job.ts';
 import type { PlannedDisk, RestorePlan } from './restore-plan.ts';
 import { stageItem, type Source } from './supply-content.ts';
 
@@ -136,7 +145,7 @@ export async function revertDisk(job: Job, { kind, name, former }: Entry): Promi
   const subject = await read(own, findResource({ kind } as Subject), name); // only its kind is read
   if (former === undefined || subject === undefined) return;
   const snapshot = await read(own, snapshots, former.snapshot);
-  if (snapshot?.metadata.annotations?.[restoredByAnnotation] === undefined) return;
+  if (snapshot === undefined || !isCreatedBy(job, snapshot)) return;
   // There is nothing to revert: only the stop happens before the snapshot is taken, and the snapshot is
   // deleted only after a revert.
   if (snapshot.status?.takenAt === undefined || snapshot.metadata.deletionTimestamp !== undefined) return;
@@ -156,7 +165,7 @@ export async function revertDisk(job: Job, { kind, name, former }: Entry): Promi
     await waitUntil(own, snapshots, snapshot, ({ status }) => isTrue(status, 'Ready'));
     await restoreSnapshot(job, own, settled, former.snapshot);
   }
-  const spec = parseJson(snapshot.metadata.annotations[formerSpecAnnotation] ?? '');
+  const spec = parseJson(snapshot.metadata.annotations?.[formerSpecAnnotation] ?? '');
   if (isInstance(settled) && isJsonObject(spec))
     await patch(job.user, instances, settled, {
       spec: mergeDiff(settled.spec, { ...spec, ...stopUnlessClaimed(job, settled) }),

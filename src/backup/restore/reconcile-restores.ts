@@ -142,7 +142,12 @@ async function attempt(
       restore,
       whileIdle: deps.whileIdle,
       user: { ...user, ...common },
-      own: { clusterApi: deps.clusterApi, endpoint: deps.endpoint, ...common },
+      own: {
+        clusterApi: deps.clusterApi,
+        endpoint: deps.endpoint,
+        requestedBy: restore.status?.requester?.name,
+        ...common,
+      },
       async report(message, status) {
         await writeStatus(deps, restore, { ...status }, { reason: 'Running', message }, signal);
       },

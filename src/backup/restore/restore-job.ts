@@ -12,13 +12,18 @@ import type { WhileIdle } from '../../base/fair-queue.ts';
 import { read, waitFor, type Client } from '../../export/client.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
 
+interface OwnClient extends Client {
+  /** The user under whom the audit log has this client's deletions. */
+  readonly requestedBy?: string | undefined;
+}
+
 /** One attempt at a restore. Both clients are in the target namespace. */
 export interface Job {
   readonly restore: BackupRestore;
   /** The requester, who creates and changes the objects. */
   readonly user: Client;
   /** The controller, which reads the cluster, writes statuses and undoes a failure. */
-  readonly own: Client;
+  readonly own: OwnClient;
   /** Stores fields of the status, and the message of `Ready`. */
   readonly report: (message: string, status?: BackupRestoreStatus) => Promise<void>;
   readonly whileIdle: WhileIdle;
@@ -73,13 +78,12 @@ export function patch<T extends KubernetesObject>(
 }
 
 export async function remove<T extends KubernetesObject>(
-  client: Client,
+  { clusterApi, lasting, requestedBy }: OwnClient,
   resource: Resource<T>,
   { metadata }: T,
 ): Promise<void> {
-  const { clusterApi, lasting } = client;
   await outlastElection(() =>
-    clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, lasting),
+    clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '', requestedBy }, lasting),
   ).catch((error: unknown) => {
     // Another object has the name by now.
     if (!isApiError(error, 'Conflict')) throw error;

@@ -85,7 +85,9 @@ async function ensureSnapshot(
   const name = namePassSnapshot(passage, { kind, name: of });
   const found = await side.get(snapshots, name);
   if (found !== undefined) {
+    // A user can create a snapshot with this name, but not with the label.
     const isOwn =
+      found.metadata.labels?.[transferLabel] === passage.run &&
       found.spec.of.kind === kind &&
       found.spec.of.name === of &&
       found.spec.from?.uid === original?.metadata.uid;
@@ -126,7 +128,7 @@ export const fetchHistory: Phase = async (passage) => {
         from !== undefined && !uids.has(from.uid) && (isMove || status?.takenAt === undefined),
     );
     if (stale !== undefined) {
-      await target.delete(snapshots, stale);
+      await target.delete(snapshots, stale, passage.status.requestedBy);
       return { waitsFor: `snapshot ${stale.metadata.name} to be deleted ${target.where}` };
     }
     const nameCopy = createCopyNames(theirs, listHistory(ours, pair.copy, passage.nowMs));

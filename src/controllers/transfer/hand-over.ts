@@ -82,7 +82,7 @@ export const handOver: Phase = async (passage) => {
   for (const { original } of pairs) {
     const found = await source.getDisk(original);
     if (found?.metadata.uid === original.uid && found.spec.hold === run)
-      await source.delete(resourceOf(found), found);
+      await source.delete(resourceOf(found), found, status.requestedBy);
   }
   status.copiedAt = status.passAt;
   return 'Tidying';
@@ -134,7 +134,7 @@ export const tidy: Phase = async (passage) => {
   const tidyTarget = async (): Promise<void> => {
     for (const { copy } of hasFailed ? listPairs(passage) : []) {
       const found = await target.getDisk(copy);
-      if (found?.spec.hold === passage.run) await deleteHeld(target, found);
+      if (found !== undefined && isHeldCopy(passage, found)) await deleteHeld(passage, found);
     }
     await deleteSnapshots(passage, target);
   };
@@ -144,20 +144,26 @@ export const tidy: Phase = async (passage) => {
   return hasFailed ? 'Failed' : 'Completed';
 };
 
-/** Overrides the deletion protection, because a held copy has no data of its own to protect yet. */
-async function deleteHeld(side: Side, held: Disk): Promise<void> {
-  if (isInstance(held)) {
-    const security = { ...held.spec.security, protectedFromDeletion: false };
-    await side.changeDisk(held, { ...held, spec: { ...held.spec, security } });
-  }
-  await side.delete(resourceOf(held), held);
+/** A user can put any disk on hold, but cannot change what it was created from. */
+function isHeldCopy({ run, stored }: Passage, { spec: { from, hold } }: Disk): boolean {
+  return hold === run && from?.kind === 'Transfer' && from.name === stored.metadata.name;
 }
 
-async function deleteSnapshots({ run }: Passage, side: Side): Promise<void> {
+/** Overrides the deletion protection, because a held copy has no data of its own to protect yet. */
+async function deleteHeld({ status, target }: Passage, held: Disk): Promise<void> {
+  if (isInstance(held)) {
+    const security = { ...held.spec.security, protectedFromDeletion: false };
+    await target.changeDisk(held, { ...held, spec: { ...held.spec, security } });
+  }
+  await target.delete(resourceOf(held), held, status.requestedBy);
+}
+
+async function deleteSnapshots({ run, status }: Passage, side: Side): Promise<void> {
   for (const snapshot of await side.list(snapshots, { labelSelector: `${transferLabel}=${run}` })) {
     const { name, labels } = snapshot.metadata;
     const disk = snapshot.spec.from === undefined ? undefined : await side.getDisk(snapshot.spec.of);
-    if (!isLeftAlone(name, disk) && labels?.[transferLabel] === run) await side.delete(snapshots, snapshot);
+    if (!isLeftAlone(name, disk) && labels?.[transferLabel] === run)
+      await side.delete(snapshots, snapshot, status.requestedBy);
   }
 }
 

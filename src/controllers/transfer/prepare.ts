@@ -165,6 +165,8 @@ async function keepOverwritten(
 ): Promise<Waiting | undefined> {
   const name = nameOwnSnapshot(copy, `overwritten-${id}`);
   const found = await target.get(snapshots, name);
+  if (found !== undefined && found.metadata.labels?.[overwrittenLabel] === undefined)
+    throw new TransferRefused(`there is another snapshot ${name} ${target.where}; delete it`);
   if (found?.status?.takenAt !== undefined) return undefined;
   if (found !== undefined) return waitFor(`snapshot ${name}`, target, found);
   const description = 'its content before it was replaced by a copy from another cluster';

@@ -134,10 +134,17 @@ export class Side {
     return this.change(resourceOf(stored), stored, draft);
   }
 
-  async delete<T extends KubernetesObject>(resource: Resource<T>, { metadata }: T): Promise<void> {
+  /** A linked cluster ignores `requestedBy`, and logs the deletion under the link. */
+  async delete<T extends KubernetesObject>(
+    resource: Resource<T>,
+    { metadata }: T,
+    requestedBy: string | undefined,
+  ): Promise<void> {
     const { name, uid = '', deletionTimestamp } = metadata;
     if (deletionTimestamp !== undefined) return;
-    await this.#ask(this.#api.delete(resource, { namespace: this.#namespace, name }, { uid }, this.#signal));
+    await this.#ask(
+      this.#api.delete(resource, { namespace: this.#namespace, name }, { uid, requestedBy }, this.#signal),
+    );
   }
 
   #refuse(problem: string | undefined): void {

@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
+import { restoreExtra } from '../../api/cluster/backup.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
 import { createDirectoryProbe } from '../../backup/directory-probe.ts';
 import { reconcileDrills } from '../../backup/drill/reconcile-drills.ts';
@@ -63,7 +64,10 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
     ...backupDeps,
     endpoint,
     memberName,
-    endpointAs: (user) => ({ ...endpoint, connectInside: () => deps.connectInside(user) }),
+    endpointAs: (user) => ({
+      ...endpoint,
+      connectInside: () => deps.connectInside({ ...user, extra: { [restoreExtra]: ['true'] } }),
+    }),
     readStagingBytes: (name, until) => readStagingBytes(findEndpoint(name), until),
   };
   await Promise.all([

@@ -33,6 +33,7 @@ import { openClusters } from './open-clusters.ts';
 import { runTogether } from './run-together.ts';
 import type { Run } from './supervise.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
+import { requesterHeader } from '../../api/names.ts';
 
 export interface LeadDeps {
   readonly context: MemberContext;
@@ -63,7 +64,11 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
   const connectAs = (user: string): ClusterApiConnection =>
     createClusterApi({
       ...endpoint,
-      extraHeaders: { ...leaderHeaders(term), 'Impersonate-User': user },
+      extraHeaders: {
+        ...leaderHeaders(term),
+        'Impersonate-User': user,
+        [requesterHeader]: encodeURIComponent(user),
+      },
     });
   const syncDefinitions = keepDefinitions({ ...common, featureLevel: featureLevels.newest }, paths.crds);
   await syncDefinitions(signal);

@@ -9,6 +9,7 @@ import { findUnmetRequirement } from '../../api/image/requirements.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
+import { describeWithheld } from '../../api/instance/withheld-profile.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { admitsNamespace, describeNotAdmitted } from '../../api/network/network.ts';
 import { isClosedTo } from '../../api/pending-deletion.ts';
@@ -75,6 +76,7 @@ export function findProblem(instance: Instance, deps: ResolvedDeps): Blocked | u
   const expansion = expandInstance(instance, deps.profiles.get);
   return (
     firstMissing(instance, 'profile', instanceProfiles(instance.spec), deps.profiles) ??
+    checkProfileLimits(instance, deps) ??
     checkImage(instance, deps) ??
     checkSchedule(instance) ??
     (expansion.kind === 'expanded'
@@ -85,6 +87,11 @@ export function findProblem(instance: Instance, deps: ResolvedDeps): Blocked | u
       : undefined) ??
     checkTargets(instance, deps)
   );
+}
+
+function checkProfileLimits(instance: Instance, { profiles }: ResolvedDeps): Blocked | undefined {
+  const problem = describeWithheld(instance, profiles.get);
+  return problem === undefined ? undefined : blocked('NotAllowed', problem);
 }
 
 function checkImage(draft: Instance, { images, snapshots }: ResolvedDeps): Blocked | undefined {

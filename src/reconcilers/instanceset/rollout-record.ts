@@ -134,7 +134,10 @@ export function findSnapshot(
   instance: string,
 ): Snapshot | undefined {
   const { name } = buildSnapshot(set, rollout, instance).metadata;
-  return listSnapshots(instance).find(({ metadata }) => metadata.name === name);
+  // A user can create a snapshot with this name, but not with the label.
+  return listSnapshots(instance).find(
+    ({ metadata }) => metadata.name === name && metadata.labels?.[rolloutSnapshotLabel] === set.metadata.name,
+  );
 }
 
 /** Starts the replica's progress deadline, keeps it running, or cancels it. */

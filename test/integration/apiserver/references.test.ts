@@ -1,4 +1,13 @@
 import assert from 'node:assert/strict';
+import type { InstanceSet } from '../../../src/api/generated/instance-set.ts';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import type { Profile } from '../../../src/api/generated/profile.ts';
+import { buildReplica } from '../../../src/api/instance/instance-set.ts';
+import {
+  resolveInstance,
+  type InstanceWorld,
+} from '../../../src/hostagent/instance/spec/resolve-instance.ts';
+import { findProblem, type ResolvedDeps } from '../../../src/reconcilers/instance/resolved.ts';
 import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
 import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
 
@@ -87,6 +96,59 @@ describe('apiserver: references to Secrets and ConfigMaps', () => {
     await expect(403, create(ann, 'Instance', 'new', spec), /shared/);
     await expect(403, create(ann, 'InstanceSet', 'new', { replicas: 1, template: { spec } }), /shared/);
     await expect(403, patch(ann, 'instances/db', { spec }), /shared/);
+  });
+
+  describe('of a profile that is created after it was named', () => {
+    const secret = (name: string) => ({ envFrom: [{ secretRef: { name } }] });
+    const read = async <T>(path: string) => (await admin.send('GET', `${root}/default/${path}`)).body as T;
+    /** The reason why the controller and the member both hold the instance, if that is about a profile. */
+    async function findHold(name: string, profile: string): Promise<string | undefined> {
+      const [instance, found] = [
+        await read<Instance>(`instances/${name}`),
+        await read<Profile>(`profiles/${profile}`),
+      ];
+      const deps = { profiles: { get: () => found }, images: { get: () => undefined, listNames: () => [] } };
+      const problem = findProblem(instance, deps as unknown as ResolvedDeps); // all that is read until the image is missed
+      const resolution = resolveInstance(instance, { getProfile: () => found } as unknown as InstanceWorld); // the same, until the root disk
+      const isHeld = resolution.kind === 'blocked' && resolution.reason === 'NotAllowed';
+      assert.equal(problem?.reason === 'NotAllowed', isHeld);
+      return isHeld ? resolution.message : undefined;
+    }
+
+    it('gives the instance only what the user who named it may get', async () => {
+      const spec = { profiles: ['late'] };
+      await expect(201, create(ann, 'Instance', 'anns', spec));
+      await expect(201, create(admin, 'Instance', 'admins', spec));
+      await expect(201, create(admin, 'Profile', 'late', secret('hers')));
+      assert.equal(await findHold('anns', 'late'), undefined);
+      await expect(200, patch(admin, 'profiles/late', { spec: secret('theirs') }));
+      assert.equal(await findHold('admins', 'late'), undefined);
+      await expect(200, patch(admin, 'instances/anns', { spec: { running: false } }));
+      await expect(200, patch(ann, 'instances/anns', { spec: { running: true }, status: null }));
+      await expect(403, patch(ann, 'instances/anns', { spec: secret('theirs') }));
+      assert.match((await findHold('anns', 'late')) ?? '', /references Secret "theirs"/);
+      await expect(200, patch(ann, 'instances/anns', { spec: { profiles: [] } }));
+      await expect(403, patch(ann, 'instances/anns', { spec }));
+      await expect(200, patch(admin, 'instances/anns', { spec }));
+      assert.equal(await findHold('anns', 'late'), undefined);
+    });
+
+    it('does the same for the replicas of a set, also if the profile is created again', async () => {
+      const controller = { 'impersonate-user': 'leader', 'impersonate-group': 'system:controllers' };
+      const spec = { replicas: 0, template: { spec: { image: 'busybox', profiles: ['again'] } } };
+      await expect(201, create(admin, 'Profile', 'again', {}));
+      await expect(201, create(ann, 'InstanceSet', 'shop', spec));
+      const set = await read<InstanceSet>('instancesets/shop');
+      const createReplica = (name: string) =>
+        expect(201, admin.send('POST', `${root}/default/instances`, buildReplica(set, name), controller));
+      await expect(200, patch(admin, 'profiles/again', { spec: secret('theirs') }));
+      await createReplica('shop-0');
+      assert.equal(await findHold('shop-0', 'again'), undefined);
+      await expect(200, admin.send('DELETE', `${root}/default/profiles/again`));
+      await expect(201, create(admin, 'Profile', 'again', secret('theirs')));
+      await createReplica('shop-1');
+      assert.match((await findHold('shop-1', 'again')) ?? '', /references Secret "theirs"/);
+    });
   });
 
   it('lets others change an instance that has a reference, but not reference another key', async () => {

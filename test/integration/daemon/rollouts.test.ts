@@ -17,11 +17,12 @@ const inPlace = { updateStrategy: { type: 'InPlace' } } as const;
 describe('daemon: rollouts on simulated hosts', function () {
   this.timeout(180_000);
   let sim: SimMembers;
-  function muster(line: string) {
+  function run(line: string) {
     const [program, ...first] = musterProgram();
     const kubeconfig = path.join(sim.daemons.dataDir('n1'), 'admin.kubeconfig');
-    return tryCommand(program, [...first, '--kubeconfig', kubeconfig, 'rollout', ...line.split(' ')]);
+    return tryCommand(program, [...first, '--kubeconfig', kubeconfig, ...line.split(' ')]);
   }
+  const muster = (line: string) => run(`rollout ${line}`);
   const until = (name: string, reason = 'Ready'): Promise<InstanceSet> =>
     sim.until(
       instanceSets,
@@ -173,6 +174,20 @@ describe('daemon: rollouts on simulated hosts', function () {
     await sim.untilGone(instances, 'kept-0');
     const left = await sim.until(storageVolumes, 'data-kept-0', ({ status }) => !isTrue(status, 'InUse'));
     assert.deepEqual([left.metadata.uid, left.metadata.deletionTimestamp], [metadata.uid, undefined]);
+  });
+
+  it('logs the deletions of a scale-down and a rename under the user who requested them', async () => {
+    await create('logged', {});
+    await sim.patch(instanceSets, 'logged', { spec: { replicas: 1 } });
+    await sim.create(instances, 'former', { image: 'busybox' });
+    await sim.until(instances, 'former', isReady);
+    await sim.create(instances, 'heir', { image: 'busybox', renamedFrom: 'former' });
+    const user = (await until('logged')).status?.requestedBy ?? assert.fail('no user is recorded');
+    for (const name of ['logged-1', 'former'])
+      await eventually(`the deletion of ${name}`, 60_000, async () => {
+        const { stdout } = await run(`audit --verb delete --user ${user} --name ${name}`);
+        assert.match(stdout, new RegExp(name));
+      });
   });
 
   it('refuses commands that cannot work, with exit code 2', async () => {

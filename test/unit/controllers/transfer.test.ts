@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { TransferSpec, TransferStatus } from '../../../src/api/generated/transfer.ts';
-import { replicaOfAnnotation, standbySinceAnnotation } from '../../../src/api/link/replica.ts';
+import { replicaOfAnnotation, standbySinceAnnotation, transferLabel } from '../../../src/api/link/replica.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { fetchDisks, namePassSnapshot } from '../../../src/controllers/transfer/fetch-disks.ts';
-import { handOver } from '../../../src/controllers/transfer/hand-over.ts';
+import { handOver, tidy } from '../../../src/controllers/transfer/hand-over.ts';
 import type { Passage } from '../../../src/controllers/transfer/passage.ts';
 import { plan } from '../../../src/controllers/transfer/plan.ts';
 import { carryAlong, prepare } from '../../../src/controllers/transfer/prepare.ts';
@@ -59,11 +59,40 @@ describe('controllers: a Transfer', () => {
     assert.deepEqual(await handOverTo(false), []);
   });
 
+  it('takes no snapshot for its own that has only the name', async () => {
+    const passage = buildPassage(move, { final: true }, openSide([]), openSide([held]));
+    const early = {
+      apiVersion: '',
+      kind: 'Snapshot',
+      metadata: { name: namePassSnapshot(passage, web) },
+      spec: { of: web },
+    };
+    await assert.rejects(
+      async () => fetchDisks({ ...passage, source: openSide([held, early]) }),
+      /deleted or replaced/,
+    );
+  });
+
+  it('deletes its copy after a failure, and not a disk that a user has put on hold', async () => {
+    const tidyUp = async (from: { readonly kind: 'Transfer'; readonly name: string } | undefined) => {
+      const deeds: string[] = [];
+      const target = openSide([buildInstance('web', { spec: { hold: run, from } })], deeds);
+      target.changeDisk = () => Promise.resolve(void deeds.push('unprotect'));
+      await tidy(
+        buildPassage({ ...move, mode: 'Refresh' }, { failure: 'it was cancelled' }, openSide([]), target),
+      );
+      return deeds;
+    };
+    assert.deepEqual(await tidyUp({ kind: 'Transfer', name: 'away' }), ['unprotect', 'delete web']);
+    assert.deepEqual(await tidyUp({ kind: 'Transfer', name: 'earlier' }), []);
+    assert.deepEqual(await tidyUp(undefined), []);
+  });
+
   const within = { of: web, targetNamespace: 'blue', mode: 'Move' } as const;
 
   it('fails within the cluster when the fetched snapshot is stalled', async () => {
     const passage = buildPassage(within, { final: true }, openSide([]), openSide([]));
-    const metadata = { name: namePassSnapshot(passage, web), uid: 's' };
+    const metadata = { name: namePassSnapshot(passage, web), uid: 's', labels: { [transferLabel]: run } };
     const taken = {
       apiVersion: '',
       kind: 'Snapshot',

@@ -3,6 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 import { root } from '../../../scripts/root.ts';
+import { markGuards } from '../../../src/api/access/mark-guards.ts';
 import { musterVersion } from '../../../src/api/meta.ts';
 
 const page = 'docs/reference/labels-and-annotations.md';
@@ -16,5 +17,11 @@ describe(page, () => {
     const used = files.flatMap((file) => [...read(file).matchAll(pattern)].map(([, name]) => name));
     const listed = [...read(page).matchAll(/^\| `muster\.dev\/([^`]+)`/gm)].map(([, name]) => name);
     assert.deepEqual(new Set(listed), new Set(used.filter((name) => name !== musterVersion)));
+  });
+
+  it('lists exactly the labels and annotations for which admission knows who may write them', () => {
+    const [marks = ''] = read(page).split('## Finalizers');
+    const listed = [...marks.matchAll(/^\| `(muster\.dev\/[^`]+)`/gm)].map(([, name]) => name);
+    assert.deepEqual(new Set(markGuards.keys()), new Set(listed));
   });
 });

@@ -15,6 +15,7 @@ import type { JsonObject } from '../../../base/json-object.ts';
 import type { DeleteOptions, PropagationPolicy } from './delete-options.ts';
 import { forecastWarnings } from './forecast-warnings.ts';
 import { findStored } from '../object-place.ts';
+import { listDependents } from '../../audit/list-dependents.ts';
 
 interface Removal {
   readonly kind: ResourceKind;
@@ -54,8 +55,12 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
   const write = { ...replacement, conditions, isDryRun: options.isDryRun, term };
   const pending = { exchange: removal.exchange, key: entry.key, stored, object };
   const warnings = removal.warnings === undefined ? [] : await forecastWarnings(deps, user, pending);
+  const audited = removal.exchange?.log.dependents;
+  const cascades = !options.isDryRun && metadataOf(object).finalizers?.includes('orphan') !== true;
+  const dependents = audited !== undefined && cascades ? listDependents(deps, metadataOf(stored)) : [];
   const result = await commitWrite(deps, write, signal);
   if (result.kind === 'conflict') throw new LostRace(conflict(kind, place.name));
+  for (const dependent of dependents) audited?.push(dependent);
   for (const warning of warnings) removal.warnings?.add(warning);
   if (isGone || result.kind === 'dry-run') return { object, isGone };
   return { object: withRevision(object, result.revision), isGone };

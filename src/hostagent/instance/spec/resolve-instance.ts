@@ -42,6 +42,7 @@ import { isParentType } from '../../../api/network/parent-network.ts';
 import { resolveGuestData } from './resolve-guest-data.ts';
 import { resolveKernel } from './resolve-kernel.ts';
 import { olderCloudInitKeys } from '../../../api/instance/config-keys.ts';
+import { describeWithheld } from '../../../api/instance/withheld-profile.ts';
 
 /** The cached objects that an instance refers to. */
 export interface InstanceWorld {
@@ -116,6 +117,8 @@ export function resolveInstance(instance: Instance, world: InstanceWorld): Resol
   if (expansion.kind === 'missing') {
     return blocked('ProfileNotFound', `profile "${expansion.profiles.join('", "')}" does not exist`);
   }
+  const withheld = describeWithheld(instance, world.getProfile);
+  if (withheld !== undefined) return blocked('NotAllowed', withheld);
   const { instance: expanded } = expansion;
   const root = [...expanded.devices.values()].find(({ disk }) => disk?.path === '/')?.disk;
   if (root?.pool === undefined) {
