@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { claimsLevel } from '../../../src/api/cluster/feature-level.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
 import { clusters, instances, networks } from '../../../src/api/generated/resources.ts';
 import { openTenants, type Running, type Tenants } from '../../support/host/tenants.ts';
@@ -60,7 +61,10 @@ describe('host: what is forwarded to an instance', function () {
       status: { ipv4Address: '10.91.173.1/24' },
     });
     const addresses = ['tcp:0.0.0.0:8000-8999', 'udp:0.0.0.0:53', 'udp:0.0.0.0:5000-5001', 'tcp:[::]:8000'];
-    await tenants.create(clusters, 'cluster', { spec: { hostAccess: [{ instances: ['*'], addresses }] } });
+    await tenants.create(clusters, 'cluster', {
+      spec: { hostAccess: [{ instances: ['*'], addresses }] },
+      status: { featureLevel: claimsLevel },
+    });
     const eth0 = nicInfo({
       ipv4Address: address,
       ipv6Address: 'fd42:172::10',
@@ -187,8 +191,12 @@ describe('host: what is forwarded to an instance', function () {
     const near = await tenants.startInstance('blue', 'near', {
       devices: { eth0: nicInfo({ network: 'muster1' }) },
     });
+    // The controller refuses this address to instances on other members.
+    await tenants.until('blue', 'near', ({ status }) =>
+      (status?.assignedAddresses ?? []).some(({ address }) => address === `muster1/${near.address}`),
+    );
     await aimAt(near.address);
-    await untilSays('red', 'far', /belongs to another instance/);
+    await untilSays('red', 'far', /another instance on this member has it/);
     assert.doesNotMatch(tenants.host.run('nft', 'list ruleset'), /8600 : /);
   });
 
