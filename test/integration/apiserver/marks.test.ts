@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { secrets } from '../../../src/api/builtin.ts';
@@ -67,10 +68,8 @@ describe('apiserver: what controllers act on', () => {
   const exists = async (resource: AnyResource, name: string) =>
     (await admin.clusterApi.get(resource, { namespace, name }, signal)) !== undefined;
   const untilDeletedBy = (name: string, users: readonly string[]) =>
-    eventually(`the deletion of ${name} in the log`, 10_000, () => {
-      const entries = readFileSync(logPath, 'utf8')
-        .split('\n')
-        .map((line) => parseEntry(line, ''));
+    eventually(`the deletion of ${name} in the log`, 10_000, async () => {
+      const entries = (await readFile(logPath, 'utf8')).split('\n').map((line) => parseEntry(line, ''));
       const own = entries.filter((one) => one?.verb === 'delete' && one.name === name && one.code === 200);
       assert.deepEqual(
         own.map((one) => one?.user),
@@ -120,6 +119,7 @@ describe('apiserver: what controllers act on', () => {
       user,
       own: { ...controller, requestedBy: 'dev' },
       report: () => Promise.resolve(),
+      whileIdle: (wait) => wait(),
     };
     await createMarked<KubernetesObject>(job, instances, build(instances, 'restored', protectedSpec));
     await create(owner, instances, 'keep', protectedSpec);
