@@ -1,6 +1,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { ImageRemote } from '../api/generated/image-remote.ts';
+import type { Network } from '../api/generated/network.ts';
+import type { RestrictionSpec } from '../api/generated/restriction.ts';
+import type { StoragePool } from '../api/generated/storage-pool.ts';
 import type { Clock } from '../base/clock.ts';
 import type { JsonObject } from '../base/json-object.ts';
 import type { Client } from '../export/client.ts';
@@ -34,6 +37,10 @@ export interface ServerFacts {
   readonly version: string;
   /** A tenant may download from any ImageRemote by its name without being allowed to list them, but clients send the URL. */
   readonly listImageRemotes: () => readonly ImageRemote[];
+  /** A tenant may use networks and pools without being allowed to read them. See `own-projects.ts`. */
+  readonly listNetworks: () => readonly Network[];
+  readonly listPools: () => readonly StoragePool[];
+  readonly findRestriction: (namespace: string) => RestrictionSpec | undefined;
   /** Returns undefined while HTTPS is disabled for LXD's API. */
   readonly describeHttps: () => Promise<HttpsFacts | undefined>;
   /**
@@ -64,6 +71,8 @@ export interface Call extends Client {
   /** A member, or a cluster group with a leading `@`. */
   readonly target: string | undefined;
   readonly recursion: number;
+  /** With an empty `namespace`: the projects to list one by one if the caller may not list them all. */
+  readonly listProjects?: () => readonly string[];
   /** `instances`, or one of its older names, which select one type. */
   readonly collection: 'containers' | 'instances' | 'virtual-machines';
   readonly groups: readonly RouteGroup[];

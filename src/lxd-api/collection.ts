@@ -23,7 +23,17 @@ export function isSet({ query }: Pick<Call, 'query'>, name: string): boolean {
   return /^(true|1|yes|on)$/i.test(query.get(name) ?? '');
 }
 
-/** With `?all-projects=true`, returns a call whose `listObjects` covers every project. */
+/** With `?all-projects=true`, returns a call whose `listObjects` covers every project that the caller may see. */
 export function widenToAllProjects(call: Call): Call {
-  return isSet(call, 'all-projects') ? { ...call, namespace: '' } : call;
+  return isSet(call, 'all-projects') ? acrossProjects(call) : call;
+}
+
+export function acrossProjects(call: Call): Call {
+  return { ...call, namespace: '', listProjects: () => listPossibleProjects(call) };
+}
+
+/** The projects in which a caller without cluster-wide rights may have some. Checks no permission. */
+export function listPossibleProjects({ caller, namespace }: Call): readonly string[] {
+  const bound = caller.listBoundNamespaces?.() ?? [];
+  return [...new Set([namespace || defaultNamespace, defaultNamespace, ...bound])].sort();
 }

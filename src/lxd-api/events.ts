@@ -34,11 +34,20 @@ export async function serveEvents(given: Call): Promise<undefined> {
     send('operation', project, shown),
   );
   const closed = once(socket, 'close').catch(() => undefined);
-  await Promise.all([closed, wants('lifecycle') && followInstances(call, send)]).finally(unsubscribe);
+  await Promise.all([closed, wants('lifecycle') && followProjects(call, send)]).finally(unsubscribe);
+}
+
+async function followProjects(call: Call, send: Send): Promise<void> {
+  if ((await followInstances(call, send)) !== 'Forbidden') return;
+  const projects = call.listProjects?.() ?? [];
+  await Promise.all(projects.map((namespace) => followInstances({ ...call, namespace }, send)));
 }
 
 /** Derives lifecycle events from a watch, so that changes by kubectl and by controllers are reported too. */
-async function followInstances({ clusterApi, clock, namespace, signal }: Call, send: Send): Promise<void> {
+async function followInstances(
+  { clusterApi, clock, namespace, signal }: Call,
+  send: Send,
+): Promise<'Ended' | 'Forbidden'> {
   const read = createLifecycleReader(clock.now());
   const scope = namespace === '' ? {} : { namespace };
   do {
@@ -56,7 +65,9 @@ async function followInstances({ clusterApi, clock, namespace, signal }: Call, s
           send('lifecycle', project, { action, source: pathOf(['instances', name], project) });
       }
     } catch (error) {
-      if (!isApiError(error) || error.reason === 'Forbidden') return;
+      if (!isApiError(error)) return 'Ended';
+      if (error.reason === 'Forbidden') return 'Forbidden';
     }
   } while (await pause(clock, retryMs, signal));
+  return 'Ended';
 }

@@ -1,4 +1,4 @@
-import { ignoreReasons } from '../api/api-error.ts';
+import { ignoreReasons, isApiError } from '../api/api-error.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
 import { mergeDiff } from '../runtime/commit.ts';
@@ -7,7 +7,7 @@ import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 import type { Call } from './call.ts';
 import { LxdError, notFound } from './reply.ts';
 
-type Client = Pick<Call, 'clusterApi' | 'namespace' | 'signal'>;
+type Client = Pick<Call, 'clusterApi' | 'listProjects' | 'namespace' | 'signal'>;
 
 const fieldManager = 'lxd-api';
 /** A name that does not match is reported as not found, and must not reach a path or a selector. */
@@ -36,15 +36,25 @@ export async function getObject<T extends KubernetesObject>(
 
 /** Lists the project's objects, or those of all projects if `namespace` is empty. */
 export async function listObjects<T extends KubernetesObject>(
-  { clusterApi, namespace, signal }: Client,
+  client: Client,
   resource: Resource<T>,
   fieldSelector?: string,
 ): Promise<readonly T[]> {
+  const { clusterApi, listProjects, namespace, signal } = client;
   const scope = {
     ...(resource.namespaced && namespace !== '' && { namespace }),
     ...(fieldSelector && { fieldSelector }),
   };
-  return (await clusterApi.list(resource, scope, signal)).items;
+  try {
+    return (await clusterApi.list(resource, scope, signal)).items;
+  } catch (error) {
+    const isAcross = resource.namespaced && namespace === '' && listProjects !== undefined;
+    if (!isAcross || !isApiError(error, 'Forbidden')) throw error;
+    const parts = [];
+    for (const project of listProjects())
+      parts.push((await listIfAllowed({ ...client, namespace: project }, resource, fieldSelector)) ?? []);
+    return parts.flat();
+  }
 }
 
 /** Returns undefined if the caller may not list them. */

@@ -3,8 +3,15 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import path from 'node:path';
 import { roleBindings } from '../../api/builtin.ts';
 import { clientAddressOf } from '../../api/cluster/client-address.ts';
-import { clusters, imageRemotes, members } from '../../api/generated/resources.ts';
-import { clusterName, mastersGroup } from '../../api/names.ts';
+import {
+  clusters,
+  imageRemotes,
+  members,
+  networks,
+  restrictions,
+  storagePools,
+} from '../../api/generated/resources.ts';
+import { clusterName, mastersGroup, restrictionName } from '../../api/names.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
 import { anonymousUser, authenticatedGroup, userOfAccount, type User } from '../../apiserver/authn/user.ts';
@@ -52,6 +59,10 @@ export async function serveLxd(deps: ServeLxdDeps, starting: AsyncDisposableStac
     version,
     describeHttps: serveHttps(deps, load, starting),
     listImageRemotes: () => viewStore(deps.store).list(imageRemotes),
+    listNetworks: () => viewStore(deps.store).list(networks),
+    listPools: () => viewStore(deps.store).list(storagePools),
+    findRestriction: (namespace) =>
+      viewStore(deps.store).get(restrictions, { namespace, name: restrictionName })?.spec,
     redeemToken: (secret, certificate, signal) =>
       redeemTrustToken({ clusterApi, signal }, { secret, certificate }, clock.now()),
   };

@@ -8,7 +8,7 @@ import type { Values } from '../../lxd/lxd-objects.ts';
 import { guardOf, readSpellings, withSpellings } from '../../lxd/views/spellings.ts';
 import type { Body } from '../body.ts';
 import type { Call, RouteGroup } from '../call.ts';
-import { pathOf, replyWithList } from '../collection.ts';
+import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
 import { changeObject, checkName, findObject, getObject, listObjects } from '../objects.ts';
 import { created, LxdError, sync } from '../reply.ts';
 import { show, updateRoutes } from './requests.ts';
@@ -25,10 +25,11 @@ export const aclRoutes: RouteGroup = {
     {
       method: 'GET',
       path: '/network-acls',
-      async handle(call) {
+      async handle(given) {
+        const call = widenToAllProjects(given);
         const users = await listUsers(call, listObjects);
         const views = (await listObjects(call, networkACLs)).map((acl) => viewAcl(acl, users));
-        return replyWithList(call, views, ({ name }) => pathOf(['network-acls', name], call.namespace));
+        return replyWithList(call, views, ({ name, project }) => pathOf(['network-acls', name], project));
       },
     },
     {
@@ -75,14 +76,16 @@ function getAcl(call: Call): Promise<NetworkACL> {
 }
 
 function viewAcl(acl: NetworkACL, users: readonly User[]) {
-  const { name } = acl.metadata;
+  const { name, namespace: project } = acl.metadata;
+  const neighbors = users.filter(({ metadata }) => metadata.namespace === project);
   return {
     name,
+    project,
     description: acl.spec.description ?? '',
     config: {},
     egress: showRules(acl, 'egress'),
     ingress: showRules(acl, 'ingress'),
-    used_by: usersOf(users, ({ nic }) => nic?.acls?.includes(name) === true),
+    used_by: usersOf(neighbors, ({ nic }) => nic?.acls?.includes(name) === true),
   };
 }
 

@@ -1,4 +1,4 @@
-import { ignoreReasons } from '../../api/api-error.ts';
+import { ignoreReasons, isApiError } from '../../api/api-error.ts';
 import { networkSettings } from '../../api/defaults.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { members, networkPorts, networks } from '../../api/generated/resources.ts';
@@ -9,8 +9,9 @@ import { resourcePath } from '../../api/resource.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { requestOnce } from '../../runtime/request.ts';
 import type { Call, RouteGroup } from '../call.ts';
-import { pathOf, replyWithList } from '../collection.ts';
-import { changeObject, checkName, findObject, getObject, listObjects } from '../objects.ts';
+import { isSet, pathOf, replyWithList } from '../collection.ts';
+import { changeObject, checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
+import { listUsableNetworks } from '../own-projects.ts';
 import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { show, updateRoutes } from './requests.ts';
 import { build, removeAndWait, waitUntilReady } from './writes.ts';
@@ -43,17 +44,7 @@ export const networkRoutes: RouteGroup = {
   routes: [
     { method: 'GET', path: '/networks', handle: listNetworks },
     { method: 'POST', path: '/networks', handle: createNetwork },
-    {
-      method: 'GET',
-      path,
-      async handle(call) {
-        const network = await findObject(call, networks, call.param('name'));
-        if (network !== undefined) return show(viewNetwork(call, network, await listUsers(call)));
-        const pending = await findPending(call, 'Network', call.param('name'));
-        if (pending === undefined) throw notFound('Network');
-        return show(viewPendingNetwork(call, pending));
-      },
-    },
+    { method: 'GET', path, handle: showNetwork },
     ...updateRoutes(path, async (call, merge) => {
       if (call.target !== undefined) await getObject(call, members, call.target, 'Cluster member');
       const changed = await changeObject(call, networks, await getNetwork(call), (stored) => {
@@ -97,16 +88,48 @@ function viewPendingNetwork(call: Call, pending: Pending) {
   return { ...viewPending(call, pending), type: pending.type, managed: true };
 }
 
+/** As in LXD, a restricted client gets no `config`, which names the hosts' interfaces and addresses. */
+function viewUsableNetwork(call: Call, network: Network, users: readonly User[]) {
+  const { name, description, type, managed, status, used_by } = viewNetwork(call, network, users);
+  return { name, description, type, managed, status, used_by, config: {}, locations: [] };
+}
+
+async function showNetwork(call: Call): Promise<Reply> {
+  const name = call.param('name');
+  try {
+    const network = await findObject(call, networks, name);
+    if (network !== undefined) return show(viewNetwork(call, network, await listUsers(call)));
+  } catch (error) {
+    if (!isApiError(error, 'Forbidden')) throw error;
+    const usable = (await listUsableNetworks(call)).find(({ metadata }) => metadata.name === name);
+    if (usable !== undefined) return show(viewUsableNetwork(call, usable, await listUsers(call)));
+    throw notFound('Network');
+  }
+  const pending = await findPending(call, 'Network', name);
+  if (pending === undefined) throw notFound('Network');
+  return show(viewPendingNetwork(call, pending));
+}
+
 async function listNetworks(call: Call): Promise<Reply> {
-  const [all, users] = [await listObjects(call, networks), call.recursion === 0 ? [] : await listUsers(call)];
+  const [all, users] = [
+    await listIfAllowed(call, networks),
+    call.recursion === 0 ? [] : await listUsers(call),
+  ];
+  const locate = ({ name }: { readonly name: string }): string => pathOf(['networks', name]);
+  if (all === undefined) {
+    const usable = (await listUsableNetworks(call)).map((one) => viewUsableNetwork(call, one, users));
+    return replyWithList(call, usable, locate);
+  }
   const pending = (await listPending(call, 'Network')).filter(
     ({ name }) => !all.some(({ metadata }) => metadata.name === name),
   );
   const views = [
-    ...all.filter((one) => admitsNamespace(one, call.namespace)).map((one) => viewNetwork(call, one, users)),
+    ...all
+      .filter((one) => isSet(call, 'all-projects') || admitsNamespace(one, call.namespace))
+      .map((one) => viewNetwork(call, one, users)),
     ...pending.map((one) => viewPendingNetwork(call, one)),
   ];
-  return replyWithList(call, views, ({ name }) => pathOf(['networks', name]));
+  return replyWithList(call, views, locate);
 }
 
 async function createNetwork(call: Call): Promise<Reply> {

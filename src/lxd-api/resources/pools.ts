@@ -1,8 +1,10 @@
+import { isApiError } from '../../api/api-error.ts';
 import { members, storagePools, storageVolumes } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
-import { changeObject, checkName, findObject, getObject, listObjects } from '../objects.ts';
+import { changeObject, checkName, findObject, getObject, listIfAllowed } from '../objects.ts';
+import { listUsablePools } from '../own-projects.ts';
 import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { show, updateRoutes } from './requests.ts';
 import { build, removeAndWait, waitUntilReady } from './writes.ts';
@@ -27,17 +29,7 @@ export const poolRoutes: RouteGroup = {
   routes: [
     { method: 'GET', path: '/storage-pools', handle: listPools },
     { method: 'POST', path: '/storage-pools', handle: createPool },
-    {
-      method: 'GET',
-      path,
-      async handle(call) {
-        const pool = await findObject(call, storagePools, call.param('pool'));
-        if (pool !== undefined) return show(viewPool(call, pool, await readUsers(call)));
-        const pending = await findPending(call, 'Pool', call.param('pool'));
-        if (pending === undefined) throw notFound('Storage pool');
-        return show(viewPendingPool(call, pending));
-      },
-    },
+    { method: 'GET', path, handle: showPool },
     ...updateRoutes(path, async (call, merge) => {
       if (call.target !== undefined) await getObject(call, members, call.target, 'Cluster member');
       const changed = await changeObject(call, storagePools, await getPool(call), (stored) => {
@@ -99,9 +91,36 @@ function viewPendingPool(call: Call, pending: Pending) {
   return { ...viewPending(call, pending), driver: pending.type };
 }
 
+/** As in LXD, a restricted client gets no `config`, which has the hosts' paths. */
+function viewUsablePool(call: Call, pool: StoragePool, findUsers: FindUsers) {
+  const { name, description, driver, status, used_by } = viewPool(call, pool, findUsers);
+  return { name, description, driver, status, used_by, config: {}, locations: [] };
+}
+
+async function showPool(call: Call): Promise<Reply> {
+  const name = call.param('pool');
+  try {
+    const pool = await findObject(call, storagePools, name);
+    if (pool !== undefined) return show(viewPool(call, pool, await readUsers(call)));
+  } catch (error) {
+    if (!isApiError(error, 'Forbidden')) throw error;
+    const usable = (await listUsablePools(call)).find(({ metadata }) => metadata.name === name);
+    if (usable !== undefined) return show(viewUsablePool(call, usable, await readUsers(call)));
+    throw notFound('Storage pool');
+  }
+  const pending = await findPending(call, 'Pool', name);
+  if (pending === undefined) throw notFound('Storage pool');
+  return show(viewPendingPool(call, pending));
+}
+
 async function listPools(call: Call): Promise<Reply> {
-  const all = await listObjects(call, storagePools);
+  const all = await listIfAllowed(call, storagePools);
   const findUsers = call.recursion === 0 ? () => [] : await readUsers(call);
+  const locate = ({ name }: { readonly name: string }): string => pathOf(['storage-pools', name]);
+  if (all === undefined) {
+    const usable = (await listUsablePools(call)).map((one) => viewUsablePool(call, one, findUsers));
+    return replyWithList(call, usable, locate);
+  }
   const pending = (await listPending(call, 'Pool')).filter(
     ({ name }) => !all.some(({ metadata }) => metadata.name === name),
   );
@@ -109,7 +128,7 @@ async function listPools(call: Call): Promise<Reply> {
     ...all.map((one) => viewPool(call, one, findUsers)),
     ...pending.map((one) => viewPendingPool(call, one)),
   ];
-  return replyWithList(call, views, ({ name }) => pathOf(['storage-pools', name]));
+  return replyWithList(call, views, locate);
 }
 
 async function createPool(call: Call): Promise<Reply> {

@@ -21,6 +21,7 @@ import { mergeDiff } from '../../runtime/commit.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
 import { checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
+import { findOwnNamespaces } from '../own-projects.ts';
 import { created, LxdError, sync, type Reply } from '../reply.ts';
 import { show, updateRoutes } from './requests.ts';
 import { build, create, discard, removeAndWait } from './writes.ts';
@@ -91,16 +92,6 @@ async function listProjects(call: Call): Promise<Reply> {
   const views = [];
   for (const namespace of shown) views.push(await viewProject(call, await readProject(call, namespace)));
   return replyWithList(call, views, locate);
-}
-
-/** The API does not list a tenant's namespaces, so this reads those in which the caller has a RoleBinding. */
-async function findOwnNamespaces(call: Call): Promise<readonly Namespace[]> {
-  const bound = call.caller.listBoundNamespaces?.() ?? [];
-  const names = [...new Set([call.namespace, defaultNamespace, ...bound])].sort();
-  const found = [];
-  for (const name of names)
-    found.push(await findObject(call, namespaces, name).catch(ignoreReasons('Forbidden')));
-  return found.filter((one) => one !== undefined);
 }
 
 async function getProject(call: Call): Promise<Project> {

@@ -4,8 +4,8 @@ import { expandSpec } from '../../api/instance/expand-spec.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
 import type { Call } from '../call.ts';
-import { pathOf } from '../collection.ts';
-import { listIfAllowed } from '../objects.ts';
+import { acrossProjects, pathOf } from '../collection.ts';
+import { listObjects } from '../objects.ts';
 
 type Device = NonNullable<InstanceSpec['devices']>[string];
 
@@ -15,14 +15,12 @@ export interface User extends Pick<KubernetesObject, 'kind' | 'metadata'> {
   readonly devices: Readonly<Record<string, Device>>;
 }
 
-/** Lists the objects of all projects, or of as much as the caller may see. */
-export async function listVisible<T extends KubernetesObject>(
+/** Lists the objects of all projects, or of those that the caller may see. */
+export function listVisible<T extends KubernetesObject>(
   call: Call,
   resource: Resource<T>,
 ): Promise<readonly T[]> {
-  return (
-    (await listIfAllowed({ ...call, namespace: '' }, resource)) ?? (await listIfAllowed(call, resource)) ?? []
-  );
+  return listObjects(acrossProjects(call), resource);
 }
 
 /** Reads the specs, because the condition InUse lags and names only some users. */

@@ -9,7 +9,13 @@ import { WebSocket } from 'ws';
 
 import { tryCommand, type CommandResult } from '../../../scripts/lab/run-command.ts';
 import { clusterRoleBindings, clusterRoles, namespaces, roleBindings } from '../../../src/api/builtin.ts';
-import { clusters, identities } from '../../../src/api/generated/resources.ts';
+import {
+  clusters,
+  identities,
+  instances,
+  networks,
+  restrictions,
+} from '../../../src/api/generated/resources.ts';
 import { clusterName } from '../../../src/api/names.ts';
 import { takeSocket } from '../../../src/cli/adopt/access.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
@@ -215,7 +221,6 @@ describe("LXD's API: access", function () {
           `GET ${base}/namespaces/${project}/${kind}`,
           code,
         );
-    await compare('GET /1.0/instances?all-projects=true', `GET ${base}/instances`, 403);
     await compare('GET /1.0/certificates', `GET ${base}/identities`, 403);
     const write = async (line: string, body: object): Promise<number> =>
       (await ask(line, { ...login, headers }, body)).code;
@@ -230,6 +235,112 @@ describe("LXD's API: access", function () {
         .find((one) => one.includes('/namespaces/web/profiles') && one.includes('"small"'));
       assert.match(line ?? '', /"username":"lxd-alice".*"sourceIPs":\["127.0.0.1"\]/);
     });
+  });
+
+  it('lists for a tenant only its projects, and the networks and pools that it may use', async () => {
+    const { apiVersion } = networks;
+    for (const name of ['one', 'two', 'foreign']) {
+      await member.call('POST', '/1.0/projects', { name });
+      const devices = { root: { type: 'disk', path: '/', pool: 'local' } };
+      await member.call('POST', `/1.0/profiles?project=${name}`, { name: 'rooted', devices });
+      await member.call('POST', `/1.0/network-acls?project=${name}`, { name: 'rules' });
+      await member.call('POST', `/1.0/storage-pools/local/volumes?project=${name}`, {
+        name: `data-${name}`,
+        type: 'custom',
+      });
+    }
+    for (const [name, admitted] of Object.entries({
+      open: undefined,
+      second: ['two'],
+      theirs: ['foreign'],
+      unlisted: ['one'],
+    }))
+      await member.api.create(
+        networks,
+        {
+          apiVersion,
+          kind: 'Network',
+          metadata: { name },
+          spec: { type: 'bridge', ...(admitted && { namespaces: admitted }) },
+        },
+        signal,
+      );
+    await member.call('POST', '/1.0/storage-pools', { name: 'fast', driver: 'dir' });
+    const spec = { networks: ['open', 'theirs'], pools: ['local'] };
+    await member.api.create(
+      restrictions,
+      { apiVersion, kind: 'Restriction', metadata: { namespace: 'one', name: 'default' }, spec },
+      signal,
+    );
+    const login = await trust('lister', ['one', 'two']);
+    const read = async (asked: string): Promise<unknown> => {
+      const { code, metadata } = await ask(`GET /1.0/${asked}`, login);
+      return code === 200 ? metadata : code;
+    };
+    const inOwn = (...paths: string[]): string[] =>
+      ['one', 'two'].flatMap((name) => paths.map((one) => `/1.0/${one.replace('*', name)}?project=${name}`));
+    const hidden = { description: '', status: 'Created', config: {}, locations: [] };
+    const used = [
+      ...inOwn('profiles/default', 'profiles/rooted'),
+      ...inOwn('storage-pools/local/volumes/custom/data-*'),
+    ];
+    const local = { ...hidden, name: 'local', driver: 'dir', used_by: used };
+    const expected = {
+      'networks?project=one': ['/1.0/networks/open'],
+      'networks?project=two': ['/1.0/networks/open', '/1.0/networks/second'],
+      networks: ['/1.0/networks/open', '/1.0/networks/second'],
+      'networks?project=one&all-projects=true': ['/1.0/networks/open', '/1.0/networks/second'],
+      'networks?project=foreign': 403,
+      'networks/open?project=one': { ...hidden, name: 'open', type: 'bridge', managed: true, used_by: [] },
+      'networks?recursion=1&filter=config.ipv4.nat+eq+true': [],
+      'networks/theirs?project=one': 404,
+      'networks/absent?project=one': 404,
+      'storage-pools?project=one&recursion=1': [local],
+      'storage-pools/local?project=one&target=n1': local,
+      'storage-pools?project=two': ['/1.0/storage-pools/fast', '/1.0/storage-pools/local'],
+      'storage-pools/fast?project=one': 404,
+      'storage-pools?project=foreign': 403,
+      'storage-pools/local/volumes?all-projects=true': inOwn('storage-pools/local/volumes/custom/data-*'),
+      'profiles?all-projects=true&filter=name+eq+rooted': inOwn('profiles/rooted'),
+      'network-acls?all-projects=true': inOwn('network-acls/rules'),
+      'images?all-projects=true': [],
+    };
+    await eventually('the networks', 20_000, async () => {
+      for (const [asked, want] of Object.entries(expected)) assert.deepEqual(await read(asked), want, asked);
+    });
+
+    const events = new WebSocket(`wss://${address}/1.0/events?all-projects=true&type=lifecycle`, {
+      ca,
+      ...login,
+    });
+    const sources = new Set<string>();
+    events.on('message', (data: Buffer) =>
+      sources.add((JSON.parse(data.toString()) as { project: string }).project),
+    );
+    await once(events, 'open');
+    let round = 0;
+    // The watches start after the websocket has opened.
+    await eventually('events of both projects', 20_000, async () => {
+      round += 1;
+      for (const namespace of ['foreign', 'one', 'two']) {
+        const instance = {
+          metadata: { namespace, name: `in-${namespace}-${round}` },
+          spec: { image: 'absent', running: false },
+        };
+        await member.api.create(instances, { apiVersion, kind: 'Instance', ...instance }, signal);
+      }
+      assert.deepEqual([...sources].sort(), ['one', 'two']);
+    }).finally(() => events.terminate());
+
+    const token = await issueToken('lists', '--restricted', '--projects', 'one');
+    await succeed('lists', 'remote', 'add', 'prod', address, '--accept-certificate', '--password', token);
+    const list = async (...args: string[]): Promise<string[]> => {
+      const lines = (await succeed('lists', ...args, 'prod:', '-f', 'csv')).split('\n');
+      return [...new Set(lines.map((line) => line.split(',')[0] ?? ''))];
+    };
+    assert.deepEqual(await list('list', '--all-projects'), ['one']);
+    assert.deepEqual(await list('network', 'list'), ['open']);
+    assert.deepEqual(await list('storage', 'list'), ['local']);
   });
 
   it('changes and removes a certificate with its bindings', async () => {

@@ -4,16 +4,16 @@ import type { Image } from '../../../api/generated/image.ts';
 import { images } from '../../../api/generated/resources.ts';
 import { isRefreshWanted } from '../../../api/image/image-source.ts';
 import type { Call, Route } from '../../call.ts';
-import { pathOf, replyWithList } from '../../collection.ts';
+import { pathOf, replyWithList, widenToAllProjects } from '../../collection.ts';
 import { diskPatienceMs } from '../../instances/follow.ts';
-import { changeObject } from '../../objects.ts';
-import { LxdError, sync } from '../../reply.ts';
+import { changeObject, listObjects } from '../../objects.ts';
+import { LxdError, sync, type Reply } from '../../reply.ts';
 import { waitUntil } from '../../../runtime/wait-for.ts';
 import { readExpiry, show, updateRoutes } from '../requests.ts';
 import { remove } from '../writes.ts';
 import { addImage, refuseUnsupported } from './add-image.ts';
 import { aliasRoutes, note } from './aliases.ts';
-import { ownProperties, viewImage, type CatalogEntry } from './catalog.ts';
+import { buildCatalog, ownProperties, viewImage, type CatalogEntry } from './catalog.ts';
 import { exportImage } from './export-image.ts';
 import { findByPrefix, readCatalog } from './image-access.ts';
 
@@ -21,12 +21,7 @@ const path = '/images/:fingerprint';
 
 export const imageRoutes: readonly Route[] = [
   ...aliasRoutes,
-  {
-    method: 'GET',
-    path: '/images',
-    handle: async (call) =>
-      replyWithList(call, (await readCatalog(call)).map(viewImage), (view) => locate(call, view)),
-  },
+  { method: 'GET', path: '/images', handle: listImages },
   { method: 'POST', path: '/images', handle: addImage },
   {
     method: 'GET',
@@ -110,4 +105,12 @@ async function refresh(call: Call, image: Image): Promise<boolean> {
   const { reason, message = '' } = findCondition(status, 'UpToDate') ?? {};
   if (reason === 'UpdateFailed') throw new LxdError(400, `Failed to refresh the image: ${message}`);
   return status?.digest !== image.status?.digest;
+}
+
+async function listImages(call: Call): Promise<Reply> {
+  const all = await listObjects(widenToAllProjects(call), images);
+  const catalog = [...Map.groupBy(all, ({ metadata }) => metadata.namespace).values()].flatMap(buildCatalog);
+  return replyWithList(call, catalog.map(viewImage), ({ fingerprint, project }) =>
+    pathOf(['images', fingerprint], project),
+  );
 }

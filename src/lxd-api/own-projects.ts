@@ -1,0 +1,52 @@
+import { ignoreReasons } from '../api/api-error.ts';
+import { namespaces, type Namespace } from '../api/builtin.ts';
+import type { Network } from '../api/generated/network.ts';
+import type { StoragePool } from '../api/generated/storage-pool.ts';
+import { defaultNamespace } from '../api/names.ts';
+import { admitsNamespace } from '../api/network/network.ts';
+import type { Call } from './call.ts';
+import { isSet, listPossibleProjects } from './collection.ts';
+import { findObject } from './objects.ts';
+import { LxdError } from './reply.ts';
+
+/** The API does not list a tenant's namespaces, so this reads those in which the caller has a RoleBinding. */
+export async function findOwnNamespaces(call: Call): Promise<readonly Namespace[]> {
+  const found = [];
+  for (const name of listPossibleProjects(call))
+    found.push(await findObject(call, namespaces, name).catch(ignoreReasons('Forbidden')));
+  return found.filter((one) => one !== undefined);
+}
+
+/** For a caller who may not read Networks. The objects are whole, so only their public fields may be shown. */
+export async function listUsableNetworks(call: Call): Promise<readonly Network[]> {
+  const projects = await readAskedProjects(call);
+  return call.server
+    .listNetworks()
+    .filter((network) =>
+      projects.some(
+        ({ name, allowed }) =>
+          admitsNamespace(network, name) && (allowed?.networks?.includes(network.metadata.name) ?? true),
+      ),
+    );
+}
+
+/** For a caller who may not read StoragePools. The objects are whole, so only their public fields may be shown. */
+export async function listUsablePools(call: Call): Promise<readonly StoragePool[]> {
+  const projects = await readAskedProjects(call);
+  return call.server
+    .listPools()
+    .filter(({ metadata }) =>
+      projects.some(({ allowed }) => allowed?.pools?.includes(metadata.name) ?? true),
+    );
+}
+
+/** A request that names no project is for the default one. If that is not the caller's, it is for all that are. */
+async function readAskedProjects(call: Call) {
+  const own = (await findOwnNamespaces(call)).map(({ metadata }) => metadata.name);
+  const isOwn = own.includes(call.namespace);
+  const isForAll = isSet(call, 'all-projects') || (!isOwn && call.namespace === defaultNamespace);
+  if (isForAll ? own.length === 0 : !isOwn)
+    throw new LxdError(403, `User does not have permission for project "${call.namespace}"`);
+  const names = isForAll ? own : [call.namespace];
+  return names.map((name) => ({ name, allowed: call.server.findRestriction(name) }));
+}
