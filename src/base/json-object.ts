@@ -19,6 +19,18 @@ export function ownProperty(object: JsonObject, key: string): unknown {
   return Object.hasOwn(object, key) ? object[key] : undefined;
 }
 
+/** Like `Object.entries`, which takes several times as long for an object with thousands of keys. */
+export function listEntries(object: JsonObject): [string, unknown][] {
+  return Object.keys(object).map((key) => [key, object[key]]);
+}
+
+/** Like `Object.values`, for a list too. See `listEntries`. */
+export function listValues(container: object): readonly unknown[] {
+  return isJsonObject(container)
+    ? Object.keys(container).map((key) => container[key])
+    : Object.values(container);
+}
+
 /** Returns the object without its undefined properties. */
 export function knownOf(object: JsonObject): JsonObject {
   return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined));

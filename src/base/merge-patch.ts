@@ -1,11 +1,11 @@
-import { isJsonObject } from './json-object.ts';
+import { isJsonObject, listEntries } from './json-object.ts';
 
 /** RFC 7386: maps merge, null deletes, everything else replaces. Changes neither argument. */
 export function applyMergePatch(target: unknown, patch: unknown): unknown {
   if (!isJsonObject(patch)) return patch;
   // A Map, because an assignment to the key "__proto__" would not create it.
-  const merged = new Map(Object.entries(isJsonObject(target) ? target : {}));
-  for (const [key, value] of Object.entries(patch)) {
+  const merged = new Map(listEntries(isJsonObject(target) ? target : {}));
+  for (const [key, value] of listEntries(patch)) {
     if (value === null) merged.delete(key);
     else if (value !== undefined) merged.set(key, applyMergePatch(merged.get(key), value));
   }

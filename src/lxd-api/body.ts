@@ -2,10 +2,12 @@ import type { IncomingMessage } from 'node:http';
 import { finished } from 'node:stream/promises';
 import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
+import { findJsonExcess } from '../base/json-limits.ts';
 import { isJsonObject, ownProperty, parseJson, type JsonObject } from '../base/json-object.ts';
 import { briefLine } from '../base/plain-line.ts';
 import { maxFileBytes } from '../documents/limits.ts';
 import type { LxdDevices, Values } from '../lxd/lxd-objects.ts';
+import { limitField } from './limit-field.ts';
 import { LxdError } from './reply.ts';
 
 const bodyMs = 30_000;
@@ -71,6 +73,7 @@ export class Body {
   #take<T>(name: string, expected: string, isRight: (value: unknown) => value is T): T | undefined {
     this.#asked.add(name);
     const value = ownProperty(this.json, name) ?? undefined;
+    limitField(name, value);
     if (value === undefined || isRight(value)) return value;
     throw new LxdError(400, `The field "${name}" must be ${expected}`);
   }
@@ -89,7 +92,10 @@ export async function readBody(
   clock: Clock,
   readBytes = () => readWithinLimits(request, clock),
 ): Promise<Body> {
-  const json = parseJson((await readBytes()).toString());
+  const text = (await readBytes()).toString();
+  const excess = findJsonExcess(text);
+  if (excess !== undefined) throw new LxdError(413, `The request body ${excess}`);
+  const json = parseJson(text);
   if (isJsonObject(json)) return new Body(json);
   throw new LxdError(400, 'The request body must be a JSON object');
 }

@@ -1,4 +1,5 @@
 import { defaultNamespace } from '../api/names.ts';
+import { createPacer } from '../base/pacer.ts';
 import { parseFilter } from '../lxd/views/parse-filter.ts';
 import type { Call } from './call.ts';
 import { sync, type Reply } from './reply.ts';
@@ -10,12 +11,17 @@ export function pathOf(segments: readonly string[], project = defaultNamespace):
 }
 
 /** Replies with the objects that pass `?filter=`, or without `?recursion=` with their paths. */
-export function replyWithList<T extends object>(
-  { query, recursion }: Pick<Call, 'query' | 'recursion'>,
+export async function replyWithList<T extends object>(
+  { clock, query, recursion }: Pick<Call, 'clock' | 'query' | 'recursion'>,
   views: readonly T[],
   locate: (view: T) => string,
-): Reply {
-  const chosen = views.filter(parseFilter(query.get('filter') ?? ''));
+): Promise<Reply> {
+  const [passes, pace] = [parseFilter(query.get('filter') ?? ''), createPacer(clock)];
+  const chosen = [];
+  for (const view of views) {
+    if (passes(view)) chosen.push(view);
+    await pace();
+  }
   return sync(recursion === 0 ? chosen.map(locate) : chosen);
 }
 

@@ -1,4 +1,5 @@
 import { olderCloudInitKeys } from '../api/instance/config-keys.ts';
+import { memoize } from '../base/memoize.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { splitWords } from '../base/split-words.ts';
 import { ipv4SubnetForm, readIPv4Subnet } from './read-ipv4-subnet.ts';
@@ -24,13 +25,15 @@ interface KeyRule {
 /** Finds the rule of a key. A rule named `PREFIX.*` is for a map, and takes the rest of the key as a name in it. */
 export function findRule(keys: KeyTable['keys'], key: string): KeyRule | undefined {
   if (Object.hasOwn(keys, key) && !key.endsWith('*')) return keys[key];
-  for (const [name, rule] of Object.entries(keys)) {
-    const prefix = name.slice(0, -1);
-    if (name.endsWith('.*') && key.startsWith(prefix) && key !== prefix)
-      return { ...rule, path: [...rule.path, key.slice(prefix.length)] };
-  }
-  return undefined;
+  const found = listMapRules(keys).find(({ prefix }) => key.startsWith(prefix) && key !== prefix);
+  return found && { ...found.rule, path: [...found.rule.path, key.slice(found.prefix.length)] };
 }
+
+const listMapRules = memoize((keys: KeyTable['keys']) =>
+  Object.entries(keys).flatMap(([name, rule]) =>
+    name.endsWith('.*') ? [{ prefix: name.slice(0, -1), rule }] : [],
+  ),
+);
 
 export function isOlderKey(key: string): boolean {
   return Object.hasOwn(olderKeys, key);

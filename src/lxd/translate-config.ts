@@ -76,7 +76,7 @@ export function replaceConfig<Spec extends object>(
   const needless = entries.filter((entry) => isNeedless(rules, entry));
   for (const [key, value] of needless) note(`${key}=${value} has no effect in Muster, and is left out`);
   // As in LXD, an empty value is the same as no key.
-  const given = entries.filter((entry) => !needless.includes(entry) && entry[1] !== '');
+  const given = entries.filter((entry) => !isNeedless(rules, entry) && entry[1] !== '');
   for (const text of describeUnused(rules, config)) note(text);
   return patchSpec(patchSpec(spec, cleared), patchConfig(rules, given));
 }

@@ -192,11 +192,17 @@ function requireServed(type: string, fields: Values, where: string): Values {
   return known;
 }
 
+/** The most that a device can have. It is checked here, because a short range stands for thousands. */
+const maxIds = 64;
+
 function readIds(text: string, where: string): readonly number[] {
+  let count = 0;
   return text.split(',').flatMap((part) => {
     const [, first, last = first] = /^ *(\d{1,4})(?:-(\d{1,4}))? *$/.exec(part) ?? [];
     if (!(Number(first) <= Number(last)))
       throw new UsageError(`${where}: "${text}" is not a list such as 10,20-29`);
+    count += Number(last) - Number(first) + 1;
+    if (count > maxIds) throw new UsageError(`${where}: the list has more than ${maxIds} numbers`);
     return Array.from({ length: Number(last) - Number(first) + 1 }, (_, index) => Number(first) + index);
   });
 }

@@ -9,6 +9,7 @@ import { guardOf, readSpellings, withSpellings } from '../../lxd/views/spellings
 import type { Body } from '../body.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
+import { limitWords } from '../limit-field.ts';
 import { changeObject, checkName, findObject, getObject, listObjects } from '../objects.ts';
 import { created, LxdError, sync } from '../reply.ts';
 import { show, updateRoutes } from './requests.ts';
@@ -134,6 +135,7 @@ function writeAcl(stored: NetworkACL, body: Body): NetworkACL {
       toValues(Object.fromEntries(Object.keys(rule.json).map((key) => [key, rule.text(key)]))),
     );
   const changed = directions.filter((one) => !isDeepStrictEqual(read(one), showRules(stored, one)));
+  for (const direction of changed) limitWords(direction, read(direction));
   const given = {
     config: body.values('config'),
     description: body.text('description'),

@@ -14,6 +14,7 @@ import { openSession } from './subresource.ts';
 type Order = (program: RemoteProgram) => void;
 
 const connectMs = 10_000;
+const maxOrderChars = 4_096;
 const maxEarlyOrders = 64;
 
 /** The websockets of one exec or console operation, connected to a Muster session. */
@@ -122,6 +123,7 @@ function writeTo(socket: WebSocket | undefined): Writable {
 
 /** As in LXD, a message that is not understood is ignored. The member validates the size. */
 function readOrder(text: string): Order | undefined {
+  if (text.length > maxOrderChars) return undefined;
   const { command, args, signal } = asObject(parseJson(text));
   const { width, height } = asObject(args);
   if (command === 'window-resize' && typeof width === 'string' && typeof height === 'string')

@@ -25,11 +25,18 @@ export const poolForm: LxdForm<StoragePoolSpec> = {
   translate({ config = {}, description, driver: given }, stored, site) {
     const driver = given ?? stored.driver;
     const { source, settings } = splitSource(driver, config, site);
-    const patches = Object.entries(settings).map(([key, value]) =>
+    // Each patch copies the spec, so the user's keys, which can be many, are one patch.
+    const { user = [], own = [] } = Object.groupBy(Object.entries(settings), ([key]) =>
+      key.startsWith('user.') ? 'user' : 'own',
+    );
+    const patches = own.map(([key, value]) =>
       atKey(['config', key], () => readPoolSettings({ [key]: value })),
     );
     const cleared = patchSpec(stored, { driver, description, config: null, volumeSize: null });
-    const spec = patches.reduce<StoragePoolSpec>(patchSpec, cleared);
+    const spec = patches.reduce<StoragePoolSpec>(
+      patchSpec,
+      patchSpec(cleared, { config: Object.fromEntries(user) }),
+    );
     if (source === undefined || spec.members?.some((member) => member.source === source) === true)
       return spec;
     if (site.member === undefined)

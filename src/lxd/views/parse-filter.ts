@@ -2,15 +2,27 @@ import { RE2JS } from 're2js';
 import { isJsonObject, ownProperty } from '../../base/json-object.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
-type Test = (view: object) => boolean;
+type Test = (view: object, budget: Budget) => boolean;
+
+interface Budget {
+  steps: number;
+}
 
 const maxFilterChars = 4_096;
+/** A repetition such as `{999}` is compiled to that many copies. */
+const maxExpandedChars = 100_000;
+/** For one object. A match can take a step for each character of the text and each instruction of the pattern. */
+const maxSteps = 5_000_000;
 
 /** Parses LXD's `?filter=`, such as `status eq Running and not config.user.role eq db`. Clauses combine from left to right. */
-export function parseFilter(text: string): Test {
+export function parseFilter(text: string): (view: object) => boolean {
   if (text.length > maxFilterChars)
     throw new UsageError(`Invalid filter: it is longer than ${maxFilterChars} characters`);
   const words = [...text.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word);
+  if (words.reduce((sum, word) => sum + measureExpansion(word), 0) > maxExpandedChars)
+    throw new UsageError(
+      `Invalid filter: its repetitions expand to more than ${maxExpandedChars} characters`,
+    );
   const clauses: (readonly [isOr: boolean, test: Test])[] = [];
   while (words.length > 0) {
     const joint = clauses.length === 0 ? 'and' : words.shift();
@@ -18,8 +30,27 @@ export function parseFilter(text: string): Test {
       throw new UsageError('Invalid filter: clauses are joined by "and" or "or"');
     clauses.push([joint === 'or', parseClause(words)]);
   }
-  return (view) =>
-    clauses.reduce((result, [isOr, test]) => (isOr ? result || test(view) : result && test(view)), true);
+  return (view) => {
+    const budget = { steps: maxSteps };
+    return clauses.reduce(
+      (result, [isOr, test]) => (isOr ? result || test(view, budget) : result && test(view, budget)),
+      true,
+    );
+  };
+}
+
+/** An upper bound, as if all repetitions were nested around the whole word. RE2 refuses more than 1,000 copies. */
+function measureExpansion(word: string): number {
+  const counts = [...word.matchAll(/\{(\d+)(?:,(\d*))?\}/g)].map(
+    ([, least, most]) => Number(most || least) || 1,
+  );
+  return (
+    word.length *
+    Math.min(
+      1_000,
+      counts.reduce((product, count) => product * count, 1),
+    )
+  );
 }
 
 /** Removes the clause's words from `words`. */
@@ -29,14 +60,18 @@ function parseClause(words: string[]): Test {
   if ((operator !== 'eq' && operator !== 'ne') || value === undefined)
     throw new UsageError('Invalid filter: a clause is "FIELD eq VALUE" or "FIELD ne VALUE"');
   const matches = compile(value);
-  return (view) => matches(readField(view, field)) === ((operator === 'eq') !== isNegated);
+  return (view, budget) => matches(readField(view, field), budget) === ((operator === 'eq') !== isNegated);
 }
 
 /** A value is a case-insensitive regular expression. Without anchors it must match the whole field. */
-function compile(value: string): (text: string) => boolean {
+function compile(value: string): (text: string, budget: Budget) => boolean {
   try {
     const pattern = RE2JS.compile(/[$^]/.test(value) ? value : `^(?:${value})$`, RE2JS.CASE_INSENSITIVE);
-    return (text) => pattern.matcher(text).find();
+    return (text, budget) => {
+      budget.steps -= text.length * pattern.programSize();
+      if (budget.steps >= 0) return pattern.test(text);
+      throw new UsageError('Invalid filter: it is too complex for fields of this length');
+    };
   } catch {
     return (text) => text.toLowerCase() === value.toLowerCase();
   }
