@@ -4,6 +4,7 @@ import { type Deadline, createDeadline } from '../base/deadline.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeError, describeStack } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
+import { createPacer } from '../base/pacer.ts';
 import { createBodyBudget } from './flow/body-budget.ts';
 import { tooManyRequests } from './flow/flow-control.ts';
 import { type RequestDeps, handleRequest } from './handle-request.ts';
@@ -191,6 +192,7 @@ function open(
       signal: deadline?.signal ?? gone.signal,
       isClientGone: () => gone.signal.aborted || isDestroyed(response),
       isStream,
+      pace: createPacer(clock),
       warnings: new Set(),
       auditId: randomUUID(),
       log: { user: '' },

@@ -2,16 +2,17 @@ import { buildNodes } from './build-nodes.ts';
 import { DocumentError } from './document-error.ts';
 import { createExpansionBudget, describeOversize, maxFileBytes } from './limits.ts';
 import { isNull, type YamlNode } from './node.ts';
-import { readEvents } from './read-events.ts';
+import { readEvents, type EventStream } from './read-events.ts';
 
 /** Parses YAML or JSON, and leaves out empty documents. Several files can share one `budget`. Throws a `DocumentError`. */
 export function parseDocuments(
   text: string,
   file: string,
   budget = createExpansionBudget(text.length),
+  read = (): EventStream => readEvents(text, file),
 ): readonly YamlNode[] {
   if (text.length > maxFileBytes) throw new DocumentError({ file }, describeOversize());
-  return buildNodes(readEvents(text, file), file, budget).filter((document) => !isNull(document));
+  return buildNodes(read(), file, budget).filter((document) => !isNull(document));
 }
 
 /** Parses a file of one document. An empty file gives a null node. */

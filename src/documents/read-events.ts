@@ -16,12 +16,40 @@ const maxRepeatedChars = 8 * 1024 * 1024;
 const notIndented = 'deficient indentation';
 const indentation = ' '.repeat(64);
 
+export function readEvents(text: string, file: string): EventStream {
+  const attempts = parseRepeatedly(text, file);
+  for (;;) {
+    const { done, value } = attempts.next();
+    if (done === true) return value;
+  }
+}
+
+/** For a server, which awaits `takeTurn` after each pass over the text. The function returns or throws what `readEvents` would. */
+export async function prepareEvents(
+  text: string,
+  file: string,
+  takeTurn: () => Promise<void>,
+): Promise<() => EventStream> {
+  const attempts = parseRepeatedly(text, file);
+  try {
+    for (;;) {
+      const { done, value } = attempts.next();
+      await takeTurn();
+      if (done === true) return () => value;
+    }
+  } catch (error) {
+    return () => {
+      throw error;
+    };
+  }
+}
+
 /**
  * YAML requires the continuation lines of a quoted string or a `[...]` list to be indented. kubectl, LXD and Compose do not,
  * and real files rely on that. Leading spaces are insignificant there, so such a line is indented and the text is parsed
  * again.
  */
-export function readEvents(text: string, file: string): EventStream {
+function* parseRepeatedly(text: string, file: string): Generator<undefined, EventStream> {
   // Files that were concatenated keep their byte order marks.
   let source = text.replace(/^\ufeff/, '').replace(/^(---.*\r?\n)\ufeff/gm, '$1');
   let firstIndented: number | undefined;
@@ -37,6 +65,7 @@ export function readEvents(text: string, file: string): EventStream {
       firstIndented ??= line;
       source = source.slice(0, position - column) + indentation + source.slice(position - column);
     }
+    yield;
   }
 }
 

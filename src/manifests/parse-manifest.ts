@@ -6,6 +6,7 @@ import { DocumentError, type Remark } from '../documents/document-error.ts';
 import type { ExpansionBudget } from '../documents/limits.ts';
 import { childOf, textOf, type Entry, type MappingNode, type YamlNode } from '../documents/node.ts';
 import { parseDocuments } from '../documents/parse-yaml.ts';
+import type { EventStream } from '../documents/read-events.ts';
 import { toJson, toJsonAsKubectl, type UnknownKey } from '../documents/to-json.ts';
 import { describeUnknownKey } from '../documents/unknown-key.ts';
 import type { FindSchema } from './schemas.ts';
@@ -44,7 +45,11 @@ export interface ParsedFile {
 const listKeys = ['apiVersion', 'items', 'kind', 'metadata'];
 
 /** One broken document fails the whole file, which then uses none of the `budget`. */
-export function parseManifest(manifest: ManifestText, budget: ExpansionBudget): ManifestNodes | Remark {
+export function parseManifest(
+  manifest: ManifestText,
+  budget: ExpansionBudget,
+  read?: () => EventStream,
+): ManifestNodes | Remark {
   const { file, text, encodingProblem } = manifest;
   const damage = encodingProblem && { ...encodingProblem, file };
   if (manifest.isChosen !== true && /[A-Z]/.test(extname(file))) {
@@ -54,7 +59,7 @@ export function parseManifest(manifest: ManifestText, budget: ExpansionBudget): 
   const { chars } = budget;
   const warnings = damage === undefined ? [] : [damage];
   try {
-    const documents = parseDocuments(text, file, budget);
+    const documents = parseDocuments(text, file, budget, read);
     // Invalid encoding fails the file only outside comments. Earlier releases applied such files, which was correct if
     // only a comment is affected.
     if (damage !== undefined && (text === '' || documents.some(hasDamagedText))) return damage;

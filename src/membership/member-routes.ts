@@ -1,4 +1,4 @@
-import { parseJson } from '../base/json-object.ts';
+import { parseSmallJson } from '../base/json-limits.ts';
 import { readPeerCertificate } from '../base/net/read-peer-certificate.ts';
 import { apiError } from '../api/api-error.ts';
 import { jsonAnswer, type Answer } from '../apiserver/http/answer.ts';
@@ -20,8 +20,7 @@ export interface LedDeps {
  */
 export async function readPosted(exchange: Exchange): Promise<unknown> {
   if (exchange.method !== 'POST') throw apiError('MethodNotAllowed', 'this path requires POST');
-  const body = await readBody(exchange);
-  return parseJson(body.toString());
+  return parseSmallJson((await readBody(exchange)).toString());
 }
 
 /** Returns the SHA-256 of the caller's key, as proven by the handshake. The rest of the certificate is not verified. */

@@ -71,6 +71,7 @@ export class Sandbox implements Disposable {
   async takeTurn(): Promise<void> {
     this.#turns += 1;
     if (this.#turns % changesPerTurn === 0) await letOthersWork();
+    await this.#exchange.pace();
     this.#exchange.signal.throwIfAborted();
   }
 

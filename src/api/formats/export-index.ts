@@ -1,3 +1,4 @@
+import { findJsonExcess } from '../../base/json-limits.ts';
 import { isJsonObject, type JsonObject } from '../../base/json-object.ts';
 import type { Marks } from '../carry-marks.ts';
 import type { InstanceSpec } from '../generated/instance.ts';
@@ -63,6 +64,8 @@ export function buildIndex(content: Omit<ExportIndex, 'format'>): ExportIndex {
 }
 
 export function parseIndex(text: string): ExportIndex {
+  const excess = findJsonExcess(text);
+  if (excess !== undefined) throw new Error(`its index ${excess}`);
   const index: unknown = JSON.parse(text);
   const { format: found, instance, volume, disk, snapshots } = isJsonObject(index) ? index : {};
   if (found !== format)

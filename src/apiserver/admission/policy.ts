@@ -4,8 +4,9 @@ import { apiError } from '../../api/api-error.ts';
 import { mastersGroup } from '../../api/names.ts';
 import type { Condition } from '../../consensus/store/store.ts';
 import type { User } from '../authn/user.ts';
+import { findUncovered } from '../authz/find-uncovered.ts';
 import { parseRole, parseRoleReference } from '../authz/parse-policy.ts';
-import { type PolicyRule, findUncovered, rbacGroup } from '../authz/policy-rule.ts';
+import { type PolicyRule, rbacGroup } from '../authz/policy-rule.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { storageKey, storagePrefix } from '../registry/storage-key.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
@@ -100,6 +101,8 @@ function describeUser({ name, groups }: User): string {
   return `user ${JSON.stringify(name)} (groups=[${groups.map((group) => JSON.stringify(group)).join(' ')}])`;
 }
 
+const maxWordChars = 512;
+
 function describeRule(rule: PolicyRule): string {
   const lists = [
     ['APIGroups', rule.apiGroups],
@@ -109,5 +112,5 @@ function describeRule(rule: PolicyRule): string {
     ['Verbs', rule.verbs],
   ] as const;
   const given = lists.filter(([, values]) => values.length > 0);
-  return `{${given.map(([name, values]) => `${name}:${JSON.stringify(values)}`).join(', ')}}`;
+  return `{${given.map(([name, values]) => `${name}:${JSON.stringify(values.map((one) => one.slice(0, maxWordChars)))}`).join(', ')}}`;
 }

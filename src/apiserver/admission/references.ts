@@ -12,7 +12,7 @@ import { transferUser } from '../../api/link/replica.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { systemNamespace } from '../../api/names.ts';
 import { asObject, valueAt, type JsonObject } from '../../base/json-object.ts';
-import { findUncovered } from '../authz/policy-rule.ts';
+import { findUncovered } from '../authz/find-uncovered.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';

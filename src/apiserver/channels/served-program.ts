@@ -41,9 +41,12 @@ function describeFailure(error: unknown): Status {
   return isApiError(error) ? error.status : apiError('InternalError', describeError(error)).status;
 }
 
+const maxResizeChars = 4_096;
+
 /** `{"Width": 80, "Height": 24}`, as a client sends it when its window changes. */
 export function resizeProgram(program: Pick<ServedProgram, 'resize'>, message: string): void {
   // An invalid size is ignored.
+  if (message.length > maxResizeChars) return;
   const { Width: columns, Height: rows } = asObject(parseJson(message));
   if (isSize(columns) && isSize(rows)) program.resize({ columns, rows });
 }

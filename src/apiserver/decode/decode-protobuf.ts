@@ -1,4 +1,4 @@
-import { DecodeError, maxDepth } from '../schema/decode-error.ts';
+import { DecodeError, maxDepth, ValueCount } from '../schema/decode-error.ts';
 import { decodeJson } from '../schema/decode-json.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import { ProtobufReader } from './protobuf-reader.ts';
@@ -13,8 +13,9 @@ export function isProtobuf(body: Buffer): boolean {
 
 /** Returns the object as JSON, or undefined if there is no message table for its kind. */
 export function decodeProtobufObject(body: Buffer): JsonObject | undefined {
+  const top = { depth: 0, count: new ValueCount() };
   try {
-    const unknown = decodeMessage('Unknown', body.subarray(magic.length));
+    const unknown = decodeMessage('Unknown', body.subarray(magic.length), top);
     const { apiVersion = '', kind = '' } = (unknown['typeMeta'] ?? {}) as {
       apiVersion?: string;
       kind?: string;
@@ -22,23 +23,29 @@ export function decodeProtobufObject(body: Buffer): JsonObject | undefined {
     const message = rootMessages[`${apiVersion}/${kind}`] ?? rootMessages[kind];
     if (message === undefined) return undefined;
     const raw = Buffer.from((unknown['raw'] ?? '') as string, 'base64');
-    return { apiVersion, kind, ...decodeMessage(message, raw) };
+    return { apiVersion, kind, ...decodeMessage(message, raw, top) };
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     throw new DecodeError(`protobuf parse error: ${error.message}`, { cause: error });
   }
 }
 
-function decodeMessage(name: string, bytes: Uint8Array, depth = 0): JsonObject {
+interface Level {
+  readonly depth: number;
+  readonly count: ValueCount;
+}
+
+function decodeMessage(name: string, bytes: Uint8Array, { depth, count }: Level): JsonObject {
   if (depth > maxDepth) throw new RangeError(`nested more than ${maxDepth} deep`);
   const fields = messages[name] ?? {};
   const reader = new ProtobufReader(bytes);
   const object: JsonObject = {};
   while (!reader.isAtEnd) {
+    count.add();
     const { number, wireType } = reader.readTag();
     const field = fields[number];
     if (field === undefined) reader.skip(wireType);
-    else addField(object, field, readValue(field, reader, depth + 1));
+    else addField(object, field, readValue(field, reader, { depth: depth + 1, count }));
   }
   return object;
 }
@@ -64,7 +71,7 @@ function isProtoDefault(field: Field, value: unknown): boolean {
   return (field.type === 'string' && value === '') || (field.type === 'flag' && value === false);
 }
 
-function readValue(field: Field, reader: ProtobufReader, depth: number): unknown {
+function readValue(field: Field, reader: ProtobufReader, level: Level): unknown {
   switch (field.type) {
     case 'string':
       return Buffer.from(reader.readBytes()).toString('utf8');
@@ -76,44 +83,44 @@ function readValue(field: Field, reader: ProtobufReader, depth: number): unknown
     case 'flag':
       return reader.readVarint() !== 0n;
     case 'map':
-      return decodeMessage('MapEntry', reader.readBytes());
+      return decodeMessage('MapEntry', reader.readBytes(), level);
     case 'bytesMap':
-      return decodeMessage('BytesMapEntry', reader.readBytes());
+      return decodeMessage('BytesMapEntry', reader.readBytes(), level);
     case 'time':
-      return formatTime(decodeMessage('Time', reader.readBytes()), 0);
+      return formatTime(decodeMessage('Time', reader.readBytes(), level), 0);
     case 'microTime':
-      return formatTime(decodeMessage('Time', reader.readBytes()), 6);
+      return formatTime(decodeMessage('Time', reader.readBytes(), level), 6);
     default:
-      return readSchemaValue(field, reader, depth);
+      return readSchemaValue(field, reader, level);
   }
 }
 
 /** Reads quantities, the types of CRD schemas, and nested messages. */
-function readSchemaValue(field: Field, reader: ProtobufReader, depth: number): unknown {
+function readSchemaValue(field: Field, reader: ProtobufReader, level: Level): unknown {
   switch (field.type) {
     case 'double':
       return reader.readDouble();
     case 'quantity':
-      return decodeMessage('Quantity', reader.readBytes())['string'] ?? '0';
+      return decodeMessage('Quantity', reader.readBytes(), level)['string'] ?? '0';
     case 'json':
-      return readJson(reader.readBytes());
+      return readJson(reader.readBytes(), level);
     case 'schemaOrBool': {
-      const { schema, allows = false } = decodeMessage('SchemaOrBool', reader.readBytes(), depth);
+      const { schema, allows = false } = decodeMessage('SchemaOrBool', reader.readBytes(), level);
       return schema ?? allows;
     }
     case 'schemaOrArray': {
-      const { schema, schemas } = decodeMessage('SchemaOrArray', reader.readBytes(), depth);
+      const { schema, schemas } = decodeMessage('SchemaOrArray', reader.readBytes(), level);
       return schema ?? schemas;
     }
     default:
-      return decodeMessage(field.type, reader.readBytes(), depth);
+      return decodeMessage(field.type, reader.readBytes(), level);
   }
 }
 
 /** A value of any type, which the message carries as JSON. */
-function readJson(bytes: Uint8Array): unknown {
-  const { raw = '' } = decodeMessage('Json', bytes) as { raw?: string };
-  return raw === '' ? null : decodeJson(Buffer.from(raw, 'base64')).value;
+function readJson(bytes: Uint8Array, level: Level): unknown {
+  const { raw = '' } = decodeMessage('Json', bytes, level) as { raw?: string };
+  return raw === '' ? null : decodeJson(Buffer.from(raw, 'base64'), level.count).value;
 }
 
 function formatTime({ seconds, nanos }: JsonObject, digits: 0 | 6): string | undefined {

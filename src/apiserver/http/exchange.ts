@@ -62,6 +62,8 @@ export interface Exchange {
   /** Texts for `Warning:` headers; kubectl prints them. */
   readonly warnings: Set<string>;
   readonly clock: Clock;
+  /** Await it between the stages of a write, so that a large object does not block the member for all of them at once. */
+  readonly pace: () => Promise<void>;
   /** The memory budget of the request's body. */
   readonly body: BodyHold;
   /** The response's Audit-Id header, which identifies the log line. */

@@ -5,7 +5,7 @@ import type { FindType } from './field-types.ts';
 import { isSameManager, type Manager, type ManagerIdentity } from './manager.ts';
 import { recordUpdate } from './record-update.ts';
 import { withoutServerOwned } from './server-owned.ts';
-import { equalSets, type FieldSet, isEmptySet, subtract, subtractTrees, union } from './sets/field-set.ts';
+import { equalSets, type FieldSet, isEmptySet, subtract, subtractTrees, uniteAll } from './sets/field-set.ts';
 import type { PathElement } from './sets/path-element.ts';
 import { createComparison, findLosses, keepOwners, retypeManagers } from './transfer-ownership.ts';
 import { fieldSetOf } from './typed/field-set-of.ts';
@@ -44,7 +44,7 @@ export function applyConfiguration(request: ApplyRequest): Applied {
   const others = managers.filter((manager) => manager !== previous);
   const claimed = fieldSetOf(configuration, type);
   const merged = mergeValues(live, configuration, type);
-  const owned = others.reduce((set, { fields }) => union(set, fields), claimed);
+  const owned = uniteAll([claimed, ...others.map(({ fields }) => fields)]);
   const previousType = previous === undefined ? undefined : (findType(previous.apiVersion) ?? type);
   const kept =
     previous === undefined || previousType === undefined

@@ -1,6 +1,6 @@
 import { compareText } from '../../base/compare-text.ts';
 import type { Manager } from './manager.ts';
-import { emptySet, type FieldSet, union } from './sets/field-set.ts';
+import { uniteAll } from './sets/field-set.ts';
 
 const maxUpdateManagers = 10;
 const bucketName = 'ancient-changes';
@@ -38,12 +38,4 @@ function merge(bucket: readonly Manager[]): Manager {
   const { apiVersion = '', time = '' } = bucket.at(-1) ?? {};
   const fields = uniteAll(bucket.map((manager) => manager.fields));
   return { name: bucketName, operation: 'Update', apiVersion, subresource: '', time, fields };
-}
-
-/** Merges by halves, because a sequential union would copy all earlier sets at each step. */
-function uniteAll(sets: readonly FieldSet[]): FieldSet {
-  const [first = emptySet, second = emptySet] = sets;
-  if (sets.length <= 2) return union(first, second);
-  const half = sets.length >> 1;
-  return union(uniteAll(sets.slice(0, half)), uniteAll(sets.slice(half)));
 }

@@ -40,8 +40,11 @@ function describeConflicts(found: readonly OwnedFields[], causes: readonly Statu
   return `Apply failed with ${causes.length} conflicts: ${lines.join('\n')}`;
 }
 
+/** A client may write longer names into managedFields, and each conflict repeats them. */
+const maxNameChars = 128;
+
 function describeManager({ name, operation, apiVersion, subresource }: Manager): string {
-  const quoted = JSON.stringify(name);
-  const inPart = subresource === '' ? quoted : `${quoted} with subresource ${JSON.stringify(subresource)}`;
+  const quote = (text: string): string => JSON.stringify(text.slice(0, maxNameChars));
+  const inPart = subresource === '' ? quote(name) : `${quote(name)} with subresource ${quote(subresource)}`;
   return operation === 'Apply' ? inPart : `${inPart} using ${apiVersion}`;
 }

@@ -1,3 +1,4 @@
+import { memoize } from '../../base/memoize.ts';
 import type { FindType } from './field-types.ts';
 import { type Manager, withFields } from './manager.ts';
 import { type FieldSet, intersect, isEmptySet, subtract, union } from './sets/field-set.ts';
@@ -40,12 +41,13 @@ export function findLosses(
   others: readonly Manager[],
   compare: (apiVersion: string) => Difference | undefined,
 ): Loss[] {
+  const findWritten = memoize(({ added, changed }: Difference) => union(changed, added));
+  // The work for a manager depends only on its own fields, because a client may send thousands of managers.
   return others.flatMap((manager) => {
     const difference = compare(manager.apiVersion);
     if (difference === undefined) return [];
-    const { added, changed, removed } = difference;
-    const conflicts = intersect(manager.fields, union(changed, added));
-    const rest = subtract(subtract(manager.fields, conflicts), removed);
+    const conflicts = intersect(manager.fields, findWritten(difference));
+    const rest = subtract(subtract(manager.fields, conflicts), intersect(manager.fields, difference.removed));
     return [{ manager, conflicts, rest: withFields(manager, rest) }];
   });
 }

@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { apiError } from '../../api/api-error.ts';
+import { maxJsonValues } from '../../base/json-limits.ts';
 import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
+import { countFields } from '../registry/limit-fields.ts';
 import { encodeJson } from '../schema/encode-json.ts';
 
 /** The unescaped segments of an RFC 6901 pointer; empty for the whole document. */
@@ -22,6 +24,7 @@ const maxMovedItems = 100_000_000; // moving this many items takes about a tenth
 interface Draft {
   root: unknown;
   copiedSize: number;
+  copiedValues: number;
   movedItems: number;
 }
 
@@ -31,7 +34,7 @@ interface Draft {
  */
 export function applyJsonPatch(target: JsonObject, patch: unknown): unknown {
   const operations = parseOperations(patch);
-  const draft: Draft = { root: structuredClone(target), copiedSize: 0, movedItems: 0 };
+  const draft: Draft = { root: structuredClone(target), copiedSize: 0, copiedValues: 0, movedItems: 0 };
   for (const operation of operations) applyOperation(draft, operation);
   return draft.root;
 }
@@ -40,8 +43,9 @@ export function applyJsonPatch(target: JsonObject, patch: unknown): unknown {
 function copyFrom(draft: Draft, from: Pointer): unknown {
   const value = valueAt(draft.root, from);
   draft.copiedSize += sizeOf(value, maxCopiedSize - draft.copiedSize);
-  if (draft.copiedSize <= maxCopiedSize) return structuredClone(value);
-  const message = `the copies of the JSON patch grow beyond ${maxCopiedSize} bytes`;
+  draft.copiedValues += countFields(value);
+  if (draft.copiedSize <= maxCopiedSize && draft.copiedValues <= maxJsonValues) return structuredClone(value);
+  const message = `the copies of the JSON patch grow beyond ${maxCopiedSize} bytes or ${maxJsonValues} values`;
   throw apiError('RequestEntityTooLarge', message);
 }
 

@@ -1,5 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
-import { type JsonObject, isJsonObject } from '../../base/json-object.ts';
+import { type JsonObject, isJsonObject, listEntries, listValues } from '../../base/json-object.ts';
 import { encodeJson } from '../schema/encode-json.ts';
 
 // The lists of our built-in kinds that merge by key or as sets; every other list is replaced as a whole.
@@ -17,36 +17,55 @@ export function applyStrategicMergePatch(target: JsonObject, patch: unknown): Js
   if (!isJsonObject(patch)) {
     throw apiError('BadRequest', 'error decoding patch: a strategic merge patch must be an object');
   }
-  return mergeMap(target, patch);
+  return mergeMap(target, patch, { entries: maxCopiedEntries });
 }
 
-function mergeMap(target: JsonObject, patch: JsonObject): JsonObject {
+/** A patch may name one item of a list again and again, and each time the item is copied. */
+const maxCopiedEntries = 200_000;
+
+interface Budget {
+  entries: number;
+}
+
+function chargeCopy(target: JsonObject, budget: Budget): void {
+  for (const value of listValues(target)) budget.entries -= 1 + (Array.isArray(value) ? value.length : 0);
+  if (budget.entries >= 0) return;
+  throw apiError('RequestEntityTooLarge', 'the patch changes the same items too often: name each item once');
+}
+
+function mergeMap(target: JsonObject, patch: JsonObject, budget: Budget): JsonObject {
+  chargeCopy(target, budget);
   const directive = patch['$patch'];
   if (directive === 'replace') return withoutDirectives(patch);
   if (directive === 'delete') return {};
   if (directive !== undefined && directive !== 'merge') throw unknownDirective(directive);
   const merged = retainKeys({ ...target }, patch['$retainKeys']);
-  for (const [key, value] of Object.entries(patch)) {
+  for (const [key, value] of listEntries(patch)) {
     if (isDirective(key)) applyListDirective(merged, key, value);
   }
-  for (const [key, value] of Object.entries(patch)) {
+  for (const [key, value] of listEntries(patch)) {
     if (isDirective(key)) continue;
     if (value === null) Reflect.deleteProperty(merged, key);
-    else merged[key] = mergeValue(key, Object.hasOwn(merged, key) ? merged[key] : undefined, value);
+    else merged[key] = mergeValue(key, Object.hasOwn(merged, key) ? merged[key] : undefined, value, budget);
   }
   return orderLists(merged, patch);
 }
 
-function mergeValue(key: string, target: unknown, patch: unknown): unknown {
-  if (isJsonObject(patch)) return mergeMap(isJsonObject(target) ? target : {}, patch);
+function mergeValue(key: string, target: unknown, patch: unknown, budget: Budget): unknown {
+  if (isJsonObject(patch)) return mergeMap(isJsonObject(target) ? target : {}, patch, budget);
   if (!Array.isArray(patch)) return patch;
   const present: unknown[] = Array.isArray(target) ? target : [];
   if (setLists.has(key)) return [...new Set(present.concat(patch))];
   const mergeKey = mergeKeys.get(key);
-  return mergeKey === undefined ? patch.map(cleanItem) : mergeByKey(present, patch, mergeKey);
+  return mergeKey === undefined ? patch.map(cleanItem) : mergeByKey(present, patch, mergeKey, budget);
 }
 
-function mergeByKey(present: readonly unknown[], patch: readonly unknown[], mergeKey: string): unknown[] {
+function mergeByKey(
+  present: readonly unknown[],
+  patch: readonly unknown[],
+  mergeKey: string,
+  budget: Budget,
+): unknown[] {
   const items = patch.filter(isJsonObject);
   if (items.some((item) => item['$patch'] === 'replace')) {
     return items.filter((item) => item['$patch'] !== 'replace').map(cleanItem);
@@ -60,9 +79,9 @@ function mergeByKey(present: readonly unknown[], patch: readonly unknown[], merg
       if (at !== undefined) merged[at] = deleted;
       places.delete(key);
     } else if (at === undefined) {
-      places.set(key, merged.push(mergeMap({}, item)) - 1);
+      places.set(key, merged.push(mergeMap({}, item, budget)) - 1);
     } else {
-      merged[at] = mergeMap(merged[at] as JsonObject, item); // only objects are indexed
+      merged[at] = mergeMap(merged[at] as JsonObject, item, budget); // only objects are indexed
     }
   }
   return merged.filter((item) => item !== deleted);
@@ -91,7 +110,7 @@ function applyListDirective(merged: JsonObject, key: string, value: unknown): vo
 /** `$setElementOrder/F` lists the items in the client's order. Other items follow them, in their existing order. */
 function orderLists(merged: JsonObject, patch: JsonObject): JsonObject {
   const prefix = '$setElementOrder/';
-  for (const [key, order] of Object.entries(patch)) {
+  for (const [key, order] of listEntries(patch)) {
     if (!key.startsWith(prefix) || !Array.isArray(order)) continue;
     const field = key.slice(prefix.length);
     const list = Object.hasOwn(merged, field) ? merged[field] : undefined;
@@ -109,11 +128,11 @@ function orderLists(merged: JsonObject, patch: JsonObject): JsonObject {
 function retainKeys(target: JsonObject, keys: unknown): JsonObject {
   if (!Array.isArray(keys)) return target;
   const kept = new Set<unknown>(keys);
-  return Object.fromEntries(Object.entries(target).filter(([key]) => kept.has(key)));
+  return Object.fromEntries(listEntries(target).filter(([key]) => kept.has(key)));
 }
 
 function withoutDirectives(patch: JsonObject): JsonObject {
-  return Object.fromEntries(Object.entries(patch).filter(([key]) => !isDirective(key)));
+  return Object.fromEntries(listEntries(patch).filter(([key]) => !isDirective(key)));
 }
 
 function cleanItem(item: unknown): unknown {

@@ -1,32 +1,58 @@
 import { apiError } from '../../api/api-error.ts';
+import { maxJsonValues } from '../../base/json-limits.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { ResourceKind } from './resource-kind.ts';
 
-/**
- * A write visits each field many times, so an object at this limit keeps a member busy for a second. The largest CRDs have
- * half as many fields.
- */
+/** A write visits each field many times. The largest CRDs have half as many fields. */
 const maxFields = 50_000;
+/** Errors and conflicts name each field by its path, which repeats a long key, or deep nesting, for all fields below it. */
+const maxPathChars = 32_000_000;
 
 /** Rejects an object that is within the size limit but has too many fields and items. */
 export function limitFields({ served }: ResourceKind, { metadata, ...content }: JsonObject): void {
   // managedFields mirrors the other fields, so it is counted separately.
   const { managedFields, ...rest } = metadata as JsonObject; // the metadata's shape has been checked
-  if (countFields([content, rest]) <= maxFields && countFields(managedFields) <= maxFields) return;
-  const message = `${served.kind} has more than ${maxFields} fields and items: split it into several objects`;
-  throw apiError('RequestEntityTooLarge', message);
+  const refuse = (problem: string): Error =>
+    apiError('RequestEntityTooLarge', `${served.kind} has ${problem}`);
+  for (const part of [[content, rest], managedFields]) {
+    const { count, pathChars, valuesInKeys } = measure(part);
+    if (count > maxFields)
+      throw refuse(`more than ${maxFields} fields and items: split it into several objects`);
+    if (part === managedFields && valuesInKeys > maxJsonValues)
+      throw refuse(`more than ${maxJsonValues} values in the keys of its managedFields`);
+    if (pathChars > maxPathChars)
+      throw refuse(
+        `fields whose paths add up to more than ${maxPathChars} characters: use shorter keys, or less nesting`,
+      );
+  }
 }
 
 /** Stops counting once the limit is exceeded. */
 export function countFields(value: unknown): number {
-  const waiting = [value];
-  let count = 0;
-  while (waiting.length > 0 && count <= maxFields) {
-    const next = waiting.pop();
-    if (typeof next !== 'object' || next === null) continue;
-    const inner: unknown[] = Object.values(next);
-    count += inner.length;
-    for (const one of inner) if (typeof one === 'object') waiting.push(one);
+  return measure(value).count;
+}
+
+interface Size {
+  readonly count: number;
+  readonly pathChars: number;
+  /** In managedFields, the key of a list's item is JSON, which is decoded too. */
+  readonly valuesInKeys: number;
+}
+
+function measure(root: unknown): Size {
+  const waiting = [{ value: root, chars: 0 }];
+  let [count, pathChars, valuesInKeys] = [0, 0, 0];
+  for (let next = waiting.pop(); next !== undefined && count <= maxFields; next = waiting.pop()) {
+    const { value } = next;
+    if (typeof value !== 'object' || value === null) continue;
+    for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
+      const inner = (value as JsonObject)[key]; // a list is read by its indexes
+      const chars = next.chars + 1 + (typeof key === 'string' ? key.length : 1);
+      count += 1;
+      pathChars += chars;
+      if (typeof key === 'string' && /^[kv]:/.test(key)) valuesInKeys += key.split(/[,[{]/).length - 1;
+      if (typeof inner === 'object') waiting.push({ value: inner, chars });
+    }
   }
-  return count;
+  return { count, pathChars, valuesInKeys };
 }

@@ -137,7 +137,7 @@ const compilePattern = Object.assign(
   (pattern: string) => {
     const compiled = RE2JS.compile(pattern);
     // ajv caches patterns by `toString()`. Without it, every pattern of a schema would be treated as the first one.
-    return { test: (text: string) => compiled.matcher(text).find(), toString: () => pattern };
+    return { test: (text: string) => compiled.test(text), toString: () => pattern };
   },
   { code: 're2' },
 );

@@ -1,4 +1,4 @@
-import { DecodeError, maxDepth } from './decode-error.ts';
+import { DecodeError, maxDepth, ValueCount } from './decode-error.ts';
 import { childPath, indexPath, notePath, shortenPath } from './field-path.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 
@@ -10,12 +10,12 @@ export interface Decoded {
 
 /**
  * Decodes JSON the way the API needs it and `JSON.parse` cannot: repeated keys are noted, integers beyond 2^53 stay
- * exact (as bigint; `encodeJson` writes them back), nesting is bounded, and `__proto__` is refused, since no field
+ * exact (as bigint; `encodeJson` writes them back), nesting and the number of values are bounded, and `__proto__` is refused, since no field
  * is called that and code that copies keys would change a prototype with it.
  */
-export function decodeJson(bytes: Uint8Array | string): Decoded {
+export function decodeJson(bytes: Uint8Array | string, count = new ValueCount()): Decoded {
   const text = typeof bytes === 'string' ? bytes : decodeUtf8(bytes);
-  const reader = new JsonReader(text);
+  const reader = new JsonReader(text, count);
   const value = reader.readDocument();
   return { value, duplicateFields: reader.duplicateFields };
 }
@@ -23,7 +23,7 @@ export function decodeJson(bytes: Uint8Array | string): Decoded {
 /** Decodes a stored value. It was validated when written, so `JSON.parse` is enough unless it may have large integers. */
 export function decodeStoredJson(bytes: Uint8Array | string): unknown {
   const text = typeof bytes === 'string' ? bytes : decodeUtf8(bytes);
-  return manyDigits.test(text) ? decodeJson(text).value : JSON.parse(text);
+  return manyDigits.test(text) ? decodeJson(text, new ValueCount(Infinity)).value : JSON.parse(text);
 }
 
 /** 2^53 has sixteen digits. */
@@ -56,11 +56,13 @@ function decodeUtf8(bytes: Uint8Array): string {
 class JsonReader {
   readonly duplicateFields: string[] = [];
   readonly #text: string;
+  readonly #count: ValueCount;
   /** The current path. It is formatted only when needed, which is rare. */
   readonly #path: (number | string)[] = [];
   #position = 0;
 
-  constructor(text: string) {
+  constructor(text: string, count: ValueCount) {
+    this.#count = count;
     this.#text = text;
   }
 
@@ -73,6 +75,7 @@ class JsonReader {
   }
 
   #readValue(depth: number): unknown {
+    this.#count.add();
     if (depth > maxDepth) throw new DecodeError(`json parse error: exceeded max depth of ${maxDepth}`);
     switch (this.#text.charAt(this.#position)) {
       case '{':
@@ -195,14 +198,14 @@ class JsonReader {
   }
 
   #skipBlanks(): void {
-    this.#match(blanks);
+    if (this.#text.charCodeAt(this.#position) <= 0x20) this.#match(blanks);
   }
 
   #match(pattern: RegExp): string {
-    pattern.lastIndex = this.#position;
-    const found = pattern.exec(this.#text)?.[0] ?? '';
-    this.#position += found.length;
-    return found;
+    const start = this.#position;
+    pattern.lastIndex = start;
+    if (pattern.test(this.#text)) this.#position = pattern.lastIndex;
+    return this.#text.slice(start, this.#position);
   }
 
   #unexpected(where: string): DecodeError {

@@ -1,6 +1,8 @@
 import { CORE_SCHEMA, load, mergeTag, YAMLException } from 'js-yaml';
 import { findNoBreakSpace, noBreakSpaceProblem } from '../../base/find-no-break-space.ts';
-import { DecodeError, maxDepth } from './decode-error.ts';
+import { maxJsonValues } from '../../base/json-limits.ts';
+import { createExpansionBudget, type ExpansionBudget } from '../../documents/limits.ts';
+import { DecodeError, maxDepth, ValueCount } from './decode-error.ts';
 import { decodeJson } from './decode-json.ts';
 
 /** Parsing YAML takes several times as long as JSON, and blocks all other requests meanwhile. */
@@ -8,8 +10,6 @@ const maxLength = 1024 * 1024;
 const schema = CORE_SCHEMA.withTags(mergeTag);
 /** Generous for hand-written files with anchors. */
 const maxAliases = 200;
-/** Through nested aliases, a document of a few lines can expand to billions of nodes. */
-const maxNodes = 1_000_000;
 
 /**
  * Decodes one YAML document into plain JSON values, with every alias expanded to a copy. Clients mostly send JSON labelled
@@ -25,7 +25,13 @@ export function decodeYaml(bytes: Uint8Array | string): unknown {
       `yaml: the document is longer than ${maxLength} characters; use JSON for larger documents`,
     );
   }
-  return copyPlain(loadDocument(text), { nodes: 0 }, 0);
+  // Without aliases, a document has fewer values than characters.
+  const nodes = Math.max(text.length, maxJsonValues - 1);
+  return copyPlain(
+    loadDocument(text),
+    { ...createExpansionBudget(text.length), nodes, values: new ValueCount() },
+    0,
+  );
 }
 
 /** YAML in flow style begins with a brace as well. */
@@ -50,16 +56,26 @@ function loadDocument(text: string): unknown {
   }
 }
 
-function copyPlain(value: unknown, count: { nodes: number }, depth: number): unknown {
-  count.nodes += 1;
-  if (count.nodes > maxNodes) throw new DecodeError('yaml: the document grows too large through its aliases');
+/** Through nested aliases, a few lines can expand to billions of values, or to as many copies of a long text. */
+interface Budget extends ExpansionBudget {
+  nodes: number;
+  readonly values: ValueCount;
+}
+
+function copyPlain(value: unknown, budget: Budget, depth: number): unknown {
+  budget.nodes -= 1;
+  budget.values.add();
+  if (typeof value === 'string') budget.chars -= value.length;
+  if (budget.chars < 0 || budget.nodes < 0)
+    throw new DecodeError('yaml: the document grows too large through its aliases');
   // This also stops an alias inside its own anchor.
   if (depth > maxDepth) throw new DecodeError(`yaml: exceeded max depth of ${maxDepth}`);
-  if (Array.isArray(value)) return value.map((item) => copyPlain(item, count, depth + 1));
+  if (Array.isArray(value)) return value.map((item) => copyPlain(item, budget, depth + 1));
   if (typeof value !== 'object' || value === null) return plainScalar(value);
   const entries = Object.entries(value).map(([key, member]) => {
     if (key === '__proto__') throw new DecodeError('yaml: the key "__proto__" is not allowed');
-    return [key, copyPlain(member, count, depth + 1)] as const;
+    budget.chars -= key.length;
+    return [key, copyPlain(member, budget, depth + 1)] as const;
   });
   return Object.fromEntries(entries);
 }

@@ -2,7 +2,7 @@ import type { StatusCause } from '../../api/api-error.ts';
 import { childSchema } from './child-schema.ts';
 import { fieldCause } from './field-cause.ts';
 import { childPath, indexPath } from './field-path.ts';
-import { isJsonObject } from '../../base/json-object.ts';
+import { isJsonObject, listEntries } from '../../base/json-object.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 
 /**
@@ -16,7 +16,7 @@ export function findForbiddenNulls(value: unknown, schema: OpenApiSchema, path =
     return value.flatMap((item, index) => findForbiddenNulls(item, items, indexPath(path, index)));
   }
   if (!isJsonObject(value)) return [];
-  return Object.entries(value).flatMap(([key, member]) => {
+  return listEntries(value).flatMap(([key, member]) => {
     const child = childSchema(schema, key);
     if (child === undefined) return [];
     const place = childPath(path, key);

@@ -21,7 +21,9 @@ export function mapItems(
 /** Like `mapItems`, for the values of an object. Returning `removed` deletes the key. */
 export function mapValues(object: JsonObject, change: (value: unknown, key: string) => unknown): JsonObject {
   let copy: JsonObject | undefined;
-  for (const [key, value] of Object.entries(object)) {
+  // Not `Object.entries`, which is slow for many keys.
+  for (const key of Object.keys(object)) {
+    const value = object[key];
     const next = change(value, key);
     if (next === value) continue;
     copy ??= { ...object };

@@ -1,3 +1,5 @@
+import { memoize } from '../../base/memoize.ts';
+
 interface Syntax {
   readonly pattern: string;
   readonly maxBytes: number;
@@ -87,8 +89,10 @@ function checkNamePart(name: string): string[] {
 function check(text: string, syntax: Syntax): string[] {
   // Check the length first, because the patterns take quadratic time. That is negligible for 253 characters.
   if (Buffer.byteLength(text) > syntax.maxBytes) return [`must be no more than ${syntax.maxBytes} bytes`];
-  return new RegExp(`^${syntax.pattern}$`, 'u').test(text) ? [] : [describeSyntax(syntax)];
+  return compile(syntax).test(text) ? [] : [describeSyntax(syntax)];
 }
+
+const compile = memoize(({ pattern }: Syntax) => new RegExp(`^${pattern}$`, 'u'));
 
 function describeSyntax({ rule, examples, pattern }: Syntax): string {
   const shown = examples.map((example) => `'${example}', `).join(' or ');

@@ -1,6 +1,6 @@
 import type { StatusCause } from '../../api/api-error.ts';
 import { fieldCause } from './field-cause.ts';
-import { type JsonObject, asTexts, isJsonObject, ownProperty } from '../../base/json-object.ts';
+import { type JsonObject, asTexts, isJsonObject, ownProperty, listEntries } from '../../base/json-object.ts';
 import {
   checkDnsLabel,
   checkDnsSubdomain,
@@ -92,7 +92,7 @@ function checkNamespace(metadata: JsonObject, { namespaced }: ObjectMetaRules): 
 
 function checkLabels(labels: unknown, path: string): StatusCause[] {
   if (!isJsonObject(labels)) return [];
-  return Object.entries(labels).flatMap(([key, value]) => [
+  return listEntries(labels).flatMap(([key, value]) => [
     ...checkQualifiedName(key).map((problem) => fieldCause.invalid(path, key, problem)),
     ...(typeof value === 'string' ? checkLabelValue(value) : []).map((problem) =>
       fieldCause.invalid(path, value, problem),
@@ -104,7 +104,7 @@ function checkAnnotations(annotations: unknown, path: string): StatusCause[] {
   if (!isJsonObject(annotations)) return [];
   let bytes = 0;
   const causes: StatusCause[] = [];
-  for (const [key, value] of Object.entries(annotations)) {
+  for (const [key, value] of listEntries(annotations)) {
     bytes += Buffer.byteLength(key) + (typeof value === 'string' ? Buffer.byteLength(value) : 0);
     // Upper case is allowed in annotation keys, unlike in the prefix of a label key.
     causes.push(

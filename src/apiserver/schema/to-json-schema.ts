@@ -13,7 +13,6 @@ const sameKeywords = [
   'minProperties',
   'minimum',
   'multipleOf',
-  'pattern',
   'required',
   'uniqueItems',
   'x-muster-served', // ajv ignores it, but includes it in an error's parent schema
@@ -28,6 +27,7 @@ export function toJsonSchema(schema: OpenApiSchema): JsonObject {
     ...knownOf(Object.fromEntries(sameKeywords.map((keyword) => [keyword, schema[keyword]]))),
     ...typeOf(schema),
     ...limitsOf(schema),
+    ...patternOf(schema),
     ...childrenOf(schema),
     ...junctorsOf(schema),
   };
@@ -61,6 +61,14 @@ function limitsOf(schema: OpenApiSchema): JsonObject {
     exclusiveMinimum: schema.exclusiveMinimum === true ? schema.minimum : undefined,
     exclusiveMaximum: schema.exclusiveMaximum === true ? schema.maximum : undefined,
   });
+}
+
+const alwaysMatchedChars = 4_096;
+
+/** A text that is far too long is not also matched against the pattern, which is slow. */
+function patternOf({ pattern, maxLength }: OpenApiSchema): JsonObject {
+  if (pattern === undefined || maxLength === undefined) return knownOf({ pattern });
+  return { if: { minLength: Math.max(maxLength, alwaysMatchedChars) + 1 }, else: { pattern } };
 }
 
 function childrenOf({ properties, additionalProperties, items }: OpenApiSchema): JsonObject {

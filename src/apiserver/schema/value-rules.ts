@@ -4,7 +4,7 @@ import { encodeSorted } from '../managed-fields/sets/encode-sorted.ts';
 import { childSchema } from './child-schema.ts';
 import { fieldCause } from './field-cause.ts';
 import { childPath, indexPath } from './field-path.ts';
-import { type JsonObject, isJsonObject, ownProperty } from '../../base/json-object.ts';
+import { type JsonObject, isJsonObject, ownProperty, listEntries } from '../../base/json-object.ts';
 import { validateMetaMaps } from './object-meta.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
 
@@ -34,7 +34,7 @@ function checkObject(object: JsonObject, schema: OpenApiSchema, path: string): S
   return [
     ...(schema['x-kubernetes-embedded-resource'] === true ? checkResource(object, path) : []),
     ...(served === undefined ? [] : findUnservedKeys(object, served.map(String), path)),
-    ...Object.entries(object).flatMap(([key, member]) => {
+    ...listEntries(object).flatMap(([key, member]) => {
       const child = childSchema(schema, key);
       return child === undefined ? [] : checkValueRules(member, child, childPath(path, key));
     }),
@@ -43,7 +43,7 @@ function checkObject(object: JsonObject, schema: OpenApiSchema, path: string): S
 
 /** Checks the keys of a map, which a structural schema cannot restrict. */
 function findUnservedKeys(map: JsonObject, prefixes: readonly string[], path: string): StatusCause[] {
-  return Object.entries(map).flatMap((entry) => {
+  return listEntries(map).flatMap((entry) => {
     const problem = explainConfig(entry, prefixes);
     return problem === undefined ? [] : [fieldCause.forbidden(childPath(path, entry[0]), problem)];
   });

@@ -1,5 +1,5 @@
 import type { ErrorObject } from 'ajv';
-import type { JsonObject } from '../../base/json-object.ts';
+import { type JsonObject, listValues } from '../../base/json-object.ts';
 import { compileLazily } from './compile-lazily.ts';
 import { roundBigIntegers } from './exact-integers.ts';
 import type { OpenApiSchema } from './open-api-schema.ts';
@@ -32,7 +32,7 @@ function isLarge(root: unknown): boolean {
   for (let count = 0; count <= maxNodesForEveryProblem; count += 1) {
     const value = waiting.pop();
     if (typeof value === 'object' && value !== null) {
-      for (const member of Object.values(value)) waiting.push(member);
+      for (const member of listValues(value)) waiting.push(member);
     }
     if (waiting.length === 0) return false;
   }

@@ -1,7 +1,8 @@
 import type { SessionState, SignInCode } from '../../api/access/web-session.ts';
 import { apiError, ignoreReasons } from '../../api/api-error.ts';
 import { sessions as resource } from '../../api/generated/resources.ts';
-import { isJsonObject, parseJson } from '../../base/json-object.ts';
+import { parseSmallJson } from '../../base/json-limits.ts';
+import { isJsonObject } from '../../base/json-object.ts';
 import { readCookie } from '../../base/net/read-cookie.ts';
 import { readPeerCertificate } from '../../base/net/read-peer-certificate.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
@@ -144,7 +145,7 @@ async function checkToken(token: string, { authenticateToken }: SessionRouteDeps
 /** Accepts only JSON. A form on another site could send other content types, even from a browser that sends no Origin. */
 async function readSecrets(exchange: Exchange): Promise<{ readonly code?: string; readonly token?: string }> {
   const isJson = parseMediaType(headerOf(exchange.request, 'content-type') ?? '').type === 'application/json';
-  const body = isJson ? parseJson((await readBody(exchange)).toString()) : undefined;
+  const body = isJson ? parseSmallJson((await readBody(exchange)).toString()) : undefined;
   const given = isJsonObject(body) ? ['code', 'token'].filter((key) => body[key] !== undefined) : [];
   const [key = ''] = given;
   const value = isJsonObject(body) ? body[key] : undefined;

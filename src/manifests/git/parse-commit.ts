@@ -1,9 +1,12 @@
-import { setImmediate as letOthersWork } from 'node:timers/promises';
 import { customResourceDefinitions } from '../../api/builtin.ts';
 import type { GitContent } from '../../api/cluster/git.ts';
+import { systemClock } from '../../base/clock.ts';
+import { maxJsonValues } from '../../base/json-limits.ts';
+import { createPacer } from '../../base/pacer.ts';
 import type { Remark } from '../../documents/document-error.ts';
 import { createExpansionBudget, type ExpansionBudget } from '../../documents/limits.ts';
-import { childOf, textOf } from '../../documents/node.ts';
+import { childOf, textOf, type YamlNode } from '../../documents/node.ts';
+import { prepareEvents } from '../../documents/read-events.ts';
 import type { Definition } from '../kinds.ts';
 import {
   parseManifest,
@@ -12,7 +15,7 @@ import {
   type ManifestText,
   type ParsedFile,
 } from '../parse-manifest.ts';
-import { createSchemaFinder } from '../schemas.ts';
+import { createSchemaFinder, type FindSchema } from '../schemas.ts';
 
 export interface ParsedCommit extends Pick<GitContent, 'isBuilt'> {
   readonly files: readonly (ParsedFile | Remark)[];
@@ -31,10 +34,11 @@ export async function parseCommit(
   { isAsKubectl = false } = {},
 ): Promise<ParsedCommit> {
   const budget = createExpansionBudget(files.reduce((sum, { text }) => sum + text.length, 0));
+  const pace = createPacer(systemClock);
   const parsed: (ManifestNodes | Remark)[] = [];
   let count = 0;
   for (const manifest of files) {
-    const found = await parsePieces({ ...manifest, isChosen: isAsKubectl }, isBuilt, budget);
+    const found = await parsePieces({ ...manifest, isChosen: isAsKubectl }, isBuilt, budget, pace);
     count += 'nodes' in found ? found.nodes.length : 0;
     if (count > maxObjects) {
       const problem = `there are more than ${maxObjects} objects: split the directory among several GitRepositories`;
@@ -42,26 +46,54 @@ export async function parseCommit(
     }
     parsed.push(found);
   }
-  const findSchema = createSchemaFinder([...definitions, ...listOwnDefinitions(parsed)]);
+  const findSchema = createSchemaFinder([...definitions, ...(await listOwnDefinitions(parsed, pace))]);
+  const read = [];
+  for (const one of parsed)
+    read.push('nodes' in one ? await readInTurns(one, findSchema, isAsKubectl, pace) : one);
+  return { files: read, isBuilt };
+}
+
+type Pace = () => Promise<void>;
+
+async function readInTurns(
+  { file, nodes, warnings }: ManifestNodes,
+  findSchema: FindSchema,
+  isAsKubectl: boolean,
+  pace: Pace,
+): Promise<ParsedFile> {
+  const parts = [];
+  for (const node of nodes) {
+    await pace();
+    parts.push(readObjects({ file, nodes: [node], warnings: [] }, findSchema, isAsKubectl));
+  }
   return {
-    files: parsed.map((one) => ('nodes' in one ? readObjects(one, findSchema, isAsKubectl) : one)),
-    isBuilt,
+    file,
+    objects: parts.flatMap((one) => one.objects),
+    warnings: [...warnings, ...parts.flatMap((one) => one.warnings)],
   };
 }
 
-function listOwnDefinitions(parsed: readonly (ManifestNodes | Remark)[]): readonly Definition[] {
+async function listOwnDefinitions(
+  parsed: readonly (ManifestNodes | Remark)[],
+  pace: Pace,
+): Promise<readonly Definition[]> {
   const nodes = parsed
     .flatMap((one) => ('nodes' in one ? one.nodes : []))
     .filter((node) => textOf(childOf(node, 'kind')) === customResourceDefinitions.kind);
-  return readObjects({ file: '', nodes, warnings: [] }, createSchemaFinder([])).objects.map(
-    ({ object }) => object,
+  const { objects } = await readInTurns(
+    { file: '', nodes, warnings: [] },
+    createSchemaFinder([]),
+    false,
+    pace,
   );
+  return objects.map(({ object }) => object);
 }
 
 async function parsePieces(
   manifest: ManifestText,
   isBuilt: boolean,
   budget: ExpansionBudget,
+  pace: Pace,
 ): Promise<ManifestNodes | Remark> {
   const { file, text } = manifest;
   if (file.length > longestPath)
@@ -69,9 +101,20 @@ async function parsePieces(
   const pieces: ManifestNodes[] = [];
   for (const piece of isBuilt ? text.split(/^---$/m) : [text]) {
     if (piece.length > maxChars) return { file, problem: 'it has a document larger than 1 MiB' };
-    await letOthersWork();
-    const parsed = parseManifest({ ...manifest, text: piece }, budget);
+    await pace();
+    const parsed = parseManifest(
+      { ...manifest, text: piece },
+      budget,
+      await prepareEvents(piece, file, pace),
+    );
     if ('problem' in parsed) return parsed;
+    const large = parsed.nodes.find((node) => countValues(node) > maxJsonValues);
+    if (large !== undefined)
+      return {
+        file,
+        line: large.line,
+        problem: `the object has more than ${maxJsonValues} fields and items`,
+      };
     pieces.push(parsed);
   }
   return {
@@ -79,4 +122,11 @@ async function parsePieces(
     nodes: pieces.flatMap(({ nodes }) => nodes),
     warnings: pieces.flatMap(({ warnings }) => warnings),
   };
+}
+
+/** With its aliases expanded. */
+function countValues(node: YamlNode): number {
+  if (node.kind === 'scalar') return 1;
+  if (node.kind === 'sequence') return node.items.reduce((sum, item) => sum + countValues(item), 1);
+  return node.entries.values().reduce((sum, { value }) => sum + countValues(value), 1);
 }

@@ -10,7 +10,7 @@ import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
 import { readBody } from '../../apiserver/http/request-body.ts';
 import type { ExtraRoute } from '../../apiserver/paths/extra-route.ts';
-import { parseJson } from '../../base/json-object.ts';
+import { parseSmallJson } from '../../base/json-limits.ts';
 import type { Logger } from '../../base/logger.ts';
 import { beginRotation, cancelRotation, type ChangeRotationDeps } from './change-rotation.ts';
 import { viewOf, type CaRotation } from './rotation-record.ts';
@@ -84,7 +84,7 @@ export function parseRotationRequest(body: Buffer): RotationRequest {
 const form = 'the body must be {"action": "begin", "endsInSeconds": 2592000} or {"action": "cancel"}';
 
 function parseObject(body: Buffer): Readonly<Record<string, unknown>> {
-  const value = parseJson(body.toString());
+  const value = parseSmallJson(body.toString());
   if (typeof value === 'object' && value !== null) return value as Readonly<Record<string, unknown>>; // checked field by field
   throw apiError('BadRequest', form);
 }

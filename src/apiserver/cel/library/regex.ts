@@ -28,7 +28,7 @@ export const regexOverloads: readonly Overload[] = [
 ];
 
 function isMatch(text: string, pattern: string): boolean {
-  return compilePattern(pattern).matcher(text).find();
+  return compilePattern(pattern).test(text);
 }
 
 function findAll(text: string, pattern: string, limit = Number.POSITIVE_INFINITY): string[] {

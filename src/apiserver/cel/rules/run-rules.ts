@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../../schema/field-cause.ts';
 import { childPath, indexPath } from '../../schema/field-path.ts';
-import { isJsonObject, ownProperty } from '../../../base/json-object.ts';
+import { isJsonObject, ownProperty, listEntries } from '../../../base/json-object.ts';
 import { CelBudget } from '../cel-budget.ts';
 import { CelBudgetError, CelEvaluationError } from '../cel-error.ts';
 import { CelOptional, type CelValue, absent } from '../cel-value.ts';
@@ -43,7 +43,7 @@ function visit(place: Place, run: Run): void {
   runOwnRules(place, run);
   if (Array.isArray(value)) visitItems(place, value, run);
   if (!isJsonObject(value)) return;
-  for (const [key, member] of Object.entries(value)) {
+  for (const [key, member] of listEntries(value)) {
     const named = node.properties.get(key);
     const child = named ?? node.values;
     if (child === undefined) continue;

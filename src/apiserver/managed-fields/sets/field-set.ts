@@ -29,6 +29,14 @@ export function union(left: FieldSet, right: FieldSet): FieldSet {
   return { isMember: left.isMember || right.isMember, children };
 }
 
+/** Merges by halves, because a sequential union would copy all earlier sets at each step. */
+export function uniteAll(sets: readonly FieldSet[]): FieldSet {
+  const [first = emptySet, second = emptySet] = sets;
+  if (sets.length <= 2) return union(first, second);
+  const half = sets.length >> 1;
+  return union(uniteAll(sets.slice(0, half)), uniteAll(sets.slice(half)));
+}
+
 /** Returns the paths of `left` that are not in `right`. Returns `left` itself if nothing is removed. */
 export function subtract(left: FieldSet, right: FieldSet): FieldSet {
   if (isEmptySet(right) || isEmptySet(left)) return left;

@@ -1,6 +1,6 @@
 import { memoize } from '../../../base/memoize.ts';
 import { childSchema, keepsUnknown } from '../../schema/child-schema.ts';
-import { isJsonObject, type JsonObject } from '../../../base/json-object.ts';
+import { isJsonObject, type JsonObject, listEntries } from '../../../base/json-object.ts';
 import type { OpenApiSchema } from '../../schema/open-api-schema.ts';
 import { withResourceFields } from '../../schema/whole-schema.ts';
 import type { PathElement } from '../sets/path-element.ts';
@@ -131,7 +131,7 @@ function isAbsent(value: unknown): value is null | undefined {
 }
 
 export function entriesOf(value: unknown): [string, unknown][] {
-  return isJsonObject(value) ? Object.entries(value) : [];
+  return isJsonObject(value) ? listEntries(value) : [];
 }
 
 /** Whether the value is absent, null, `{}` or `[]`. */

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../field-cause.ts';
-import { type JsonObject, asObject } from '../../../base/json-object.ts';
+import { type JsonObject, asObject, listEntries } from '../../../base/json-object.ts';
 
 const maxBytes = 1024 * 1024;
 const maxKeyBytes = 253;
@@ -15,7 +15,7 @@ export function* checkDataKeys(object: JsonObject, fields: readonly string[]): G
   let bytes = 0;
   for (const name of fields) {
     const isText = name === 'data' && fields.length > 1;
-    for (const [key, value] of Object.entries(asObject(object[name]))) {
+    for (const [key, value] of listEntries(asObject(object[name]))) {
       bytes += dataBytes(value, isText);
       yield* checkKey(key, `${name}[${key}]`);
     }

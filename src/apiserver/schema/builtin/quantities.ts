@@ -1,6 +1,6 @@
 import type { StatusCause } from '../../../api/api-error.ts';
 import { fieldCause } from '../field-cause.ts';
-import { isJsonObject, type JsonObject, ownProperty } from '../../../base/json-object.ts';
+import { isJsonObject, type JsonObject, ownProperty, listEntries } from '../../../base/json-object.ts';
 import type { OpenApiSchema } from '../open-api-schema.ts';
 import { nanosPerUnit, parseQuantity } from '../../../api/formats/parse-quantity.ts';
 import { field } from './schema-parts.ts';
@@ -16,7 +16,7 @@ export function withTextQuantities(holder: JsonObject, fields: readonly string[]
   const changed = fields.flatMap((name) => {
     const quantities = ownProperty(holder, name);
     if (!isJsonObject(quantities)) return [];
-    const texts = Object.entries(quantities).map(([resource, value]) => [
+    const texts = listEntries(quantities).map(([resource, value]) => [
       resource,
       typeof value === 'number' || typeof value === 'bigint' ? String(value) : value,
     ]);

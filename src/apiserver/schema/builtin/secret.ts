@@ -1,6 +1,6 @@
 import type { ObjectMeta } from '../../../api/meta.ts';
 import { fieldCause } from '../field-cause.ts';
-import { type JsonObject, asObject, isJsonObject } from '../../../base/json-object.ts';
+import { type JsonObject, asObject, isJsonObject, listEntries } from '../../../base/json-object.ts';
 import { builtInKind } from './built-in-kind.ts';
 import { checkDataKeys, checkUnchanged } from './key-value-data.ts';
 import { field, resourceSchema } from './schema-parts.ts';
@@ -48,7 +48,7 @@ const requiredKeys: ReadonlyMap<unknown, readonly string[]> = new Map([
 function mergeStringData(object: JsonObject): JsonObject {
   const { stringData, ...rest } = object;
   if (!isJsonObject(stringData)) return stringData === null ? rest : object;
-  const encoded = Object.entries(stringData).map(([key, value]) => [
+  const encoded = listEntries(stringData).map(([key, value]) => [
     key,
     typeof value === 'string' ? Buffer.from(value).toString('base64') : value,
   ]);

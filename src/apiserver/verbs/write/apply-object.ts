@@ -47,7 +47,9 @@ export async function applyObject(
   const options = parseApplyOptions(exchange.url.searchParams);
   const place = placeOf(context);
   const { value, duplicateFields } = decodeApplyBody(await readBody(exchange));
+  await exchange.pace();
   const configuration = readConfiguration(context, place, value);
+  await exchange.pace();
   const application = { place, configuration, duplicateFields, options };
   return withFreshState(deps.store, exchange.signal, () => {
     const isNew = deps.store.get(storageKey(kind.prefix, place)) === undefined;

@@ -83,13 +83,16 @@ async function insertOnce(
   const place = placeOfNew(context, input);
   exchange.log.createdName = place.name.slice(0, longestName);
   exchange.log.isDryRun = options.isDryRun;
+  await exchange.pace();
   const { object: created, unknownFields } = prepareCreate(kind, input, place, deps.clock.now());
   const prepared = restoreObject(deps, context, place, { input, created });
   reportFindings({ unknownFields, duplicateFields }, options.fieldValidation, {
     ...kind.served,
     warnings: exchange.warnings,
   });
+  await exchange.pace();
   validateObject(kind, prepared, undefined, exchange.warnings);
+  await exchange.pace();
   const admission = { operation: 'create', kind, place, user, object: prepared } as const;
   const { object: admitted, conditions, companions } = admitWrite(admission, deps);
   const object = trackWrite(tracking ?? trackUpdate(context, { input, options }), {
@@ -108,6 +111,7 @@ async function insertOnce(
     term,
   } as const;
   deps.ownerLimits.check(context, { write, object });
+  await exchange.pace();
   const warnings = await forecastWarnings(deps, user, { key, stored: undefined, object });
   const result = await commitWithinQuotas(deps, { write, kind, place, user, object }, exchange.signal);
   if (result.kind !== 'conflict') for (const warning of warnings) exchange.warnings.add(warning);

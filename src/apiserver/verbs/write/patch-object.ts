@@ -35,6 +35,7 @@ export async function patchObject(deps: WriteDeps, context: ResourceContext): Pr
   }
   const place = placeOf(context);
   const { value: patch, duplicateFields } = decodePatchBody(await readBody(exchange));
+  await exchange.pace();
   return withFreshState(deps.store, exchange.signal, () => {
     const { entry, stored } = findStored(deps, kind, place);
     const patched = patcher(stored, patch);

@@ -41,6 +41,7 @@ export async function replaceObject(
   const { kind, exchange, user, term } = context;
   const { subresource } = context.info;
   exchange.log.isDryRun = options.isDryRun;
+  await exchange.pace();
   const stored = kind.codec.decode(entry);
   checkPreconditions(context, input, stored);
   const { object: prepared, unknownFields } = prepareUpdate(kind, input, stored, subresource);
@@ -48,7 +49,9 @@ export async function replaceObject(
     ...kind.served,
     warnings: exchange.warnings,
   });
+  await exchange.pace();
   validateObject(kind, prepared, stored, exchange.warnings);
+  await exchange.pace();
   const admission = { kind, place, subresource, user, stored, object: prepared };
   const {
     object: admitted,
@@ -68,6 +71,7 @@ export async function replaceObject(
     exchange.log.listChangedFields = () => [];
     return { kind: 'object', code: 200, object: stored };
   }
+  await exchange.pace();
   const { isGone, ...replacement } = replaceStored(kind, entry.key, object);
   const write = {
     ...replacement,
@@ -78,6 +82,7 @@ export async function replaceObject(
   };
   const charged = { write, kind, place, user, object, stored: { entry, object: stored } };
   deps.ownerLimits.check(context, charged);
+  await exchange.pace();
   const warnings = await forecastWarnings(deps, user, { exchange, key: entry.key, stored, object });
   const result = await commitWithinQuotas(deps, charged, exchange.signal);
   if (result.kind === 'conflict') {

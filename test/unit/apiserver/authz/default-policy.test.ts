@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadAll } from 'js-yaml';
 import { createPolicyCache } from '../../../../src/apiserver/authz/policy-cache.ts';
-import { findUncovered } from '../../../../src/apiserver/authz/policy-rule.ts';
+import { findUncovered } from '../../../../src/apiserver/authz/find-uncovered.ts';
 import { createInMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 
 const manifest = join(import.meta.dirname, '../../../../manifests/default/20-roles.yaml');

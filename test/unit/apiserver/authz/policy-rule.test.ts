@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { type PolicyRule, findUncovered, ruleCovers } from '../../../../src/apiserver/authz/policy-rule.ts';
+import { findUncovered } from '../../../../src/apiserver/authz/find-uncovered.ts';
+import { type PolicyRule, ruleCovers } from '../../../../src/apiserver/authz/policy-rule.ts';
 
 const buildRule = (rule: Partial<PolicyRule>): PolicyRule => ({
   ...{ verbs: ['get'], apiGroups: [''], resources: [], resourceNames: [], nonResourceURLs: [] },

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { loadAll } from 'js-yaml';
 import { createAuthorizer, type Authorizer } from '../../../../src/apiserver/authz/authorizer.ts';
 import { createPolicyCache } from '../../../../src/apiserver/authz/policy-cache.ts';
-import { findUncovered } from '../../../../src/apiserver/authz/policy-rule.ts';
+import { findUncovered } from '../../../../src/apiserver/authz/find-uncovered.ts';
 import { buildInstanceRules, findRole } from '../../../../src/cli/auth/ready-roles.ts';
 import { createInMemoryStore } from '../../../support/consensus/in-memory-store.ts';
 import { readDefinitions } from '../../../support/kinds.ts';
