@@ -1,8 +1,9 @@
 /*
  * muster-disk: kernel calls that the storage drivers need and that no program in Debian 12 provides.
  *
- *   muster-disk look MARK FOLDER
+ *   muster-disk look MARK FOLDER [LEDGER]
  *       Prints the line in the file MARK, then the names in the directory. Prints nothing if there is no mark.
+ *       With LEDGER, fails as "resolve" does.
  *   muster-disk resolve LEDGER PATH
  *       Prints the path without links, whether it exists or not. Fails at a link that an instance may have made: see host-path.c.
  *   muster-disk grant LEDGER PATH
@@ -207,7 +208,11 @@ int main(int argc, char **argv)
 {
 	if (use_host_path(argc, argv))
 		return 0;
-	if (argc == 4 && strcmp(argv[1], "look") == 0) {
+	if ((argc == 4 || argc == 5) && strcmp(argv[1], "look") == 0) {
+		char resolved[PATH_MAX];
+		use_ledger(argv[4]);
+		if (argc == 5 && open_host_path(argv[3], resolved) < 0 && errno == ELOOP)
+			refuse_host_path(argv[3]);
 		look(argv[2], argv[3]);
 		return 0;
 	}

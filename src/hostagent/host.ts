@@ -110,7 +110,14 @@ export async function createHost(deps: HostDeps): Promise<Host> {
   await Promise.allSettled(pulls.map((name) => removeWorkshop(commands, join(places.pulls, name))));
   const ids = createIdBook(lxcHost.idMap, createRecordStore(join(places.records, 'ids')));
   const sessions = createSessionRunner(commands, places.sessions);
-  const trees = { commands, clock, sessions, files: createPoolFiles(commands), idMap: lxcHost.idMap, ids };
+  const trees = {
+    commands,
+    clock,
+    sessions,
+    files: createPoolFiles(commands, places.grants),
+    idMap: lxcHost.idMap,
+    ids,
+  };
   const cgroup = new MemberCgroup(cgroupBaseOf(places.instances), listCgroupRoots);
   const ofBoth = { commands, sessions, clock, cgroup, host: lxcHost, portsDirectory: places.ports };
   const accelerator = createAcceleratorFinder(clock, () => probeAccelerator(commands, places.machines));

@@ -128,11 +128,10 @@ async function reconcilePool(
     // Recorded before the first step, so that a crash cannot leave an untracked directory.
     await records.put(name, { ...record, isBeingMade: true });
   }
-  await guardSource(deps.paths, { driver, pool }, !isKnown, signal);
   const { usage: measured, ...observed } = await converge(
     deps,
     driver,
-    { pool, isMade, ...sizeOf(stored) },
+    { pool, isMade, isKnown, ...sizeOf(stored) },
     signal,
   );
   const had = known ?? (observed.exists ? {} : sizeOf(stored));
@@ -218,6 +217,8 @@ async function giveUpPlace(
 }
 
 interface WantedPool {
+  /** This member has created its part. */
+  readonly isKnown: boolean;
   readonly pool: PoolRef;
   readonly isMade: boolean;
   /** The size of a loop file that is created for the pool. */
@@ -225,12 +226,13 @@ interface WantedPool {
 }
 
 async function converge(
-  { logger }: PoolAgentDeps,
+  { logger, paths }: PoolAgentDeps,
   driver: StorageDriver,
-  { pool, isMade, ...desired }: WantedPool,
+  { pool, isMade, isKnown, ...desired }: WantedPool,
   signal: AbortSignal,
 ): Promise<PoolObservation & { readonly usage: PoolUsage }> {
   try {
+    await guardSource(paths, { driver, pool }, !isKnown, signal);
     const observed = await (isMade ? findMade(driver, pool, signal) : driver.observe(pool, signal));
     const faults: string[] = [];
     for (const step of planPool(observed, desired)) {

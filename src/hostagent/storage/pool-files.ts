@@ -34,7 +34,8 @@ export function volumesOf({ source }: PoolRef): string {
 
 const answerMs = 10_000;
 
-export function createPoolFiles(commands: CommandRunner): PoolFiles {
+/** With the ledger of `host-paths.ts`, `look` fails for a pool behind a link that an instance may have made. */
+export function createPoolFiles(commands: CommandRunner, ledger?: string): PoolFiles {
   const run: PoolFiles['run'] = (program, args, signal, timeoutMs = answerMs) =>
     commands.run({ program, args, timeoutMs }, signal);
   return {
@@ -42,7 +43,11 @@ export function createPoolFiles(commands: CommandRunner): PoolFiles {
     loadModule: (name, signal) => loadModule(commands, name, signal),
 
     async look(pool, signal) {
-      const answer = await run(diskProgram, ['look', join(pool.source, markFile), volumesOf(pool)], signal);
+      const answer = await run(
+        diskProgram,
+        ['look', join(pool.source, markFile), volumesOf(pool)].concat(ledger ?? []),
+        signal,
+      );
       const [mark = '', ...entries] = linesOf(answer);
       return mark === '' ? { entries: [] } : { mark, entries };
     },

@@ -183,7 +183,8 @@ describe('host: devices', function () {
 
   it("follows an administrator's link in a grant, and none that a tenant can have made", async () => {
     await plug('all', disk('/srv/all', share, { shifted: true }));
-    await untilSays(['ln', '-s', at('outside'), '/srv/all/planted'], '');
+    await untilSays(['cat', '/srv/all/films/one.txt'], 'a film');
+    assert.equal(tries('ln', '-s', at('outside'), '/srv/all/planted'), '');
     await plug('all', disk('/srv/all', at('own-link')));
     await untilSays(['cat', '/srv/all/one.txt'], 'a film');
     await plug('all', null);

@@ -21,6 +21,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createHostPaths, type HostPaths } from '../../../src/hostagent/host-paths.ts';
 import { openImportFile } from '../../../src/hostagent/image/import-file.ts';
+import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
 import { neverAborted as signal } from '../../support/build-objects.ts';
 
 const refusal = /it leads through a link that an instance may have made/;
@@ -129,6 +130,10 @@ describe('hostagent/host-paths', () => {
     link('disk');
     await assert.rejects(guard('share/pool/instances'), refusal);
     await guard('disk/instances');
+    const files = createPoolFiles(commands, at('data/grants'));
+    const look = (path: string) => files.look({ name: 'a', uid: 'a', source: at(path) }, signal);
+    await assert.rejects(look('share/pool'), refusal);
+    assert.deepEqual(await look('disk'), { entries: [] });
   });
 
   it('imports through a linked directory only if no instance can have made the link', async () => {
