@@ -18,7 +18,10 @@ import { updateImage, type UpdateDeps } from './update-image.ts';
 export interface ImageAgentDeps
   extends
     AgentTools,
-    Pick<UpdateDeps, 'hasUpload' | 'jobs' | 'openSource' | 'takeUpload' | 'updateIntervalMs' | 'wake'> {
+    Pick<
+      UpdateDeps,
+      'hasUpload' | 'jobs' | 'keepUpload' | 'openSource' | 'takeUpload' | 'updateIntervalMs' | 'wake'
+    > {
   readonly images: Informer<Image>;
   readonly store: ImageStore;
   /** Saves what instances still need of an image that is about to be removed. */

@@ -50,6 +50,7 @@ export interface ImportDeps extends AgentTools {
   /** Takes the upload that a client is offering for the image with this key. */
   readonly takeUpload: (key: string) => ImageSource | undefined;
   readonly hasUpload: (key: string) => boolean;
+  readonly keepUpload: (key: string) => void;
   readonly jobs: Jobs;
   readonly wake: (key: string) => void;
   readonly arrivals: Arrivals;
@@ -100,6 +101,8 @@ export async function importImage(
   try {
     const progress = jobs.find(request);
     if (progress !== undefined) {
+      // The job may be waiting behind the namespace's other imports.
+      deps.keepUpload(key);
       await notify(
         deps,
         stored,

@@ -9,6 +9,8 @@ export interface Uploads {
   /** Returns and removes the image's pending upload. */
   readonly take: (key: string) => ImageSource | undefined;
   readonly has: (key: string) => boolean;
+  /** Restarts the timeout of the image's pending upload, if any, because the importer will take it. */
+  readonly keep: (key: string) => void;
   /** Calls back with an image's key when an upload for it is offered. */
   subscribe(offered: (key: string) => void): void;
 }
@@ -16,7 +18,7 @@ export interface Uploads {
 const patienceMs = 30_000;
 
 export function createUploads(clock: Clock): Uploads {
-  const offers = new Map<string, ImageSource>();
+  const offers = new Map<string, { readonly source: ImageSource; readonly keep: () => void }>();
   const listeners: ((key: string) => void)[] = [];
   return {
     async offer(key, source) {
@@ -26,23 +28,30 @@ export function createUploads(clock: Clock): Uploads {
         else reject(error);
       };
       if (offers.has(key)) throw new HostError('Busy', `importing ${key}: another upload is in progress`);
-      const offered = { ...source, settle };
-      offers.set(key, offered);
-      for (const report of listeners) report(key);
-      const cancel = clock.after(patienceMs, () => {
+      let cancel: (() => void) | undefined;
+      const expire = (): void => {
         // The importer has taken this upload, so any upload that is now pending for the key belongs to another client.
         if (offers.get(key) !== offered) return;
         offers.delete(key);
         settle(new HostError('Busy', `importing ${key}: this member is not expecting an upload`));
-      });
-      await promise.finally(cancel);
+      };
+      const keep = (): void => {
+        cancel?.();
+        cancel = clock.after(patienceMs, expire);
+      };
+      const offered = { source: { ...source, settle }, keep };
+      offers.set(key, offered);
+      keep();
+      for (const report of listeners) report(key);
+      await promise.finally(() => cancel?.());
     },
     take(key) {
-      const source = offers.get(key);
+      const source = offers.get(key)?.source;
       offers.delete(key);
       return source;
     },
     has: (key) => offers.has(key),
+    keep: (key) => offers.get(key)?.keep(),
     subscribe: (offered) => void listeners.push(offered),
   };
 }

@@ -38,6 +38,7 @@ export function createImageLoop(
       clusterSettings(informers.clusters.get(clusterName)).imagesAutoUpdateHours * 3_600_000,
     takeUpload: uploads.take,
     hasUpload: uploads.has,
+    keepUpload: uploads.keep,
     openSource: createSourceOpener({
       web: { clock, listRemotes: () => informers.remotes.list() },
       importDirectory: host.places.imports,

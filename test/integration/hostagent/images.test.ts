@@ -34,6 +34,7 @@ import { createUploads } from '../../../src/hostagent/image/uploads.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createImageStore, type ImageStore } from '../../../src/hostagent/image/image-store.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
 
 const signal = new AbortController().signal;
 const name = { namespace: 'default', name: 'small' };
@@ -234,7 +235,8 @@ describe('hostagent/image', () => {
       const store = openStore(member);
       const told: string[] = [];
       const jobs = createJobs({ maxAtOnce: 2, signal });
-      const uploads = createUploads(systemClock);
+      const uploadClock = new FakeClock();
+      const uploads = createUploads(uploadClock);
       const others: Image[] = [];
       const hooks = { keepTemplates: () => Promise.resolve() };
       const reconcile = createImageAgent({
@@ -259,6 +261,7 @@ describe('hostagent/image', () => {
         wake: () => undefined,
         takeUpload: uploads.take,
         hasUpload: uploads.has,
+        keepUpload: uploads.keep,
         openSource: createSourceOpener({
           web: { clock: systemClock, listRemotes: () => remotes },
           importDirectory: join(directory, member, 'import'),
@@ -273,6 +276,11 @@ describe('hostagent/image', () => {
         told,
         jobs,
         uploads,
+        uploadClock,
+        async reconcile(): Promise<void> {
+          await reconcile(formatKey(place), signal);
+          cached.image = (await clusterApi.get(images, place)) ?? cached.image;
+        },
         others,
         hooks,
         sweep: () => reconcile('default/deleted', signal),
@@ -298,6 +306,26 @@ describe('hostagent/image', () => {
       stream: Readable.from([bytes]),
       fromBytes: 0,
       close: () => Promise.resolve(),
+    });
+
+    it("keeps an upload for as long as its job waits behind the namespace's other imports", async () => {
+      const { jobs, reconcile, uploadClock, uploads } = build('m1', noPeer);
+      const others = Promise.withResolvers<undefined>();
+      for (const other of ['a', 'b'])
+        jobs.ensure(
+          { on: `${name.namespace}/${other}`, doing: 'importing', wake: () => undefined },
+          () => others.promise,
+        );
+      const offered = uploads.offer(formatKey(name), {} as never).catch((error: unknown) => error);
+      for (let round = 0; round < 10; round += 1) {
+        await reconcile();
+        await uploadClock.advance(10_000);
+      }
+      assert(uploads.has(formatKey(name)));
+      await jobs.cancel(formatKey(name));
+      others.resolve(undefined);
+      await uploadClock.advance(30_000);
+      assert.match(String(await offered), /not expecting an upload/);
     });
 
     it('reports no missing file while the upload for a new image may still come', async () => {
