@@ -3,7 +3,7 @@ import { orAborted } from '../base/or-aborted.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { formatKey, keyOf } from '../api/resource.ts';
 import { isAborted, pause } from '../runtime/backoff.ts';
-import { createInformers } from './informers.ts';
+import { createInformers, type AgentInformers } from './informers.ts';
 import { InputSources } from './instance/inputs/input-sources.ts';
 import { ownerOfVolume, namespaceOfVolume } from './instance/names.ts';
 import { correctStaleReports } from './instance/status/correct-stale-reports.ts';
@@ -32,7 +32,13 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   const needed = [clusters, images, instances, members, networks, pools, profiles];
   await orAborted(Promise.all(needed.map(({ synced }) => synced)), signal).catch(() => undefined);
   if (signal.aborted) return;
-  const jobs = createJobs({ maxAtOnce: longJobs, namespaceOf: namespaceOfVolume, clock: deps.clock, signal });
+  const jobs = createJobs({
+    maxAtOnce: longJobs,
+    namespaceOf: namespaceOfVolume,
+    isShared: () => hasSeveralNamespaces(informers),
+    clock: deps.clock,
+    signal,
+  });
   // There is no limit across namespaces, because a tenant's server decides how long a download takes.
   const importJobs = createJobs({ maxAtOnce: 2, spare: Infinity, signal });
   const arrivals = new Arrivals(deps.clock, signal);
@@ -69,6 +75,11 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   await Promise.all([jobs.ended(), importJobs.ended(), arrivals.ended(), fetches.ended()]);
   // Lets another member take over the virtual address at once, instead of after a timeout.
   await host.virtualAddress.describeNotReady();
+}
+
+function hasSeveralNamespaces({ instances, volumes }: AgentInformers): boolean {
+  const [first, ...others] = [...instances.list(), ...volumes.list()];
+  return others.some(({ metadata }) => metadata.namespace !== first?.metadata.namespace);
 }
 
 /**

@@ -51,7 +51,12 @@ export interface JobsOptions {
    * If given, a failure is rethrown during an exponential backoff. A queue's backoff cannot do this, because the
    * reconcile that starts a job succeeds and resets it.
    */
-  readonly clock?: Pick<Clock, 'monotonicMs'>;
+  readonly clock?: Pick<Clock, 'after' | 'monotonicMs'>;
+  /**
+   * Whether other namespaces use this host. A namespace's job then starts only once its last one has ended, or has run
+   * for a second. Concurrent short jobs flush the disk all the time, which slows every write of the others.
+   */
+  readonly isShared?: () => boolean;
   /** Cancels all jobs. */
   readonly signal: AbortSignal;
 }
@@ -69,19 +74,41 @@ interface Job {
   failure?: { readonly error: unknown; retryAtMs?: number };
 }
 
+const paceMs = 1_000;
 const firstPauseMs = 200;
 const longestPauseMs = 30_000;
 
 export function createJobs(options: JobsOptions): Jobs {
-  const { maxAtOnce, spare = maxAtOnce, namespaceOf = namespaceOfKey, clock, signal: stop } = options;
+  const {
+    maxAtOnce,
+    spare = maxAtOnce,
+    namespaceOf = namespaceOfKey,
+    isShared,
+    clock,
+    signal: stop,
+  } = options;
   const jobs = new Map<string, Job>();
   const ownQueue = new FairQueue({ workers: maxAtOnce, spareWorkers: spare });
   const foreignQueue = new FairQueue({ workers: 2 * maxAtOnce, spareWorkers: 2 * spare });
 
-  async function carryOut({ on, alsoOn = [], isForeign }: JobRequest, job: Job, work: Work): Promise<void> {
+  const pacing = new FairQueue({ workers: 1, spareWorkers: Infinity });
+
+  async function waitForTurn({ on, isForeign }: JobRequest, signal: AbortSignal): Promise<Disposable> {
+    const namespace = namespaceOf(on);
+    if (isForeign === true) return foreignQueue.take(namespace, signal);
+    if (clock === undefined || isShared?.() !== true) return ownQueue.take(namespace, signal);
+    using stack = new DisposableStack();
+    const pace = stack.use(await pacing.take(namespace, signal));
+    stack.use(await ownQueue.take(namespace, signal));
+    stack.defer(clock.after(paceMs, () => pace[Symbol.dispose]()));
+    return stack.move();
+  }
+
+  async function carryOut(request: JobRequest, job: Job, work: Work): Promise<void> {
+    const { on, alsoOn = [] } = request;
     const signal = AbortSignal.any([stop, job.controller.signal]);
     try {
-      using _worker = await (isForeign === true ? foreignQueue : ownQueue).take(namespaceOf(on), signal);
+      using _turn = await waitForTurn(request, signal);
       await work((progress) => {
         job.progress = `${job.doing}: ${progress}`;
       }, signal);

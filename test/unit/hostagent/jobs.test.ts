@@ -139,4 +139,20 @@ describe('hostagent/jobs', () => {
     await settle();
     assert.deepEqual(begun, ['red_a_1', 'volume_red_b_1', 'volume_blue_a_1', 'volume_a_1']);
   });
+
+  it("starts a namespace's jobs a second apart on a shared host, unless the last one has ended", async () => {
+    const [clock, { signal }] = [new FakeClock(), new AbortController()];
+    const jobs = createJobs({ maxAtOnce: 2, clock, isShared: () => true, signal });
+    const begun: string[] = [];
+    for (const on of ['red/short', 'red/a', 'red/b', 'red/c', 'blue/a'])
+      jobs.ensure({ on, doing: 'copying', wake: () => undefined }, async () => {
+        begun.push(on);
+        if (on !== 'red/short') await new Promise(() => undefined);
+      });
+    await settle();
+    assert.deepEqual(begun.splice(0), ['red/short', 'blue/a', 'red/a']);
+    await clock.advance(5_000);
+    await settle();
+    assert.deepEqual(begun, ['red/b']);
+  });
 });
