@@ -3,6 +3,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { listCopiedDisks, nameStandbySnapshot, type StandbyRound } from '../../api/healing/standby.ts';
+import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import type { AgentTools } from '../agent-tools.ts';
 import { HostError } from '../exec/host-error.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
@@ -88,6 +89,9 @@ async function requireSnapshot(
       'Unavailable',
       `snapshot ${name} does not belong to ${disk.kind} ${disk.name}; delete it`,
     );
+  // A user cannot set the label. The user's snapshot may have older content, which a healing would bring back as the newest.
+  if (snapshot !== undefined && snapshot.metadata.labels?.[standbyLabel] === undefined)
+    throw new HostError('Unavailable', `snapshot ${name} was not taken for the standby copy; delete it`);
   if (snapshot?.status?.takenAt !== undefined && snapshot.metadata.deletionTimestamp === undefined)
     return snapshot;
   const why = findCondition(snapshot?.status, 'Ready')?.message ?? 'it does not exist';

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
+import { standbyLabel } from '../../../src/api/storage/snapshot-names.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
 import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create-instance-disks.ts';
@@ -74,15 +75,26 @@ describe('hostagent: snapshots that a tenant misuses', () => {
     };
   }
 
-  it('makes no standby copy from a snapshot of something else that has the expected name', async () => {
+  async function fetchFrom(found: Snapshot): Promise<void> {
     const deps = {
       ...(await openMember()),
+      clusterApi: new MemoryClusterApi([found]),
       records: createRecordStore<StandbyRecord>(join(directory, 'standby')),
       instanceRecords: { get: () => Promise.resolve(undefined) },
       openRemoteSource: () => assert.fail('it is fetched'),
     };
-    const fetching = fetchCopy(deps, buildInstance('web', { uid: 'uid-web' }), { at, serial: 1 }, signal);
-    await assert.rejects(fetching, /does not belong to Instance web/);
+    await fetchCopy(deps, buildInstance('web', { uid: 'uid-web' }), { at, serial: 1 }, signal);
+  }
+
+  it('makes no standby copy from a snapshot of something else that has the expected name', async () => {
+    await assert.rejects(fetchFrom(snapshot), /does not belong to Instance web/);
+  });
+
+  it("makes no standby copy from a user's earlier snapshot that has the expected name", async () => {
+    const early: Snapshot = { ...snapshot, spec: { of: { kind: 'Instance', name: 'web' } } };
+    await assert.rejects(fetchFrom(early), /was not taken for the standby copy/);
+    const metadata = { ...early.metadata, labels: { [standbyLabel]: 'web' } };
+    await assert.rejects(fetchFrom({ ...early, metadata }), /it is fetched/);
   });
 
   it('does not count on the limit of a volume after a restore has failed', async () => {
