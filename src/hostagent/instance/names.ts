@@ -36,7 +36,8 @@ export function ownerOfVolume(name: string): string {
   return name.replace(/_[^_]*$/, '');
 }
 
-/** For the volume of an instance or of a StorageVolume. */
+/** For the volume of an instance or of a StorageVolume, and for a standby copy of one, whose name has a second hash. */
 export function namespaceOfVolume(name: string): string {
-  return name.split('_').at(-3) ?? '';
+  const parts = name.split('_');
+  return parts.at(parts.length > 4 ? -4 : -3) ?? '';
 }

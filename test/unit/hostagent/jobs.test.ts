@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { namespaceOfVolume } from '../../../src/hostagent/instance/names.ts';
 import { createJobs, type Jobs, type Work } from '../../../src/hostagent/jobs.ts';
+import { nameSlot } from '../../../src/hostagent/standby/name-slot.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -138,6 +139,13 @@ describe('hostagent/jobs', () => {
       jobs.ensure({ on, doing: 'copying', wake: () => undefined }, () => new Promise(() => begun.push(on)));
     await settle();
     assert.deepEqual(begun, ['red_a_1', 'volume_red_b_1', 'volume_blue_a_1', 'volume_a_1']);
+  });
+
+  it('counts the jobs on a standby copy for the namespace of its original', () => {
+    const slots = ['red_a_1', 'volume_red_b_1'].map((volume) =>
+      nameSlot({ hostName: 'red_a', volume, pool: 'local' }, 1),
+    );
+    assert.deepEqual(slots.map(namespaceOfVolume), ['red', 'red']);
   });
 
   it("starts a namespace's jobs a second apart on a shared host, unless the last one has ended", async () => {
