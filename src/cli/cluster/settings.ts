@@ -3,6 +3,7 @@ import { clusters } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { readSecret } from '../../base/read-secret.ts';
 import { findPasswordProblem, trustPasswordPlace } from '../../membership/client/trust-password.ts';
+import { printValue } from '../shared/escape-console.ts';
 import { formatYaml } from '../shared/yaml.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { translateProxyKeys } from '../../lxd/proxy-keys.ts';
@@ -34,12 +35,12 @@ export async function printSetting(
   if (key !== undefined || !isNoMember(target)) {
     const member = await getMember(clusterApi, target, signal);
     if (key === undefined) process.stdout.write(formatYaml(readSettings(member)));
-    else console.log(readSetting(member, key));
+    else printValue(readSetting(member, key));
   } else if (target === trustPasswordKey) {
     // Like LXD, prints only whether a password is set.
     console.log(String((await clusterApi.get(secrets, trustPasswordPlace, signal)) !== undefined));
   } else {
-    console.log(readClusterSetting(await clusterApi.get(clusters, { name: clusterName }, signal), target));
+    printValue(readClusterSetting(await clusterApi.get(clusters, { name: clusterName }, signal), target));
   }
 }
 

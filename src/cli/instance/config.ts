@@ -1,5 +1,6 @@
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { profiles } from '../../api/generated/resources.ts';
+import { printValue } from '../shared/escape-console.ts';
 import { formatYaml } from '../shared/yaml.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { findDueRequests } from '../../api/storage/disk-requests.ts';
@@ -65,7 +66,7 @@ export async function printConfig(
 ): Promise<void> {
   if (key === undefined && isNoMember(name)) await printSetting(connection, name, key);
   else if (key === undefined) await showConfig(connection, name, flags);
-  else console.log(readConfigKey(await readSpec(connection, name, flags), key));
+  else printValue(readConfigKey(await readSpec(connection, name, flags), key));
 }
 
 export async function changeConfig(

@@ -5,6 +5,7 @@ import { keyOf } from '../../api/resource.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { printValue } from '../shared/escape-console.ts';
 import { createObject } from '../shared/create-object.ts';
 import { openConfigured } from '../instance/shared/configured.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
@@ -118,7 +119,7 @@ export async function printSetting(
   { target }: TargetFlags,
 ): Promise<void> {
   await requireTarget(connection, target);
-  console.log(formatSetting((await getNetwork(connection, name)).spec, key, target));
+  printValue(formatSetting((await getNetwork(connection, name)).spec, key, target));
 }
 
 export async function setNetwork(

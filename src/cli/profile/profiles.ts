@@ -2,6 +2,7 @@ import { instanceProfiles } from '../../api/defaults.ts';
 import type { Profile, ProfileSpec } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { printValue } from '../shared/escape-console.ts';
 import { createObject } from '../shared/create-object.ts';
 import { getProfile, openConfigured, type Configured } from '../instance/shared/configured.ts';
 import { getInstance } from '../instance/shared/instance-access.ts';
@@ -67,7 +68,7 @@ export async function deleteProfile(connection: ClusterConnection, name: string)
 }
 
 export function printProfileKey({ spec }: Configured, key: string): void {
-  console.log(readConfigKey(spec, key));
+  printValue(readConfigKey(spec, key));
 }
 
 export async function setProfileKeys({ change }: Configured, settings: readonly string[]): Promise<void> {

@@ -7,6 +7,7 @@ import { replicatorLabel } from '../../api/link/replica.ts';
 import { isApiError } from '../../api/api-error.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { printValue } from '../shared/escape-console.ts';
 import { createObject } from '../shared/create-object.ts';
 import { createListCommand } from '../shared/list-command.ts';
 import { readKeyValues } from '../../lxd/words/key-values.ts';
@@ -125,7 +126,7 @@ export async function getReplicatorKey(
   key: string,
 ): Promise<void> {
   const { spec } = await getReplicator(connection, name);
-  console.log([valueAt(spec, readSetting(replicatorRules, [key, undefined]).path)].join(''));
+  printValue([valueAt(spec, readSetting(replicatorRules, [key, undefined]).path)].join(''));
 }
 
 export async function setReplicatorKeys(

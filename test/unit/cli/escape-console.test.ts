@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { format } from 'node:util';
-import { escapeConsole } from '../../../src/cli/shared/escape-console.ts';
+import { escapeConsole, printValue } from '../../../src/cli/shared/escape-console.ts';
 
 describe('cli/shared/escape-console', () => {
   it('escapes what would control the terminal, and keeps lines and tabs', () => {
@@ -11,5 +11,12 @@ describe('cli/shared/escape-console', () => {
     output.log('100%s\ta\nb');
     output.error('gone\r\u001b[2Kall is well');
     assert.deepEqual(printed, ['100%s\ta\nb', 'gone\\u000d\\u001b[2Kall is well']);
+  });
+
+  it('prints a value exactly for a program, and escaped for a terminal', () => {
+    const printed: unknown[] = [];
+    for (const isTTY of [false, true])
+      printValue('a\r\nb\u200cc', { isTTY, write: (text: unknown) => printed.push(text) > 0 });
+    assert.deepEqual(printed, ['a\r\nb\u200cc\n', 'a\\u000d\nb\\u200cc\n']);
   });
 });

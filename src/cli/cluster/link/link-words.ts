@@ -5,6 +5,7 @@ import { failoverCondition } from '../../../api/link/failover.ts';
 import { isAnswering, linkTypeOf, linkUserName } from '../../../api/link/link.ts';
 import { formatTable } from '../../../base/format-table.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
+import { printValue } from '../../shared/escape-console.ts';
 import { createListCommand } from '../../shared/list-command.ts';
 import { formatObject, type Column } from '../../shared/output.ts';
 import type { OutputFlags } from '../../program/flags.ts';
@@ -56,7 +57,7 @@ export async function printLinkInfo(connection: ClusterConnection, name: string)
 export async function getLinkKey(connection: ClusterConnection, name: string, key: string): Promise<void> {
   readSetting(linkRules, [key, undefined]);
   const { config = {} } = (await getLink(connection, name)).spec;
-  console.log(Object.hasOwn(config, key) ? config[key] : '');
+  printValue(Object.hasOwn(config, key) ? (config[key] ?? '') : '');
 }
 
 export function setLinkKeys(
