@@ -61,6 +61,7 @@ import { type ListenerDeps, createRequestListener } from './request-listener.ts'
 import type { CertificateSigner } from './subresources/certificate.ts';
 import type { ControllerDeps } from './builtin-controllers/controller-context.ts';
 import type { ReadUsage } from './verbs/read/measure-objects.ts';
+import { createOwnershipIndex } from './builtin-controllers/ownership-index.ts';
 import { startControllers } from './builtin-controllers/start-controllers.ts';
 import type { StreamedSubresource } from './subresources/streamed-subresource.ts';
 import { createSeals } from './web/seals.ts';
@@ -222,6 +223,7 @@ export function createApiServer(deps: ApiServerDeps): ApiServer {
       shared.registry.close();
       shared.policies.close();
       shared.quotas.close();
+      shared.ownership?.close();
     },
   };
 }
@@ -328,6 +330,7 @@ function buildShared(
     stopping,
     quotas: createQuotas(store),
     ownerLimits: new OwnerLimits(clock),
+    ownership: deps.audit && createOwnershipIndex(store),
     hideHostPaths: createPathHider(store, deps.ownDirectories, logger),
     ...deps.planner,
     readUsage: deps.readUsage ?? (() => Promise.resolve(new Map())),

@@ -5,6 +5,7 @@ import type { User } from '../authn/user.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { Authorizer } from '../authz/authorizer.ts';
 import type { PolicyCache } from '../authz/policy-cache.ts';
+import type { OwnershipIndex } from '../builtin-controllers/ownership-index.ts';
 import type { OwnerLimits } from '../flow/owner-limits.ts';
 import type { HideHostPaths } from '../hide-host-paths.ts';
 import type { Quotas } from '../quota/quotas.ts';
@@ -22,6 +23,8 @@ export interface WriteDeps {
   readonly policies: PolicyCache;
   readonly quotas: Quotas;
   readonly ownerLimits: OwnerLimits;
+  /** Finds what a deletion takes with it. Absent without an audit log. */
+  readonly ownership?: OwnershipIndex | undefined;
   /** Absent in a plan, which stores nothing. */
   readonly hideHostPaths?: HideHostPaths | undefined;
   readonly forecastWrite?: ForecastWrite | undefined;

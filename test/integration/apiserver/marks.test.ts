@@ -224,6 +224,19 @@ describe('apiserver: what controllers act on', () => {
     await untilDeletedBy('a-protected', []);
   });
 
+  it('logs a dependent of two owners with the deletion of the last one', async () => {
+    const [first, last] = [await create(owner, secrets, 'first'), await create(owner, secrets, 'last')];
+    const ownerReferences = [first, last].flatMap((one) => referTo(one).ownerReferences);
+    await create(owner, secrets, 'shared', undefined, { ownerReferences });
+    await admin.clusterApi.delete(secrets, first.metadata, {}, signal);
+    await eventually('the remaining owner', 10_000, async () => {
+      const shared = await admin.clusterApi.get(secrets, { namespace, name: 'shared' }, signal);
+      assert.equal(shared?.metadata.ownerReferences?.length, 1);
+    });
+    await owner.clusterApi.delete(secrets, last.metadata, {}, signal);
+    await untilDeletedBy('shared', ['owner']);
+  });
+
   it('lets only a controller put a request under another name', async () => {
     const { metadata } = await create(owner, secrets, 'mine');
     await owner.clusterApi.delete(secrets, metadata, { requestedBy: 'dev' }, signal);
