@@ -277,7 +277,7 @@ describe('hostagent/image', () => {
         jobs,
         uploads,
         uploadClock,
-        async reconcile(): Promise<void> {
+        reconcile: async (): Promise<void> => {
           await reconcile(formatKey(place), signal);
           cached.image = (await clusterApi.get(images, place)) ?? cached.image;
         },
