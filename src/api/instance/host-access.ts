@@ -73,7 +73,20 @@ export function namesInstance(
 
 /** Returns the granted directory that contains `path`, or undefined. */
 export function findGrantedPath({ paths }: HostAccess, path: string): string | undefined {
-  return paths.find((granted) => path === granted || path.startsWith(granted === '/' ? '/' : `${granted}/`));
+  return paths.find(
+    (granted) =>
+      path === granted ||
+      (path.startsWith(granted === '/' ? '/' : `${granted}/`) && staysBelow(path.slice(granted.length))),
+  );
+}
+
+function staysBelow(path: string): boolean {
+  let depth = 0;
+  for (const name of path.split('/')) {
+    if (name !== '' && name !== '.') depth += name === '..' ? -1 : 1;
+    if (depth < 0) return false;
+  }
+  return true;
 }
 
 /** If `pci` is undefined, returns whether any GPU is granted. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ExpandedInstance } from '../../../src/api/instance/expand-instance.ts';
-import { findHostAccess, listDenied } from '../../../src/api/instance/host-access.ts';
+import { findHostAccess, listDenied, findGrantedPath } from '../../../src/api/instance/host-access.ts';
 
 const findDenied = (...given: Parameters<typeof listDenied>) => listDenied(...given).map(({ what }) => what);
 
@@ -26,4 +26,14 @@ describe('api/host-access', () => {
       );
     });
   }
+
+  it('grants no path that leaves its directory through ".."', () => {
+    const granted = { ...access, paths: ['/srv/share'] };
+    assert.deepEqual(
+      ['../outside', 'a/../../share', 'a/../b'].map((below) =>
+        findGrantedPath(granted, `/srv/share/${below}`),
+      ),
+      [undefined, undefined, '/srv/share'],
+    );
+  });
 });
