@@ -11,6 +11,7 @@ import {
 } from '../../api/instance/instance-set.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf, resourcePath, type Resource } from '../../api/resource.ts';
+import { isProtectedFromDeletion } from '../../apiserver/admission/protection.ts';
 import { mentions } from '../../apiserver/builtin-controllers/ownership-index.ts';
 import { prefixOf } from '../../apiserver/registry/storage-key.ts';
 import { decodeStoredJson } from '../../apiserver/schema/decode-json.ts';
@@ -164,6 +165,8 @@ class ReplicaWriter {
   }
 
   async #remove(instance: Instance): Promise<boolean> {
+    // Without `send`, admission does not get to refuse this.
+    if (this.#send === undefined && isProtectedFromDeletion(instance, this.#scenario.store)) return false;
     const isAccepted = await this.#try(instance, {
       method: 'DELETE',
       path: resourcePath(instances, instance.metadata),

@@ -366,6 +366,17 @@ describe('plan: on three members', function () {
       const warn = async (line: string) =>
         (await kubectl.run([...line.split(' '), '--dry-run=server'])).stderr;
       assert.match(await warn('scale instanceset pool --replicas=1'), /Instance pool-1: the root disk/);
+      const protect = (security: object | null) =>
+        kubectl.run([
+          'patch',
+          'instance/pool-1',
+          '--type=merge',
+          '-p',
+          JSON.stringify({ spec: { security } }),
+        ]);
+      await protect({ protectedFromDeletion: true });
+      assert.equal(await warn('scale instanceset pool --replicas=1'), '');
+      await protect(null);
       assert.match(await warn('delete instanceset pool'), /Instance pool-0, pool-1: the root disk/);
       assert.equal(await warn('delete instanceset pool --cascade=orphan'), '');
       assert.match(
