@@ -52,15 +52,25 @@ export function readOnHost(instance: Instance, view: StoreView): HostView {
     getPort: (name) => ports.find(({ metadata }) => metadata.name === name),
   };
   const expanded = expandPresent(instance, world.getProfile);
-  const resolution = resolveInstance(instance, world);
+  const accepted = withoutStaleVerdict(instance);
+  const resolution = resolveInstance(accepted, world);
   return {
     instance,
     resolution,
     expanded,
-    nics: readNics(instance, expanded, world, view),
+    nics: readNics(accepted, expanded, world, view),
     parts: resolution.kind === 'resolved' ? resolution.parts : resolution.meanwhile?.parts,
     isWantedUp: isWantedUp({ stored: instance, hold: findHold(instance, world) }),
   };
+}
+
+/** A host waits for the controller's verdict on a new reserved address. The plan reports a taken one itself, with `findProblem`. */
+function withoutStaleVerdict(instance: Instance): Instance {
+  const { metadata, status } = instance;
+  const conditions = status?.conditions?.filter(
+    ({ type, observedGeneration }) => type !== 'Resolved' || observedGeneration === metadata.generation,
+  );
+  return conditions === undefined ? instance : { ...instance, status: { ...status, conditions } };
 }
 
 /** Ignores objects that are merely not ready yet, because the controllers are working on them. */
