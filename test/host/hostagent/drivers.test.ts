@@ -480,7 +480,7 @@ describe('host: hostagent drivers', function () {
       const attachments = [{ kind: 'proxy', ...proxy }] as const;
       const findPid = (): number =>
         Number(
-          /^\s*(\d+) .*muster-plug proxy .*default_proxied/m.exec(test.run('ps', '-eo', 'pid,args'))?.[1],
+          /^\s*(\d+) .*muster-plug .* proxy .*default_proxied/m.exec(test.run('ps', '-eo', 'pid,args'))?.[1],
         );
       const untilServed = () => eventually(findPid, (pid) => pid > 0);
       await instances.apply(
