@@ -124,7 +124,7 @@ describe('cluster: a backup captures an instance with its volumes', function () 
       'echo no such table >&2; exit 3',
       /backup\.before of instance on-dir exited with 3: "no such table"$/,
     ],
-    ['hangs', 'echo locking; sleep 600', /backup\.before of instance on-dir timed out after 2 s: locking$/],
+    ['hangs', 'echo locking; sleep 600', /backup\.before of instance on-dir timed out after 2 s: "locking"$/],
   ] as const) {
     it(`but not if the command before ${what}, and still runs the one after`, async () => {
       await setCommands({
