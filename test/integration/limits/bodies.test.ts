@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { imageFile } from '../../../scripts/demo/demo-lab.ts';
 import { parseIndex } from '../../../src/api/formats/export-index.ts';
@@ -6,6 +7,8 @@ import { planPath } from '../../../src/api/plan.ts';
 import { isStoredSubresource } from '../../../src/apiserver/subresources/stored-subresources.ts';
 import { maxJsonValues } from '../../../src/base/json-limits.ts';
 import { groups } from '../../../src/lxd-api/routes.ts';
+import { signOwnCertificate } from '../../../src/membership/pki/certificates.ts';
+import { createPrivateKeyPem } from '../../../src/membership/pki/keys.ts';
 import { readDefinitions } from '../../support/kinds.ts';
 import { listOf, mapOf } from '../../support/limits/large-objects.ts';
 import {
@@ -129,7 +132,10 @@ describe('limits: no request blocks a member', function () {
     /** They read no JSON. */
     const withoutBody = ['POST /instances/:name/files', 'POST /images/:fingerprint/refresh'];
     const fill = (path: string): string =>
-      `/1.0${path.replace('/members/:name', '/members/n1').replace(/[:*](\w+)/g, (_all, key: string) => names[key] ?? assert.fail(`${path} needs an object`))}`;
+      `/1.0${path
+        .replace('/members/:name', '/members/n1')
+        .replace('/certificates/:fingerprint', '/certificates/:certificate')
+        .replace(/[:*](\w+)/g, (_all, key: string) => names[key] ?? assert.fail(`${path} needs an object`))}`;
 
     before(async () => {
       const { lxd } = member;
@@ -139,6 +145,11 @@ describe('limits: no request blocks a member', function () {
         await readFile(imageFile),
       );
       names['fingerprint'] = fingerprint;
+      const certificate = await signOwnCertificate(createPrivateKeyPem(), 'client', Date.now());
+      await lxd.call('POST', '/1.0/certificates', { name: 'one', certificate });
+      names['certificate'] = new X509Certificate(certificate).fingerprint256
+        .replaceAll(':', '')
+        .toLowerCase();
       const objects = {
         'images/aliases': { target: fingerprint },
         instances: { source: { type: 'image', fingerprint } },
@@ -197,9 +208,13 @@ describe('limits: no request blocks a member', function () {
     });
 
     it('takes the largest fields on every route that changes an object', async () => {
+      const patches = writes.filter(({ method }) => method === 'PATCH');
+      // A route would not process the body for a missing object. A 404 below can be about a name in the body.
+      for (const { path } of patches)
+        assert.equal((await member.send(path, { method: 'GET', path: fill(path) })).code, 200, path);
       for (const [name, build] of Object.entries(largeLxdBodies)) {
         const body = JSON.stringify(build());
-        for (const { path } of writes.filter(({ method }) => method === 'PATCH'))
+        for (const { path } of patches)
           await member.send(`${name} in ${path}`, { method: 'PATCH', path: fill(path), body });
       }
     });
@@ -214,11 +229,13 @@ describe('limits: no request blocks a member', function () {
         `name eq ${'.{999}'.repeat(680)}`,
         clauses('config.user.k0 eq ^.*a{999}b', 120),
         clauses('config.user.k0 eq .*b', 160),
-      ])
-        await member.send('a filter', {
+      ]) {
+        const { code, text } = await member.send('a filter', {
           method: 'GET',
           path: `/1.0/profiles?filter=${encodeURIComponent(filter)}`,
         });
+        assert.ok(code === 200 || (code === 400 && /filter/i.test(text)), `${code}: ${text.slice(0, 300)}`);
+      }
     });
   });
 });
