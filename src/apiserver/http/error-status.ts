@@ -52,7 +52,7 @@ export function internalError(auditId: string): Status {
 }
 
 /**
- * Hides the host's paths in the answer to a request in a namespace, whoever sent it: a member or a controller passes it on to a
+ * Hides the host's paths in the answer to a request in a namespace, from any sender: a member or a controller passes it on to a
  * tenant. An invalid object's answer only quotes that object.
  */
 export function hideInStatus(

@@ -62,7 +62,7 @@ describe('hostagent/host-paths', () => {
   });
 
   const planted: Record<string, () => Promise<string> | string> = {
-    'below a directory that was granted, whoever owns it': async () => {
+    'below a directory that was granted, with any owner': async () => {
       await grant('share');
       link('share/deep/sub');
       return 'share/deep/sub/file';
