@@ -80,7 +80,7 @@ ${formatMarkdownTable(["the other tenant's load", ...Object.keys(steps)], rows)}
 
 Moves and Transfers have queues of their own, which these commands do not use.
 
-The last two rows show what queues cannot share: the bandwidth of the one disk that holds the pool and the store. A large copy delays every flush, as a guest's own writes do.
+The last two rows show what queues cannot share: the bandwidth of the one disk that holds the pool and the store. A large copy is written as it goes, so it delays other flushes about as much as a guest's own writes do.
 [Security](../explanation/security.md#denial-of-service) says how to avoid that.
 `;
 await writeFile(flags.out, page);

@@ -1,9 +1,13 @@
+import { dirname, join } from 'node:path';
 import type { CommandRunner } from '../../exec/command.ts';
-import { sealedIn, showAs, showWithoutLinks, withIds } from '../disk-program.ts';
+import { diskProgram, sealedIn, showAs, showWithoutLinks, withIds } from '../disk-program.ts';
 import type { PoolFiles } from '../pool-files.ts';
 import type { OwnedTree } from './as-root-of.ts';
 
 export const copyMs = 60 * 60_000;
+
+/** Keeps a large copy from delaying every other flush: see `native/muster-pace/muster-pace.c`. */
+const paceLibrary = join(dirname(diskProgram), 'muster-pace');
 
 /** Call this before a copy gets its final name. Otherwise a power failure could leave empty files under that name. */
 export async function flushFiles(files: PoolFiles, directory: string, signal: AbortSignal): Promise<void> {
@@ -13,7 +17,7 @@ export async function flushFiles(files: PoolFiles, directory: string, signal: Ab
 // Files that vanish while an instance runs are left out of the copy. It still fails if cp was killed, or if the
 // whole tree was deleted, which is detectable because a tree is renamed before its files are removed.
 const copyScript = `
-problems=$(cp -a -u --reflink=auto -T -- "$1" "$2" 2>&1) || {
+problems=$(LD_PRELOAD=$3 cp -a -u --reflink=auto -T -- "$1" "$2" 2>&1) || {
   code=$?
   [ $code = 1 ] || { echo "cp ended with $code" >&2; exit 1; }
   others=$(printf '%s\\n' "$problems" |
@@ -52,7 +56,7 @@ async function copy(
   { from, to }: Copying,
   signal: AbortSignal,
 ): Promise<void> {
-  const words = ['sh', '-c', script, 'copy', from.directory, to.directory];
+  const words = ['sh', '-c', script, 'copy', from.directory, to.directory, paceLibrary];
   const stored = { base: from.storedAs };
   const [written, ids] =
     to.isHostRoot === true
