@@ -1,5 +1,3 @@
-import { rm } from 'node:fs/promises';
-import path from 'node:path';
 import { restoreExtra } from '../../api/cluster/backup.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
 import { createDirectoryProbe } from '../../backup/directory-probe.ts';
@@ -9,14 +7,12 @@ import { reconcileBackups, type BackupDeps } from '../../backup/reconcile-backup
 import { reconcileRestores, type RestoreDeps } from '../../backup/restore/reconcile-restores.ts';
 import { oneAtATime } from '../../base/turns.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
-import { withOfflineStore } from '../../consensus/recovery/offline-store.ts';
 import type { Store } from '../../consensus/store/store.ts';
 import { describePlaces } from '../../hostagent/host-places.ts';
 import type { ApiEndpoint } from '../../runtime/api-connection.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import type { MemberContext } from '../run/member-context.ts';
 import { packStore } from './backup-route.ts';
-import { openStore } from './open-store.ts';
 import { readNamespaces } from './read-namespaces.ts';
 import { readStagingBytes } from './read-staging-bytes.ts';
 
@@ -58,7 +54,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
     packStore: async (until) =>
       (await packStore({ ...own, authority: context.identity.authority }, until)).chunks,
     // Trials run one at a time in the same directory, so the next trial removes the leftovers of a crash.
-    tryStore: (archive) => inTurn(() => tryStore(context, trialDirectory, archive)),
+    tryStore: (archive) => inTurn(() => context.platform.tryStore(context, trialDirectory, archive)),
   };
   const restoreDeps: RestoreDeps = {
     ...backupDeps,
@@ -76,37 +72,4 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
     reconcileDrills(backupDeps, signal),
     reconcilePoints({ ...backupDeps, readNamespaces }, signal),
   ]);
-}
-
-/** Tests a backup: loads it into a new database as a restore does, and reopens that database as a member would. */
-async function tryStore(
-  { dataDir, paths, clock, logger }: MemberContext,
-  dir: string,
-  archive: Buffer,
-): Promise<void> {
-  const { entries } = openStore(archive);
-  const directory = path.join(dataDir.root, dir);
-  const offline = {
-    helperPath: paths.helper,
-    directory,
-    id: '1',
-    clock,
-    logger: logger.child({ part: 'trial database' }),
-  };
-  await rm(directory, { recursive: true, force: true });
-  try {
-    await withOfflineStore(offline, async ({ load, beginNewHistory }) => {
-      await load(entries);
-      // A restore writes its new epoch at this point, so the trial has to write something too.
-      await beginNewHistory(entries.slice(0, 1).map(({ key, value }) => ({ kind: 'put', key, value })));
-    });
-    const lost = await withOfflineStore(offline, ({ state }) =>
-      Promise.resolve(
-        entries.find(({ key, value }) => Buffer.compare(state.get(key)?.value ?? Buffer.of(0), value) !== 0),
-      ),
-    );
-    if (lost !== undefined) throw new Error(`a database that was loaded from its store lacks ${lost.key}`);
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
 }

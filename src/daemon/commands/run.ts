@@ -11,6 +11,7 @@ import { lockDataDir } from '../../membership/files/lock.ts';
 import { completeIdentity } from '../../membership/files/complete-identity.ts';
 import { adoptName } from '../../membership/renaming/adopt-name.ts';
 import { readIdentity } from '../../membership/files/member-identity.ts';
+import { linuxPlatform } from '../run/linux-platform.ts';
 import { findReleasePaths } from '../run/paths.ts';
 import { startMember } from '../run/run-member.ts';
 import { prepareStart } from '../../membership/standing/prepare-start.ts';
@@ -83,6 +84,7 @@ async function runOnce(flags: RunFlags, { dataDir, stop, logger: root }: Running
     identity,
     manifests,
     drivers,
+    platform: linuxPlatform,
     version,
     logger,
     featureLevels: readFeatureLevels(),

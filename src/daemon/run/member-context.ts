@@ -1,6 +1,14 @@
 import type { FeatureLevels } from '../../api/cluster/feature-level.ts';
+import type { GitFetcher } from '../../api/cluster/git.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { Consensus } from '../../consensus/consensus.ts';
+import type { CommandBroker } from '../../hostagent/exec/command-broker.ts';
+import type { CommandRunner } from '../../hostagent/exec/command.ts';
 import type { DriverFamily } from '../../hostagent/host.ts';
 import type { OwnMember } from '../../membership/files/member-identity.ts';
+import type { tryStore } from '../backup/try-store.ts';
+import type { openHost } from '../open-host.ts';
+import type { openLxdSocket } from './lxd-socket.ts';
 import type { ReleasePaths } from './paths.ts';
 
 /** The context of every component of a running member. */
@@ -9,6 +17,17 @@ export interface MemberContext extends OwnMember {
   /** This member's own manifest directories. */
   readonly manifests: readonly string[];
   readonly drivers: DriverFamily;
+  readonly platform: Platform;
   readonly version: string;
   readonly featureLevels: FeatureLevels;
+}
+
+/** The parts of a member that start other processes or listen on sockets. The simulation in `test/histories` replaces them. */
+export interface Platform {
+  readonly openBroker: (logger: Logger) => CommandBroker;
+  readonly openConsensus: (context: MemberContext) => Promise<Consensus>;
+  readonly openGit: (commands: CommandRunner, directory: string) => GitFetcher;
+  readonly openHost: typeof openHost;
+  readonly openLxdSocket: typeof openLxdSocket;
+  readonly tryStore: typeof tryStore;
 }

@@ -11,15 +11,12 @@ import { createDeadline } from '../../base/deadline.ts';
 import type { Clock } from '../../base/clock.ts';
 import { runHostAgent } from '../../hostagent/agent.ts';
 import type { HostAgentDeps as AgentDeps } from '../../hostagent/host-agent-deps.ts';
-import { createCommandBroker } from '../../hostagent/exec/command-broker.ts';
 import type { RunHook } from '../../controllers/healing/fence-agents.ts';
 import { runHook } from '../../hostagent/exec/run-hook.ts';
-import { createGitFetcher } from '../../hostagent/git/git-fetcher.ts';
 import { createHostPaths, type ResolvePath } from '../../hostagent/host-paths.ts';
 import { describePlaces } from '../../hostagent/host-places.ts';
 import { announceShutdown } from '../../hostagent/lease/lease-agent.ts';
 import type { Host } from '../../hostagent/host.ts';
-import { evacuateServiceCgroup } from '../../hostagent/cgroup/evacuate-service-cgroup.ts';
 import { isHostShuttingDown } from '../../hostagent/shutdown/is-host-shutting-down.ts';
 import { shutDownHost } from '../../hostagent/shutdown/shut-down-host.ts';
 import { openRemoteSource } from '../../hostagent/transfer/remote-source.ts';
@@ -45,7 +42,6 @@ import { createRemoteImages } from '../../subresources/remote-images.ts';
 import { createFillSubresources } from '../../subresources/serve-fill.ts';
 import { createTransferSubresources } from '../../subresources/serve-transfer.ts';
 import { createSnapshotContent } from '../../subresources/snapshot-content.ts';
-import { openHost } from '../open-host.ts';
 import type { MemberContext } from './member-context.ts';
 import { runTogether } from './run-together.ts';
 import { createStatusGate, type StatusGate } from './status-gate.ts';
@@ -90,11 +86,8 @@ const eventDelayMs = 50;
 
 /** Must be called first, because the command broker has to be forked while this process is still small. */
 export function openHostAgent(context: MemberContext): HostAgentPart {
-  const brokerLogger = context.logger.child({ part: 'broker' });
-  const broker = createCommandBroker(brokerLogger, (pid) => {
-    // Only as a service's main process: under another program, such as a test runner, the cgroup is not musterd's.
-    if (process.env['SYSTEMD_EXEC_PID'] === String(process.pid)) evacuateServiceCgroup(pid, brokerLogger);
-  });
+  const { platform } = context;
+  const broker = platform.openBroker(context.logger.child({ part: 'broker' }));
   const held: {
     host?: Host;
     pools?: { list(): readonly StoragePool[] };
@@ -104,7 +97,11 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
     sessionEvents?: EventRecorder;
   } = {};
   const open = readOnce(() =>
-    openHost(context.drivers, { commands: broker, clock: context.clock, dataDir: context.dataDir.root }),
+    platform.openHost(context.drivers, {
+      commands: broker,
+      clock: context.clock,
+      dataDir: context.dataDir.root,
+    }),
   );
   const gate = createStatusGate(context.clock);
   const stopping = new AbortController();
@@ -190,7 +187,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
       ]);
       await held.work;
     },
-    git: createGitFetcher(broker, describePlaces(context.dataDir.root).git),
+    git: platform.openGit(broker, describePlaces(context.dataDir.root).git),
     resolvePath: createHostPaths(broker, describePlaces(context.dataDir.root).grants).resolve,
     runHook: (...asked) => runHook(broker, ...asked),
     async announceShutdown() {

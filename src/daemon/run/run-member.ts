@@ -34,12 +34,12 @@ import { openHostAgent, type HostAgentPart } from './open-host-agent.ts';
 import { readProxySettings } from './read-proxy-settings.ts';
 import { serveApi } from './serve-api.ts';
 import { serveLxd } from './serve-lxd.ts';
-import { openConsensus } from './start-consensus.ts';
 import { superviseAll, type Run } from './supervise.ts';
 
 export interface RunningMember {
   readonly port: number;
   readonly leadership: Pick<LeadershipView, 'leader' | 'subscribe'>;
+  readonly connectInside: ApiServer['connectInside'];
   readonly peers: () => readonly Peer[];
   /** Resolves with the new name once the member has stopped. The caller must restart it under that name. */
   readonly renamed: Promise<string>;
@@ -58,7 +58,7 @@ export async function startMember(context: MemberContext): Promise<RunningMember
 
   const hostAgent = openHostAgent(context);
   starting.defer(() => hostAgent.close());
-  const consensus = await openConsensus(context);
+  const consensus = await context.platform.openConsensus(context);
   starting.defer(() => consensus.close());
   starting.use(useProxySettings(() => readProxySettings(consensus.store)));
   const { peers } = consensus.membership;
@@ -114,6 +114,7 @@ export async function startMember(context: MemberContext): Promise<RunningMember
   return {
     port: consensus.port,
     leadership: consensus.store.leadership,
+    connectInside,
     peers: () => peers.list(),
     // Never resolves if the member stops without a rename.
     renamed: renaming.then((name) => name ?? new Promise<never>(() => undefined)),

@@ -28,7 +28,6 @@ import type { LxdApi } from '../../lxd-api/create-lxd-api.ts';
 import { followPinned } from '../../membership/certificates/follow-pinned.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { redeemTrustToken } from '../../runtime/trusted-clients.ts';
-import { openLxdSocket } from './lxd-socket.ts';
 import type { MemberContext } from './member-context.ts';
 
 export interface ServeLxdDeps {
@@ -83,7 +82,7 @@ export async function serveLxd(deps: ServeLxdDeps, starting: AsyncDisposableStac
     directory: path.join(dataDir.root, 'lxd'),
     group: process.env['MUSTER_LXD_GROUP'] || undefined,
   };
-  await openLxdSocket(place, serve, starting).catch((error: unknown) => {
+  await context.platform.openLxdSocket(place, serve, starting).catch((error: unknown) => {
     logger.warn(
       { ...place, reason: describeError(error) },
       "cannot open the socket of LXD's API to all its users",

@@ -6,6 +6,7 @@ import path from 'node:path';
 import { musterdProgram } from '../../../scripts/lab/musterd-program.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
+import { linuxPlatform } from '../../../src/daemon/run/linux-platform.ts';
 import { requireConfig } from '../../../src/membership/files/config.ts';
 import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
 import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
@@ -85,6 +86,7 @@ export class DaemonCluster implements AsyncDisposable {
     await completeIdentity(dataDir, (await requireConfig(dataDir)).name, systemClock);
     const running = await startMember({
       ...{ dataDir, manifests, version: readVersion(), logger: silentLogger, drivers },
+      platform: linuxPlatform,
       featureLevels: ownFeatureLevels,
       config: await requireConfig(dataDir),
       identity: await readIdentity(dataDir),

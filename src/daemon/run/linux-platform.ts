@@ -1,0 +1,21 @@
+import { evacuateServiceCgroup } from '../../hostagent/cgroup/evacuate-service-cgroup.ts';
+import { createCommandBroker } from '../../hostagent/exec/command-broker.ts';
+import { createGitFetcher } from '../../hostagent/git/git-fetcher.ts';
+import { tryStore } from '../backup/try-store.ts';
+import { openHost } from '../open-host.ts';
+import { openLxdSocket } from './lxd-socket.ts';
+import type { Platform } from './member-context.ts';
+import { openConsensus } from './start-consensus.ts';
+
+export const linuxPlatform: Platform = {
+  openBroker: (logger) =>
+    createCommandBroker(logger, (pid) => {
+      // Only as a service's main process: under another program, such as a test runner, the cgroup is not musterd's.
+      if (process.env['SYSTEMD_EXEC_PID'] === String(process.pid)) evacuateServiceCgroup(pid, logger);
+    }),
+  openConsensus,
+  openGit: createGitFetcher,
+  openHost,
+  openLxdSocket,
+  tryStore,
+};
