@@ -4,7 +4,6 @@ import { createSimInstanceDriver } from '../instance/sim/sim-instance-driver.ts'
 import { createSimGuard } from '../lease/sim-guard.ts';
 import { renderBridge } from '../network/bridge/render-bridge.ts';
 import { createSimNetworkDriver } from '../network/sim/sim-network-driver.ts';
-import { createSimSharedDriver } from '../storage/sim/sim-shared-driver.ts';
 import { createSimStorageDriver } from '../storage/sim/sim-storage-driver.ts';
 import type { Host, HostDeps } from '../host.ts';
 import { makePlaces } from '../host-places.ts';
@@ -14,11 +13,13 @@ import { openSimStore } from './sim-state.ts';
 import { BgpSpeaker } from '../bgp/bgp-speaker.ts';
 
 /** Creates a host with simulated instances, networks and disks, so that scale tests can run many on one real host. */
-export async function createSimHost({ commands, clock, dataDir }: HostDeps): Promise<Host> {
+export async function createSimHost(
+  { commands, clock, dataDir }: HostDeps,
+  store = openSimStore(path.join(dataDir, 'sim.json')),
+): Promise<Host> {
   const places = await makePlaces(dataDir);
   const imageStore = createImageStore({ commands, directory: places.images });
   await imageStore.removeLeftovers();
-  const store = openSimStore(path.join(dataDir, 'sim.json'));
   const instances = createSimInstanceDriver(store, clock);
   return {
     commands,
@@ -28,9 +29,9 @@ export async function createSimHost({ commands, clock, dataDir }: HostDeps): Pro
     bgp: new BgpSpeaker(commands, clock, places),
     zones: new ZoneServer(commands, clock, places.zones),
     storage: {
-      btrfs: createSimStorageDriver('btrfs', store, clock),
-      ceph: createSimSharedDriver(),
-      dir: createSimStorageDriver('dir', store, clock),
+      btrfs: createSimStorageDriver('btrfs', clock),
+      ceph: createSimStorageDriver('ceph', clock),
+      dir: createSimStorageDriver('dir', clock),
     },
     networks: { bridge: createSimNetworkDriver(store, (spec) => renderBridge(spec, places.networks)) },
     instances,

@@ -5,19 +5,10 @@ import type { NetworkHost } from '../network/driver.ts';
 
 /** A simulated host. Its state file outlives the process, as a real host does. */
 export interface SimHost {
-  readonly pools: Map<string, SimPool>;
   readonly networks: Map<string, SimNetwork>;
   readonly instances: Map<string, SimInstance>;
   /** The pid that the next start gets. */
   nextPid: number;
-}
-
-export interface SimPool {
-  readonly name: string;
-  readonly uid: string;
-  readonly volumes: Record<string, string>;
-  /** Each is `VOLUME@SNAPSHOT`. */
-  readonly snapshots: string[];
 }
 
 export interface SimNetwork {
@@ -46,7 +37,6 @@ export interface SimStore {
 }
 
 interface SimFile {
-  readonly pools: Record<string, SimPool>;
   readonly networks: Record<string, SimNetwork>;
   readonly instances: Record<string, SimInstance>;
   readonly nextPid: number;
@@ -74,9 +64,8 @@ async function save(file: string, host: SimHost): Promise<void> {
 }
 
 function readSimHost(file: string): SimHost {
-  const { pools, networks, instances, nextPid } = readSimFile(file);
+  const { networks, instances, nextPid } = readSimFile(file);
   return {
-    pools: new Map(Object.entries(pools)),
     networks: new Map(Object.entries(networks)),
     instances: new Map(Object.entries(instances)),
     nextPid,
@@ -88,13 +77,12 @@ function readSimFile(file: string): SimFile {
     return JSON.parse(readFileSync(file, 'utf8')) as SimFile; // this module wrote the file
   } catch {
     // A missing or unreadable file starts a new simulated host.
-    return { pools: {}, networks: {}, instances: {}, nextPid: 1_000 };
+    return { networks: {}, instances: {}, nextPid: 1_000 };
   }
 }
 
-function formatSimHost({ pools, networks, instances, nextPid }: SimHost): string {
+function formatSimHost({ networks, instances, nextPid }: SimHost): string {
   const simFile: SimFile = {
-    pools: Object.fromEntries(pools),
     networks: Object.fromEntries(networks),
     instances: Object.fromEntries(instances),
     nextPid,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { findCondition, isTrue } from '../../../src/api/conditions.ts';
 import type { InstanceSpec } from '../../../src/api/generated/instance.ts';
@@ -29,11 +29,11 @@ describe('daemon: a pool that all members share', function () {
   const inPool = (name = ''): string => path.join(sim.daemons.root, 'shared', 'common', name);
   /** What is in the pool, and who has attached it. */
   const readPool = (): readonly string[] =>
-    readdirSync(inPool())
-      .filter((name) => !name.startsWith('.'))
-      .map((name) =>
-        `${name.replaceAll(/(volume_)?default_|_[0-9a-f]{12}/g, '')} ${readFileSync(inPool(name), 'utf8')}`.trim(),
-      );
+    readdirSync(inPool('instances')).map((name) => {
+      const holder = inPool(`instances/${name}/holder`);
+      const short = name.replaceAll(/(volume_)?default_|_[0-9a-f]{12}/g, '');
+      return existsSync(holder) ? `${short} ${readFileSync(holder, 'utf8')}` : short;
+    });
   const allOn = (member: string) => [`web ${member}`, 'web@early', `data ${member}`];
   const untilOn = (name: string, member: string) =>
     sim.until(instances, name, (one) => isReady(one) && one.status?.member === member);
@@ -184,7 +184,7 @@ describe('daemon: a pool that all members share', function () {
   it('has its keeper alone report a disk that nobody accounts for, and delete it when told to', async () => {
     const id = 'default_lost_0123456789ab';
     // All that is left of it, as after a deletion that was cut off.
-    writeFileSync(inPool(`${id}@early`), '');
+    mkdirSync(inPool(`instances/${id}@early`));
     const { status: { keeper = '' } = {} } = await sim.patch(storagePools, 'common', {
       spec: { description: 'look again' },
     });

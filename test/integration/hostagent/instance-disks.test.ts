@@ -7,7 +7,6 @@ import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create
 import { instanceHostName, storageVolumeName, volumeName } from '../../../src/hostagent/instance/names.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
-import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
 import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
 import { createSimStorageDriver } from '../../../src/hostagent/storage/sim/sim-storage-driver.ts';
 import { neverAborted as signal } from '../../support/build-objects.ts';
@@ -15,7 +14,7 @@ import { neverAborted as signal } from '../../support/build-objects.ts';
 describe('hostagent/instance/instance-disks', () => {
   it('takes no volume of a tenant for a disk of an instance in the namespace "volume"', async () => {
     await using directory = await mkdtempDisposable(join(tmpdir(), 'muster-disks-'));
-    const driver = createSimStorageDriver('dir', openSimStore(join(directory.path, 'sim.json')), systemClock);
+    const driver = createSimStorageDriver('dir', systemClock);
     const pool = { name: 'local', uid: 'p1', source: join(directory.path, 'local') };
     const records = createRecordStore<PoolRecord>(join(directory.path, 'records'));
     await records.put(pool.name, { ...pool, driver: 'dir' });

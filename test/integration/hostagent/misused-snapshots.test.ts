@@ -10,7 +10,6 @@ import { silentLogger as logger } from '../../../src/base/logger.ts';
 import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create-instance-disks.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
-import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
 import { fetchCopy } from '../../../src/hostagent/standby/fetch-copy.ts';
 import type { StandbyRecord } from '../../../src/hostagent/standby/standby-records.ts';
 import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
@@ -63,7 +62,7 @@ describe('hostagent: snapshots that a tenant misuses', () => {
 
   /** Its pool holds nothing, so a restore fails. */
   async function openMember() {
-    const driver = createSimStorageDriver('dir', openSimStore(join(directory, 'sim.json')), clock);
+    const driver = createSimStorageDriver('dir', clock);
     const records = createRecordStore<PoolRecord>(join(directory, 'pools'));
     await records.put('local', { uid: 'p1', source: join(directory, 'local'), driver: 'dir' });
     const jobs = createJobs({ maxAtOnce: 1, signal });

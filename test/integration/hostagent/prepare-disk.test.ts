@@ -11,7 +11,6 @@ import { volumeName } from '../../../src/hostagent/instance/names.ts';
 import type { InstanceParts } from '../../../src/hostagent/instance/spec/resolve-instance.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
-import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
 import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
 import { createSimStorageDriver } from '../../../src/hostagent/storage/sim/sim-storage-driver.ts';
 import { buildInstance, neverAborted as signal } from '../../support/build-objects.ts';
@@ -33,7 +32,7 @@ describe('hostagent/instance/prepare-disk: a wish that changes while its job is 
   afterEach(() => rmSync(directory, { recursive: true }));
 
   async function openMember() {
-    const driver = createSimStorageDriver('dir', openSimStore(join(directory, 'sim.json')), systemClock);
+    const driver = createSimStorageDriver('dir', systemClock);
     const pools = createRecordStore<PoolRecord>(join(directory, 'pools'));
     for (const name of ['one', 'two']) {
       const pool = { name, uid: name, source: join(directory, name) };

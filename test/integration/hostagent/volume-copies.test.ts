@@ -6,10 +6,10 @@ import { Readable } from 'node:stream';
 import { toCarried } from '../../../src/api/placement/move.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger as logger } from '../../../src/base/logger.ts';
+import { packTexts } from '../../../src/base/tar/plain-files.ts';
 import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create-instance-disks.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
-import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
 import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
 import { createSimStorageDriver } from '../../../src/hostagent/storage/sim/sim-storage-driver.ts';
 import { StrayVolumes } from '../../../src/hostagent/volume/stray-volumes.ts';
@@ -32,7 +32,7 @@ describe('hostagent/volume/volume-copies', () => {
       status: { move: { to: 'b', reason: 'Requested', volumes: [toCarried(volume)] } },
     });
     const name = volumeIdOf(volume);
-    const driver = createSimStorageDriver('dir', openSimStore(join(directory.path, 'sim.json')), clock);
+    const driver = createSimStorageDriver('dir', clock);
     const pool = { name: 'local', uid: 'p1', source: join(directory.path, 'local') };
     const pools = createRecordStore<PoolRecord>(join(directory.path, 'pools'));
     const records = createRecordStore<VolumeRecord>(join(directory.path, 'volumes'));
@@ -65,7 +65,8 @@ describe('hostagent/volume/volume-copies', () => {
       isMounted: () => assert.fail(),
       knowsInstance: (hostName) => Promise.resolve(strays.has(hostName)),
       openRemoteSource: () => ({
-        source: () => Readable.from([Buffer.from('{"snapshots":[]}')]),
+        source: ({ kind }) =>
+          Readable.from([kind === 'offer' ? Buffer.from('{"snapshots":[]}') : packTexts([], 0)]),
         machine: () => assert.fail(),
         [Symbol.dispose]: ignore,
       }),

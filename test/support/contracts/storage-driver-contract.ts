@@ -15,7 +15,7 @@ export interface StorageWorld {
   readonly pool: PoolRef;
   /** Holds `/bin/busybox`. */
   readonly image: VolumeImage;
-  /** A simulated volume is empty. */
+  /** A simulated volume has neither the files of its image, nor owners. */
   readonly isSimulated?: boolean;
   /** Each pool has a directory named after its uid, so several can have one source. */
   readonly sharesSources?: boolean;
@@ -51,11 +51,12 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
     };
     /** Stands for what an instance keeps on its disk. */
     const write = async (volume: string, text: string): Promise<void> => {
-      if (isReal()) writeFileSync(await find(volume, 'etc', 'letter'), text);
+      mkdirSync(await find(volume, 'etc'), { recursive: true });
+      writeFileSync(await find(volume, 'etc', 'letter'), text);
     };
     const assertHolds = async (volume: string, text: string): Promise<void> => {
       const path = await find(volume, 'etc', 'letter');
-      if (isReal()) assert.equal(readFileSync(path, 'utf8'), text);
+      assert.equal(readFileSync(path, 'utf8'), text);
     };
 
     it('finds nothing before it made anything', async () => {
@@ -85,7 +86,7 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
 
     it('makes a volume from nothing', async () => {
       await apply(createVolume('default_empty_1', { kind: 'nothing' }));
-      if (isReal()) assert(statSync(await find('default_empty_1')).isDirectory());
+      assert(statSync(await find('default_empty_1')).isDirectory());
       await apply(deleteVolume('default_empty_1'));
     });
 
@@ -171,7 +172,6 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
         volume: { name, from, isShared: true },
       });
       await apply(create(data, { kind: 'nothing' }));
-      if (isReal()) mkdirSync(await find(data, 'etc'));
       await write(data, 'before');
       await apply({ action: 'createSnapshot', ...first });
       await write(data, 'after');

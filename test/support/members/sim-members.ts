@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { globSync } from 'node:fs';
 import path from 'node:path';
 import { provideImage } from '../../../scripts/demo/demo-lab.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
@@ -112,15 +113,21 @@ export class SimMembers {
     });
   }
 
+  listLocalDisks(member: string): readonly { readonly pool: string; readonly volume: string }[] {
+    return globSync('*/instances/*', { cwd: path.join(this.daemons.dataDir(member), 'pools') })
+      .filter((entry) => !entry.includes('@'))
+      .map((entry) => ({ pool: entry.split('/')[0] ?? '', volume: path.basename(entry) }));
+  }
+
   async #listTraces(member: string): Promise<readonly string[]> {
     const directory = this.daemons.dataDir(member);
-    const { instances, pools } = openSimStore(path.join(directory, 'sim.json')).host;
+    const { instances } = openSimStore(path.join(directory, 'sim.json')).host;
     const records = ['instances', 'standbys', 'volumes'].map((kind) =>
       listDirectory(path.join(directory, 'records', kind)),
     );
     return [
       ...instances.keys(),
-      ...pools.values().flatMap(({ volumes }) => Object.keys(volumes)),
+      ...this.listLocalDisks(member).map(({ volume }) => volume),
       ...(await Promise.all(records)).flat(),
     ];
   }

@@ -1,8 +1,6 @@
-import path from 'node:path';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances } from '../../../src/api/generated/resources.ts';
 import { shouldRun } from '../../../src/api/instance/should-run.ts';
-import { openSimStore } from '../../../src/hostagent/sim/sim-state.ts';
 import type { SimMembers } from '../members/sim-members.ts';
 
 /** Collects `NAME Restart`, `NAME Move` and `NAME Erase` from the members' reports and their simulated disks. */
@@ -35,11 +33,9 @@ export class DisruptionObserver {
 
   look(): readonly string[] {
     const disks = ['n1', 'n2', 'n3'].flatMap((member) =>
-      [
-        ...openSimStore(path.join(this.#members.daemons.dataDir(member), 'sim.json')).host.pools.values(),
-      ].flatMap(({ name: pool, volumes }) =>
-        Object.keys(volumes).map((volume) => ({ pool, name: /default_([a-z0-9-]+)/.exec(volume)?.[1] })),
-      ),
+      this.#members
+        .listLocalDisks(member)
+        .map(({ pool, volume }) => ({ pool, name: /default_([a-z0-9-]+)/.exec(volume)?.[1] })),
     );
     for (const [name, copies] of Map.groupBy(disks, (disk) => disk.name))
       if (name !== undefined && copies.length === 1) this.#compare(name, 'pool', copies[0]?.pool, 'Move');

@@ -192,7 +192,7 @@ function readAddresses({ instances, networks }: SimHost, name: string): readonly
 }
 
 /** Returns the same address for the same MAC address, as a DHCP server would. */
-function leaseOf(gateway: string, { hwaddr }: NicSpec): string {
+export function leaseOf(gateway: string, { hwaddr }: Pick<NicSpec, 'hwaddr'>): string {
   const [first, second, third] = gateway.split('.');
   const last = 2 + ((createHash('sha256').update(hwaddr).digest()[0] ?? 0) % 250);
   return `${first ?? ''}.${second ?? ''}.${third ?? ''}.${last}`;

@@ -1,224 +1,208 @@
-import { existsSync } from 'node:fs';
-import { mkdir, rm, statfs } from 'node:fs/promises';
-import path from 'node:path';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { gzipSync } from 'node:zlib';
 import type { Clock } from '../../../base/clock.ts';
 import { HostError } from '../../exec/host-error.ts';
-import type { SimPool, SimStore } from '../../sim/sim-state.ts';
-import type {
-  PoolObservation,
-  PoolRef,
-  SnapshotRef,
-  StorageDriver,
-  StorageStep,
-  VolumeOrigin,
-  VolumeSpec,
-} from '../driver.ts';
+import type { ForeignOrigin, Reception, VolumeSource } from '../../transfer/volume-transfer.ts';
+import { describeEntries, nameSnapshot } from '../content/tree-entries.ts';
+import type { PoolObservation, PoolRef, StorageDriver, StorageStep, VolumeOrigin } from '../driver.ts';
+import { volumesOf } from '../pool-files.ts';
+import { packFiles, readFiles, readImage, unpackFiles, writeFiles, type SimFiles } from './sim-files.ts';
 
-const unpackMs = 30;
+const markFile = '.uid';
+/** In a volume of a shared pool: the name of the member that has attached it. */
+const holderFile = 'holder';
+/** While a test keeps this file in the pool, no transfer into it completes. */
+const stallFile = '.stalled';
+/** About as long as unpacking a small image takes, so that a cancellation can happen midway. */
+const copyMs = 30;
 
-/** Simulated pools: volumes exist and can be counted, but contain nothing. */
-export function createSimStorageDriver(
-  name: StorageDriver['name'],
-  store: SimStore,
-  clock: Clock,
-): StorageDriver {
+/**
+ * Simulated pools, with the layout of a `dir` pool. Each change is synchronous, and therefore atomic. A `ceph` pool is shared by
+ * the members whose data directories are siblings.
+ */
+export function createSimStorageDriver(name: StorageDriver['name'], clock: Clock): StorageDriver {
+  const isShared = name === 'ceph';
   return {
     name,
-    defaultSource: (directory, pool) => path.join(directory, pool),
-    observe: ({ source }) => Promise.resolve(observe(store.host.pools.get(source))),
-    async measure({ source }) {
-      const { bsize, blocks, bfree } = await statfs(source);
-      return { totalBytes: blocks * bsize, usedBytes: (blocks - bfree) * bsize };
-    },
-    async *send(ref, { volume, call }, signal) {
-      const pool = requirePool(store, ref);
-      if (call.kind === 'end') return;
-      requireOrigin(pool, { kind: 'volume', volume });
-      if (call.kind === 'offer') {
-        const snapshots = observe(pool).snapshots.filter((one) => one.volume === volume);
-        yield Buffer.from(JSON.stringify({ snapshots: snapshots.map(({ snapshot }) => snapshot) }));
-      } else await clock.sleep(unpackMs, signal);
-    },
-    async receive(ref, { volume, source, offer, isChanging }, signal) {
-      const pool = requirePool(store, ref);
-      await Array.fromAsync(source({ kind: 'index', isChanging }, signal));
-      await store.change(() => {
-        retainSnapshots(pool, (entry) => !entry.startsWith(`${volume}@`));
-        pool.snapshots.push(...offer.snapshots.map((snapshot) => nameOf({ volume, snapshot })));
-        if (!isChanging) pool.volumes[volume] = rootfsOf(ref, volume);
-      });
-    },
+    defaultSource: (directory, pool) => join(directory, isShared ? '../../shared' : '.', pool),
+    observe: (pool) => Promise.try(observe, pool, isShared),
+    measure: () => Promise.resolve({ totalBytes: 2 ** 40, usedBytes: 0 }),
     async apply(pool, step, signal) {
+      await Promise.resolve();
       signal.throwIfAborted();
-      await applyStep({ store, clock }, pool, step, signal);
+      if (step.action === 'createPool') return createPool(pool);
+      if (step.action === 'deletePool') return deletePool(pool);
+      if (step.action !== 'closePool' && step.action !== 'openPool') requirePool(pool);
+      if (step.action === 'createVolume' && !has(pool, step.volume.name)) await clock.sleep(copyMs, signal);
+      if (step.action !== 'createSnapshot' || has(pool, nameSnapshot(step)))
+        return applyStep(pool, step, isShared);
+      const own = readFiles(find(pool, step.volume));
+      writeFiles(
+        at(pool, nameSnapshot(step)),
+        step.from === undefined ? own : await readOther(pool, step.from, signal),
+      );
     },
+    async pack(pool, snapshot, _signal, packing = 'gzip') {
+      const archive = packFiles(readFiles(find(pool, nameSnapshot(snapshot))));
+      return Promise.resolve(
+        Readable.from([packing === 'gzip' ? gzipSync(archive) : archive], { objectMode: false }),
+      );
+    },
+    async *send(pool, { volume, call }, signal) {
+      if (call.kind === 'end') return;
+      if (call.kind === 'offer') {
+        requireFree(pool, volume);
+        const snapshots = listEntries(pool, volume).flatMap((entry) => entry.split('@').slice(1));
+        yield Buffer.from(JSON.stringify({ snapshots }));
+        return;
+      }
+      const { snapshot } = call;
+      const files = readFiles(
+        find(pool, snapshot === undefined ? volume : nameSnapshot({ volume, snapshot })),
+      );
+      await clock.sleep(copyMs, signal);
+      yield packFiles(files);
+    },
+    receive,
   };
 }
 
-function observe(pool: SimPool | undefined): PoolObservation {
-  const { volumes = {}, snapshots = [] } = pool ?? {};
-  return {
-    exists: pool !== undefined,
-    volumes: Object.entries(volumes).map(([name, rootfs]) => ({ name, rootfs })),
-    snapshots: snapshots.map((entry) => {
-      const [volume = '', snapshot = ''] = entry.split('@');
-      return { volume, snapshot };
-    }),
-    images: [],
-    hasLeftovers: false,
-  };
+function observe(pool: PoolRef, isShared: boolean): PoolObservation {
+  const exists = readText(pool.source, markFile) === pool.uid;
+  const { volumes, ...others } = describeEntries(exists ? readdirSync(volumesOf(pool)).toSorted() : []);
+  const describe = (name: string): PoolObservation['volumes'][number] => ({
+    name,
+    rootfs: join(at(pool, name), 'rootfs'),
+    ...(isShared && readText(at(pool, name), holderFile) !== pool.member && { isDetached: true }),
+  });
+  return { exists, ...others, volumes: volumes.map(describe), hasLeftovers: false };
 }
 
-interface Tools {
-  readonly store: SimStore;
-  readonly clock: Clock;
-}
-
-async function applyStep(
-  { store, clock }: Tools,
-  ref: PoolRef,
-  step: StorageStep,
-  signal: AbortSignal,
-): Promise<void> {
-  if (step.action === 'createPool') {
-    await createPool(store, ref);
-    return;
-  }
-  if (step.action === 'deletePool' && !store.host.pools.has(ref.source)) return;
-  const pool = requirePool(store, ref);
+function applyStep(pool: PoolRef, step: StorageStep, isShared: boolean): void {
+  // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- the other steps have nothing to simulate
   switch (step.action) {
-    case 'deletePool':
-      await deletePool(store, pool, ref);
-      return;
     case 'createVolume':
-      await createVolume({ store, clock }, pool, ref, step.volume, signal);
-      return;
-    case 'rebuildVolume':
-      requireOrigin(pool, step.from);
-      return;
-    case 'renameVolume':
-      await renameVolume(store, ref, step);
-      return;
-    case 'deleteVolume':
-      await store.change(() => {
-        Reflect.deleteProperty(pool.volumes, step.name);
-        retainSnapshots(pool, (entry) => !entry.startsWith(`${step.name}@`));
-      });
-      return;
-    case 'createSnapshot':
-      requireOrigin(pool, { kind: 'volume', volume: step.volume });
-      await store.change(() => {
-        if (!pool.snapshots.includes(nameOf(step))) pool.snapshots.push(nameOf(step));
-      });
-      return;
-    case 'deleteSnapshot':
-      await store.change(() => {
-        retainSnapshots(pool, (entry) => entry !== nameOf(step));
-      });
+      if (!has(pool, step.volume.name))
+        writeFiles(at(pool, step.volume.name), readOrigin(pool, step.volume.from));
       return;
     case 'restoreSnapshot':
-      requireOrigin(pool, { kind: 'snapshot', volume: step.volume, snapshot: step.snapshot });
-      await store.change(() => {
-        pool.volumes[step.volume] ??= rootfsOf(ref, step.volume);
-      });
-      return;
+      return writeFiles(at(pool, step.volume), readFiles(find(pool, nameSnapshot(step))));
+    case 'rebuildVolume':
+      return writeFiles(at(pool, step.volume), readOrigin(pool, step.from));
     case 'attachVolume':
-    case 'closePool':
+      if (!isShared) return;
+      if (step.isTakeover !== true) requireFree(pool, step.name);
+      return writeFileSync(join(find(pool, step.name), holderFile), pool.member ?? '');
     case 'detachVolume':
-    case 'deleteImage':
-    case 'growDisk':
-    case 'limitVolume':
-    case 'openPool':
-    case 'removeLeftovers':
+      if (readText(at(pool, step.name), holderFile) === pool.member)
+        rmSync(join(at(pool, step.name), holderFile), { force: true });
       return;
+    case 'renameVolume':
+      if (has(pool, step.to)) return;
+      find(pool, step.volume);
+      for (const entry of listEntries(pool, step.volume))
+        renameSync(at(pool, entry), at(pool, entry.replace(step.volume, step.to)));
+      return;
+    case 'deleteVolume':
+      // Locks are not checked, so that a test detects a wrong deletion by the cluster.
+      return remove(pool, listEntries(pool, step.name));
+    case 'deleteSnapshot':
+      remove(pool, [nameSnapshot(step)]);
   }
 }
 
-function requirePool(store: SimStore, { name, source }: PoolRef): SimPool {
-  const pool = store.host.pools.get(source);
-  if (pool === undefined) throw new HostError('NotFound', `looking for pool ${name}: it is not at ${source}`);
-  return pool;
+async function receive(pool: PoolRef, reception: Reception, signal: AbortSignal): Promise<void> {
+  const { volume, source, offer, isChanging, isLeftOut = false } = reception;
+  requirePool(pool);
+  const wanted = new Map(offer.snapshots.map((snapshot) => [nameSnapshot({ volume, snapshot }), snapshot]));
+  remove(
+    pool,
+    listEntries(pool, volume).filter((entry) => entry !== volume && !wanted.has(entry)),
+  );
+  for (const [entry, snapshot] of wanted)
+    writeFiles(at(pool, entry), await fetchFiles(source, snapshot, signal));
+  const files = isLeftOut ? new Map<string, string>() : await fetchFiles(source, undefined, signal);
+  if (!isChanging) writeFiles(at(pool, volume), files);
+  if (readText(pool.source, stallFile) !== undefined)
+    throw new HostError('Unavailable', `receiving ${volume}: the pool is stalled`);
 }
 
-async function renameVolume(
-  store: SimStore,
-  ref: PoolRef,
-  { volume, to }: Extract<StorageStep, { action: 'renameVolume' }>,
-): Promise<void> {
-  const pool = requirePool(store, ref);
-  if (pool.volumes[to] !== undefined) return;
-  requireOrigin(pool, { kind: 'volume', volume });
-  await store.change(() => {
-    Reflect.deleteProperty(pool.volumes, volume);
-    pool.volumes[to] = rootfsOf(ref, to);
-    const renamed = pool.snapshots.map((entry) =>
-      entry.startsWith(`${volume}@`) ? to + entry.slice(volume.length) : entry,
-    );
-    pool.snapshots.splice(0, Infinity, ...renamed);
-  });
-}
-
-async function createPool(store: SimStore, { name, uid, source }: PoolRef): Promise<void> {
-  const pool = store.host.pools.get(source);
-  if (pool !== undefined && pool.uid !== uid) {
-    throw new HostError('InUse', `creating pool ${name}: ${source} belongs to pool ${pool.name}`);
-  }
-  await mkdir(source, { recursive: true });
-  if (pool === undefined) {
-    await store.change(({ pools }) => pools.set(source, { name, uid, volumes: {}, snapshots: [] }));
-  }
-}
-
-async function deletePool(store: SimStore, pool: SimPool, { source }: PoolRef): Promise<void> {
-  if (Object.keys(pool.volumes).length + pool.snapshots.length > 0) {
-    throw new HostError('InUse', `deleting pool ${pool.name}: it still has volumes`);
-  }
-  await store.change(({ pools }) => pools.delete(source));
-  await rm(source, { recursive: true, force: true });
-}
-
-async function createVolume(
-  { store, clock }: Tools,
-  pool: SimPool,
-  ref: PoolRef,
-  { name, from }: VolumeSpec,
+async function fetchFiles(
+  source: VolumeSource,
+  snapshot: string | undefined,
   signal: AbortSignal,
-): Promise<void> {
-  if (pool.volumes[name] !== undefined) return;
-  requireOrigin(pool, from);
-  // Takes about as long as unpacking a small image, so that a cancellation can happen midway.
-  await clock.sleep(unpackMs, signal);
-  await store.change(() => {
-    pool.volumes[name] = rootfsOf(ref, name);
-  });
+): Promise<SimFiles> {
+  return unpackFiles(
+    await buffer(source({ kind: 'files', snapshot, isChanging: false, isInPlace: false }, signal)),
+  );
 }
 
-function requireOrigin(pool: SimPool, from: VolumeOrigin): void {
-  if (!hasOrigin(pool, from))
-    throw new HostError('NotFound', `creating a volume: there is no such ${from.kind}`);
+async function readOther(
+  pool: PoolRef,
+  from: ForeignOrigin | VolumeOrigin,
+  signal: AbortSignal,
+): Promise<SimFiles> {
+  return from.kind === 'foreign' ? fetchFiles(from.source, undefined, signal) : readOrigin(pool, from);
 }
 
-function hasOrigin({ snapshots, volumes }: SimPool, from: VolumeOrigin): boolean {
-  switch (from.kind) {
-    case 'image':
-      return existsSync(from.image.path);
-    case 'nothing':
-      return true;
-    case 'snapshot':
-      return snapshots.includes(nameOf(from));
-    case 'volume':
-      return volumes[from.volume] !== undefined;
-  }
+function readOrigin(pool: PoolRef, from: VolumeOrigin): SimFiles {
+  if (from.kind === 'image') return readImage(from.image);
+  if (from.kind === 'nothing') return new Map();
+  return readFiles(find(pool, from.kind === 'volume' ? from.volume : nameSnapshot(from)));
 }
 
-function retainSnapshots(pool: SimPool, isKept: (entry: string) => boolean): void {
-  pool.snapshots.splice(0, Infinity, ...pool.snapshots.filter(isKept));
+function createPool(pool: PoolRef): void {
+  if ((readText(pool.source, markFile) ?? pool.uid) !== pool.uid)
+    throw new HostError('InUse', `creating pool ${pool.name}: ${pool.source} belongs to another pool`);
+  mkdirSync(volumesOf(pool), { recursive: true });
+  writeFileSync(join(pool.source, markFile), pool.uid);
 }
 
-function nameOf({ volume, snapshot }: SnapshotRef): string {
-  return `${volume}@${snapshot}`;
+function deletePool(pool: PoolRef): void {
+  const { exists, volumes, snapshots } = observe(pool, false);
+  if (volumes.length + snapshots.length > 0)
+    throw new HostError('InUse', `deleting pool ${pool.name}: it still has volumes`);
+  if (exists) rmSync(pool.source, { recursive: true });
 }
 
-function rootfsOf({ source }: PoolRef, volume: string): string {
-  return path.join(source, volume, 'rootfs');
+function requirePool({ name, uid, source }: PoolRef): void {
+  if (readText(source, markFile) !== uid)
+    throw new HostError('NotFound', `looking for pool ${name}: it is not at ${source}`);
+}
+
+function requireFree(pool: PoolRef, volume: string): void {
+  const holder = readText(find(pool, volume), holderFile);
+  if (holder !== undefined && holder !== pool.member)
+    throw new HostError('InUse', `attaching ${volume}: member ${holder} has it`);
+}
+
+function at(pool: PoolRef, entry: string): string {
+  return join(volumesOf(pool), entry);
+}
+
+function has(pool: PoolRef, entry: string): boolean {
+  return existsSync(at(pool, entry));
+}
+
+function find(pool: PoolRef, entry: string): string {
+  if (has(pool, entry)) return at(pool, entry);
+  throw new HostError('NotFound', `looking for ${entry}: it is not in pool ${pool.name}`);
+}
+
+/** Returns the volume and its snapshots. */
+function listEntries(pool: PoolRef, volume: string): readonly string[] {
+  return readdirSync(volumesOf(pool))
+    .filter((entry) => entry.split('@')[0] === volume)
+    .toSorted();
+}
+
+function remove(pool: PoolRef, entries: readonly string[]): void {
+  for (const entry of entries) rmSync(at(pool, entry), { recursive: true, force: true });
+}
+
+function readText(directory: string, name: string): string | undefined {
+  return existsSync(join(directory, name)) ? readFileSync(join(directory, name), 'utf8') : undefined;
 }
