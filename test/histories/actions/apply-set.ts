@@ -1,0 +1,21 @@
+import { defineAction } from '../history/action.ts';
+import { buildSet } from '../scene.ts';
+
+export default defineAction({
+  weight: 1,
+  opening: 2,
+  choose(random, model) {
+    if (model.set !== undefined) return undefined;
+    const strategy = random.pick(['InPlace', 'Replace', 'Replace'] as const);
+    return (model.set = {
+      replicas: random.between(1, 3),
+      release: 'v0',
+      strategy,
+      hasStandby: random.next() < 0.3,
+    });
+  },
+  async perform(shape, run) {
+    const { startMs, endMs } = await run.apply([buildSet(shape)]);
+    run.recording.wishes.push({ source: 'hand', ...shape, startMs, endMs });
+  },
+});

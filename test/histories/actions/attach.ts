@@ -1,0 +1,28 @@
+import { instances, storageVolumes } from '../../../src/api/generated/resources.ts';
+import { defineAction } from '../history/action.ts';
+import { pickAny } from '../history/model.ts';
+
+export default defineAction({
+  weight: 2,
+  choose(random, model) {
+    const [volume, instance] = [pickAny(random, model.volumes.keys()), pickAny(random, model.instances)];
+    if (volume === undefined || instance === undefined) return undefined;
+    const user = model.volumes.get(volume);
+    // Now and then, a volume gets a second user.
+    const isDetaching = user !== undefined && random.next() < 0.8;
+    model.volumes.set(volume, isDetaching ? undefined : instance);
+    return { volume, instance: isDetaching ? user : instance, isDetaching };
+  },
+  perform({ volume, instance, isDetaching }, run) {
+    const pool = run.observer.get(storageVolumes, volume)?.spec.pool ?? 'local';
+    const line = isDetaching
+      ? `detach ${pool} ${volume} ${instance}`
+      : `attach ${pool} ${volume} ${instance} /${volume}`;
+    return run.muster(`storage volume ${line}`, {
+      resource: instances,
+      name: instance,
+      isDone: (one) =>
+        Object.values(one?.spec.devices ?? {}).some(({ disk }) => disk?.volume === volume) !== isDetaching,
+    });
+  },
+});

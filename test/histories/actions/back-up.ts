@@ -1,0 +1,26 @@
+import path from 'node:path';
+
+import { backupSchedules } from '../../../src/api/generated/resources.ts';
+import { defineAction } from '../history/action.ts';
+
+export default defineAction({
+  weight: 2,
+  choose(_random, model) {
+    model.backedUp = model.listAll();
+    return {};
+  },
+  async perform(_args, run) {
+    const { outcome, endMs } = await run.muster('backup run nightly');
+    const changes = run.observer.listChanges(backupSchedules);
+    const { id = '', state } = changes.at(-1)?.after?.status?.lastRun ?? {};
+    const startMs = changes.find(({ after }) => after?.status?.running?.id === id)?.atMs;
+    if (outcome !== 'succeeded' || state !== 'Complete' || startMs === undefined) return;
+    // The observer may have heard late that the backup began.
+    run.recording.backups.push({ id, startMs: startMs - 1_000, endMs });
+    const verified = await run.muster(
+      `backup verify ${path.join(run.world.directory, 'backups')} --id ${id}`,
+    );
+    if (verified.output.includes('muster: '))
+      run.report(5, 'verify', `the complete backup ${id} does not verify: ${verified.output}`);
+  },
+});

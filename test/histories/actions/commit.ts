@@ -1,0 +1,32 @@
+import { defineAction } from '../history/action.ts';
+import { build, buildSet, buildVolumeDevice } from '../scene.ts';
+
+/** Commits the InstanceSet and the instance `g`. The first commit also adds the GitRepository. */
+export default defineAction({
+  weight: 3,
+  opening: 1,
+  choose(random, model) {
+    if (model.set === undefined) return undefined;
+    const change = random.pick([{}, {}, { replicas: random.between(1, 3) }, { release: model.invent('v') }]);
+    const isFirst = model.git === undefined;
+    model.git ??= 'active';
+    model.instances.add('g');
+    return { shape: (model.set = { ...model.set, ...change }), isFirst };
+  },
+  async perform({ shape, isFirst }, run) {
+    const { wishes } = run.recording;
+    const last = wishes.findLast(({ source }) => source === 'git');
+    const objects = [
+      buildSet(shape),
+      build('StorageVolume', 'v0', { pool: 'local' }),
+      build('Instance', 'g', { image: 'busybox', running: true, devices: buildVolumeDevice('v0') }),
+    ];
+    wishes.push({ source: 'git', ...shape, startMs: performance.now(), endMs: Infinity });
+    run.say(
+      `echo '${JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects })}' >all.json && git commit -am change && git push`,
+    );
+    await run.world.commit(objects);
+    if (last !== undefined) last.endMs = performance.now();
+    if (isFirst) await run.muster(`git add shop ${run.world.gitUrl} --service-account git --interval 20`);
+  },
+});

@@ -1,0 +1,30 @@
+import { instances } from '../../../src/api/generated/resources.ts';
+import { defineAction } from '../history/action.ts';
+import { grantedPath } from '../scene.ts';
+import { members } from '../world.ts';
+
+export default defineAction({
+  weight: 5,
+  isAlways: true,
+  choose: (random) => ({ member: random.pick(members) }),
+  async perform({ member }, { world, observer, recording: { probes } }) {
+    probes.push({
+      atMs: performance.now(),
+      kind: 'forward',
+      name: member,
+      isReached: await world.askForward(member),
+    });
+    for (const instance of observer.list(instances)) {
+      const [atMs, isReached] = [performance.now(), await world.isExposed(instance)];
+      if (isReached !== undefined)
+        probes.push({ atMs, kind: 'guarded port', name: instance.metadata.name, isReached });
+    }
+    for (const { name, mounts } of await world.listGuests())
+      probes.push({
+        atMs: performance.now(),
+        kind: 'granted directory',
+        name,
+        isReached: mounts.has(grantedPath),
+      });
+  },
+});

@@ -1,0 +1,24 @@
+import { instances } from '../../../src/api/generated/resources.ts';
+import { defineAction } from '../history/action.ts';
+
+export default defineAction({
+  weight: 2,
+  choose(random, model) {
+    const chosen = model.pickInstance(random);
+    model.instances.delete(chosen?.instance ?? '');
+    for (const [volume, user] of model.volumes)
+      if (user === chosen?.instance) model.volumes.set(volume, undefined);
+    return chosen;
+  },
+  async perform({ instance }, run) {
+    const { uid } = run.observer.get(instances, instance)?.metadata ?? {};
+    const command = await run.muster(`delete --force ${instance}`, {
+      resource: instances,
+      name: instance,
+      isDone: (one) => one === undefined || one.metadata.uid !== uid,
+      isRequested: (one) =>
+        one?.metadata.deletionTimestamp !== undefined && one.metadata.ownerReferences === undefined,
+    });
+    run.recording.losses.push({ resource: instances, name: instance, command, to: 'deleted' });
+  },
+});

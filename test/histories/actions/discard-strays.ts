@@ -1,0 +1,12 @@
+import * as kinds from '../../../src/api/generated/resources.ts';
+import { defineAction } from '../history/action.ts';
+
+export default defineAction({
+  weight: 1,
+  choose: () => ({}),
+  async perform(_args, run) {
+    for (const { metadata, status } of run.observer.list(kinds.members))
+      for (const { id } of status?.strays ?? [])
+        await run.muster(`stray discard ${id} --member ${metadata.name} --yes`);
+  },
+});

@@ -1,0 +1,18 @@
+import { instances } from '../../../src/api/generated/resources.ts';
+import { defineAction } from '../history/action.ts';
+
+export default defineAction({
+  weight: 2,
+  choose(random, model) {
+    const instance = model.pickFreeName(random);
+    if (instance === undefined) return undefined;
+    model.instances.add(instance);
+    return { instance };
+  },
+  perform: ({ instance }, run) =>
+    run.muster(`launch busybox ${instance}`, {
+      resource: instances,
+      name: instance,
+      isDone: (one) => one?.status?.state === 'Running',
+    }),
+});

@@ -1,0 +1,22 @@
+import { isTrue } from '../../../src/api/conditions.ts';
+import { instances } from '../../../src/api/generated/resources.ts';
+import { defineAction } from '../history/action.ts';
+import { pickAny } from '../history/model.ts';
+
+export default defineAction({
+  weight: 3,
+  choose(random, model) {
+    const [instance, to] = [pickAny(random, model.instances), model.pickFreeName(random)];
+    if (instance === undefined || to === undefined) return undefined;
+    model.instances.delete(instance);
+    model.instances.add(to);
+    for (const [volume, user] of model.volumes) if (user === instance) model.volumes.set(volume, to);
+    return { instance, to };
+  },
+  perform: ({ instance, to }, run) =>
+    run.muster(`rename ${instance} ${to}`, {
+      resource: instances,
+      name: to,
+      isDone: (one) => isTrue(one?.status, 'Ready'),
+    }),
+});

@@ -1,0 +1,55 @@
+import path from 'node:path';
+
+import { instances, storageVolumes } from '../../../src/api/generated/resources.ts';
+import { defineAction } from '../history/action.ts';
+import { pickAny } from '../history/model.ts';
+import { readAllRecords } from '../record/read-pools.ts';
+
+/** Restores an instance from the latest complete backup: over itself, or beside it, or in its place if it was deleted. */
+export default defineAction({
+  weight: 3,
+  choose(random, model) {
+    const instance = pickAny(random, model.backedUp);
+    if (instance === undefined) return undefined;
+    const exists = model.listAll().includes(instance);
+    const as = exists && random.next() < 0.3 ? model.pickFreeName(random) : undefined;
+    if (!instance.startsWith('web-') || as !== undefined) model.instances.add(as ?? instance);
+    return { instance, as, isOverwriting: exists && as === undefined };
+  },
+  async perform({ instance, as, isOverwriting }, run) {
+    const { observer, recording, world } = run;
+    const backup = recording.backups.at(-1);
+    if (backup === undefined) return;
+    const saved = observer.during(instances, instance, backup.startMs, backup.endMs);
+    const uids = new Set(saved.map((one) => one?.metadata.uid));
+    const ofUid = (uids.size === 1 && [...uids][0]) || '';
+    const flags = `--id ${backup.id} --instance ${instance}${as === undefined ? '' : ` --as ${as}`}${isOverwriting ? ' --overwrite' : ''}`;
+    const command = await run.muster(`backup restore ${path.join(world.directory, 'backups')} ${flags}`);
+    const later = observer.during(instances, as ?? instance, command.startMs, command.endMs);
+    const created = new Set(later.flatMap((one) => one?.metadata.uid ?? []));
+    if (!isOverwriting) {
+      const [uid] = created;
+      if (command.outcome === 'succeeded' && uid !== undefined && created.size === 1)
+        recording.copies.push({ uid, ofUid, backup, atMs: command.startMs });
+      return;
+    }
+    recording.losses.push({ resource: instances, name: instance, command, to: backup, ofUid, isKept: true });
+    for (const name of new Set(
+      saved.flatMap((one) =>
+        Object.values(one?.spec.devices ?? {}).flatMap(({ disk }) => disk?.volume ?? []),
+      ),
+    )) {
+      const ofVolume =
+        observer.during(storageVolumes, name, backup.startMs, backup.startMs)[0]?.metadata.uid ?? '';
+      recording.losses.push({
+        resource: storageVolumes,
+        name,
+        command,
+        to: backup,
+        ofUid: ofVolume,
+        isKept: true,
+      });
+    }
+    if (command.outcome === 'succeeded') recording.kept.set(command, readAllRecords(world));
+  },
+});

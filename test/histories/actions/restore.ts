@@ -1,0 +1,15 @@
+import { instances } from '../../../src/api/generated/resources.ts';
+import { defineAction } from '../history/action.ts';
+import { pickAny } from '../history/model.ts';
+
+export default defineAction({
+  weight: 4,
+  choose: (random, model) =>
+    pickAny(random, model.snapshots.filter(({ instance }) => model.listAll().includes(instance)).slice(-4)),
+  async perform({ instance, snapshot }, run) {
+    const to = run.recording.snapshots.get(snapshot);
+    if (to === undefined) return;
+    const command = await run.muster(`restore ${instance} ${snapshot}`);
+    run.recording.losses.push({ resource: instances, name: instance, command, to });
+  },
+});

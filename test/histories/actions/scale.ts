@@ -1,0 +1,19 @@
+import { instanceSets } from '../../../src/api/generated/resources.ts';
+import { defineAction } from '../history/action.ts';
+
+export default defineAction({
+  weight: 3,
+  choose(random, model) {
+    model.set &&= { ...model.set, replicas: random.between(1, 3) };
+    return model.set && { replicas: model.set.replicas };
+  },
+  async perform({ replicas }, run) {
+    const { startMs, endMs } = await run.patch(
+      instanceSets,
+      'web',
+      { spec: { replicas } },
+      ({ spec }) => spec.replicas === replicas,
+    );
+    run.recording.wishes.push({ source: 'hand', replicas, startMs, endMs });
+  },
+});

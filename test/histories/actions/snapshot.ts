@@ -1,0 +1,24 @@
+import { isTrue } from '../../../src/api/conditions.ts';
+import { snapshots } from '../../../src/api/generated/resources.ts';
+import { defineAction } from '../history/action.ts';
+
+export default defineAction({
+  weight: 3,
+  isAlways: true,
+  choose(random, model) {
+    const chosen = model.pickInstance(random);
+    if (chosen !== undefined) model.snapshots.push({ ...chosen, snapshot: model.invent('s') });
+    return chosen && model.snapshots.at(-1);
+  },
+  async perform({ instance, snapshot }, run) {
+    const taken = { startMs: performance.now(), endMs: Infinity };
+    run.recording.snapshots.set(snapshot, taken);
+    const { outcome, endMs } = await run.muster(`snapshot ${instance} ${snapshot}`, {
+      resource: snapshots,
+      name: `${instance}.${snapshot}`,
+      isDone: (one) => isTrue(one?.status, 'Ready'),
+      isRequested: (one) => one !== undefined,
+    });
+    if (outcome === 'succeeded') taken.endMs = endMs;
+  },
+});

@@ -1,0 +1,66 @@
+import { findCondition } from '../../../src/api/conditions.ts';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import * as kinds from '../../../src/api/generated/resources.ts';
+import type { Observer } from '../record/observer.ts';
+import type { PoolEntry } from '../record/read-pools.ts';
+import type { Violation } from '../record/recording.ts';
+import type { Guest } from '../world.ts';
+import { causes } from './causes.ts';
+
+export interface Facts {
+  readonly guests: readonly Guest[];
+  readonly entries: readonly PoolEntry[];
+  /** No member is evacuated, and the strays are discarded. */
+  readonly isRepaired: boolean;
+}
+
+type Problem = Omit<Violation, 'guarantee'>;
+
+const checked = [
+  kinds.instances,
+  kinds.instanceSets,
+  kinds.storageVolumes,
+  kinds.snapshots,
+  kinds.members,
+  kinds.gitRepositories,
+  kinds.networkForwards,
+];
+
+/** Guarantee 3, for a cluster at rest: each status is true, and whatever is not Ready names a cause that the manual allows and that holds. */
+export function checkCauses(observer: Observer, facts: Facts): readonly Problem[] {
+  const unready = (checked as (typeof kinds.instances)[]).flatMap((resource) =>
+    observer.list(resource).flatMap((object): Problem[] => {
+      const { status, reason = '', message = '' } = findCondition(object.status, 'Ready') ?? {};
+      const name = `${resource.kind} ${object.metadata.name}`;
+      const said = { observer, facts, object, text: `${resource.kind} ${reason}: ${message}` };
+      if (object.metadata.deletionTimestamp === undefined && status === 'True') return [];
+      if (causes.some(({ says, isTrue }) => says.test(said.text) && isTrue(said))) return [];
+      const deleting = object.metadata.deletionTimestamp === undefined ? '' : ' being deleted and';
+      return [
+        {
+          rule: `${resource.kind} ${reason}`,
+          message: `${name} stays${deleting} not Ready (${reason}: ${message})`,
+        },
+      ];
+    }),
+  );
+  return [
+    ...unready,
+    ...observer.list(kinds.instances).flatMap((instance) => compareWithHosts(instance, facts)),
+  ];
+}
+
+function compareWithHosts({ metadata: { name }, status }: Instance, { guests }: Facts): readonly Problem[] {
+  const found = guests
+    .filter((guest) => guest.name === name)
+    .map(({ member }) => member)
+    .join();
+  const expected = status?.state === 'Running' ? status.member : '';
+  if (found === expected) return [];
+  return [
+    {
+      rule: 'false state',
+      message: `Instance ${name} is ${status?.state} on ${status?.member}, but runs on ${found || 'no member'}`,
+    },
+  ];
+}

@@ -1,0 +1,84 @@
+import * as kinds from '../../../src/api/generated/resources.ts';
+import type { Observer } from '../record/observer.ts';
+import type { PoolEntry } from '../record/read-pools.ts';
+import type { Violation } from '../record/recording.ts';
+
+interface Hosts {
+  readonly entries: readonly PoolEntry[];
+  readonly defined: readonly string[];
+}
+
+type Problem = Omit<Violation, 'guarantee'>;
+
+/** Guarantee 7, for a cluster at rest: no disk, address, finalizer or claim is left without its owner. */
+export function checkLeftovers(observer: Observer, hosts: Hosts): readonly Problem[] {
+  const instances = observer.list(kinds.instances);
+  const strays = observer.list(kinds.members).flatMap(({ status }) => status?.strays ?? []);
+  const isStray = (name: string): boolean => strays.some((stray) => name.includes(`_${stray.name}`));
+  const isOn = (member: string, name: string): boolean =>
+    observer.get(kinds.instances, name)?.status?.member === member;
+  const report = (rule: string, names: readonly string[]): Problem[] =>
+    names.length === 0
+      ? []
+      : [{ rule, message: `left behind without an owner (${rule}): ${names.join(', ')}` }];
+  return [
+    ...report(
+      'disk',
+      listUnowned(observer, hosts.entries).filter((name) => !isStray(name)),
+    ),
+    ...report(
+      'definition',
+      hosts.defined.filter(
+        (one) => !isOn(one.split(':')[0] ?? '', one.split('_').at(-1) ?? '') && !isStray(one),
+      ),
+    ),
+    ...report(
+      'claim',
+      instances
+        .filter(({ status }) => status?.claim !== undefined)
+        .map(({ metadata, status }) => `${metadata.name} by ${status?.claim?.holder}`),
+    ),
+    ...report(
+      'address',
+      observer
+        .list(kinds.networkPorts)
+        .filter(
+          ({ metadata }) => !instances.some((one) => one.metadata.uid === metadata.ownerReferences?.[0]?.uid),
+        )
+        .map(({ metadata }) => metadata.name),
+    ),
+    ...report(
+      'finalizer',
+      [kinds.images, kinds.operations, kinds.backupRestores]
+        .flatMap((resource) => observer.list(resource as typeof kinds.images))
+        .filter(({ metadata }) => metadata.deletionTimestamp !== undefined)
+        .map(({ kind, metadata }) => `${kind} ${metadata.name}`),
+    ),
+  ];
+}
+
+/** A host names a disk `[standbyN_][volume_]NAMESPACE_NAME_HASH[@SNAPSHOT]`. */
+function listUnowned(observer: Observer, entries: readonly PoolEntry[]): readonly string[] {
+  const seen = new Set<string>();
+  return entries.flatMap(({ member, name: entry }) => {
+    const [, standby, volume, name = '', snapshot] =
+      /^(standby\d_)?(volume_)?default_([^_]+)_[^@]*(?:@(.*))?$/.exec(entry) ?? [];
+    const owner =
+      volume === undefined ? observer.get(kinds.instances, name) : observer.get(kinds.storageVolumes, name);
+    const key = `${standby} ${volume} ${name} ${snapshot}`;
+    const isFirst = !seen.has(key);
+    seen.add(key);
+    const isOwned =
+      standby === undefined
+        ? owner !== undefined &&
+          [owner.status?.member, 'shared'].includes(member) &&
+          (snapshot === undefined || hasSnapshot(observer, snapshot))
+        : owner !== undefined &&
+          observer.list(kinds.instances).some(({ status }) => status?.standby?.member === member);
+    return isOwned && isFirst ? [] : `${member}: ${entry}`;
+  });
+}
+
+function hasSnapshot(observer: Observer, onHost: string): boolean {
+  return observer.list(kinds.snapshots).some(({ metadata }) => onHost.startsWith(metadata.name));
+}

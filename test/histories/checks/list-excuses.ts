@@ -1,0 +1,150 @@
+import { instances, instanceSets, operations, backupRestores } from '../../../src/api/generated/resources.ts';
+import type { InstanceSet } from '../../../src/api/generated/instance-set.ts';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import type { Command, Recording, Span } from '../record/recording.ts';
+
+/** Permits the loss of the records of a disk that were written within the span. */
+export interface Excuse extends Span {
+  /** Absent for all disks. */
+  readonly uid?: string | undefined;
+  /** The earliest time at which the records can be missing. */
+  readonly fromMs: number;
+  /** It permits only that the disk is deleted. */
+  readonly isDeletion?: boolean;
+  /** The command that keeps the records in a snapshot. */
+  readonly keptBy?: Command | undefined;
+}
+
+/** The longest that a request or a cached object can be under way. */
+const lagMs = 30_000;
+const always = { startMs: -Infinity, endMs: Infinity };
+
+/** Returns the losses that the manual names for what has happened. */
+export function listExcuses(recording: Recording): readonly Excuse[] {
+  return [
+    ...excuseCommands(recording),
+    ...excuseHealings(recording),
+    ...excuseReplicas(recording),
+    // back-up.md: a restored cluster has what the backup has.
+    ...recording.disasters.map(({ backup, startMs, endMs }) => ({
+      startMs: backup.startMs,
+      endMs,
+      fromMs: startMs,
+    })),
+  ];
+}
+
+function excuseCommands(recording: Recording): readonly Excuse[] {
+  return recording.losses.flatMap(({ resource, name, command, to, ofUid, isKept }) => {
+    if (command.outcome === 'refused') return [];
+    const endMs =
+      command.outcome === 'succeeded' ? command.endMs : findEndOfWork(recording, command.endMs + lagMs);
+    const named = recording.observer.during(
+      resource,
+      name,
+      command.startMs,
+      to === 'deleted' ? Math.min(endMs, command.endMs + lagMs) : endMs,
+    );
+    return [...new Set(named.flatMap((object) => object?.metadata.uid ?? []))].map((uid) => ({
+      uid,
+      fromMs: command.startMs,
+      ...(to === 'deleted'
+        ? { ...always, isDeletion: true }
+        : { startMs: to === 'empty' || (ofUid ?? uid) !== uid ? -Infinity : to.startMs, endMs }),
+      keptBy: isKept && command,
+    }));
+  });
+}
+
+/** operations.md: the work goes on without its command. Returns when all that had been requested by that time had ended. */
+function findEndOfWork({ observer }: Recording, atMs: number): number {
+  const ends = [operations, backupRestores].flatMap((resource) =>
+    [...Map.groupBy(observer.listChanges(resource as typeof operations), ({ name }) => name).values()]
+      .filter((changes) => (changes[0]?.atMs ?? 0) <= atMs)
+      .map(
+        (changes) =>
+          changes.find(({ after }) => after === undefined || after.status?.finishedAt !== undefined)?.atMs ??
+          Infinity,
+      ),
+  );
+  return Math.max(atMs, ...ends);
+}
+
+/** healing.md: an instance that is healed from its standby copy loses the writes since that copy, also on its volumes. */
+function excuseHealings({ observer }: Recording): readonly Excuse[] {
+  return observer.listChanges(instances).flatMap(({ atMs, before, after }) => {
+    const { healed } = after?.status ?? {};
+    const { copy } = before?.status?.standby ?? {};
+    if (healed?.disk !== 'Standby' || healed.epoch === before?.status?.healed?.epoch || copy === undefined)
+      return [];
+    const startMs = Date.parse(copy.at) - (Date.now() - performance.now());
+    const uids = [after?.metadata.uid, ...(copy.volumes ?? []).map(({ uid }) => uid)];
+    return uids.map((uid) => ({ uid, startMs, endMs: atMs, fromMs: atMs - lagMs }));
+  });
+}
+
+/** rollouts.md: scaling down and `Replace` delete root disks, and a rollback reverts them. gitops.md: only for the newest commit. */
+function excuseReplicas(recording: Recording): readonly Excuse[] {
+  const { observer } = recording;
+  const wanted = new Map<
+    InstanceSet | undefined,
+    { readonly replicas: boolean; readonly release: boolean }
+  >();
+  for (const { atMs, before, after } of observer.listChanges(instanceSets)) {
+    const isWanted = (key: 'release' | 'replicas'): boolean =>
+      shapeOf(after)[key] === shapeOf(before)[key]
+        ? (wanted.get(before)?.[key] ?? true)
+        : isWished(recording, key, shapeOf(after)[key], atMs);
+    wanted.set(after, { replicas: isWanted('replicas'), release: isWanted('release') });
+  }
+  return observer.listChanges(instances).flatMap(({ atMs, name, before, after }): Excuse[] => {
+    const index = Number(/^web-(\d+)$/.exec(name)?.[1]);
+    if (Number.isNaN(index) || before === undefined || before.metadata.deletionTimestamp !== undefined)
+      return [];
+    const { uid } = before.metadata;
+    if (after !== undefined && after.metadata.deletionTimestamp === undefined)
+      return after.spec.restore === undefined ? [] : [{ uid, ...always, fromMs: atMs }];
+    const isAsked = observer.during(instanceSets, 'web', atMs - lagMs, atMs + 1_000).some((set) => {
+      const { replicas, release } = shapeOf(set);
+      const isReplaced = set?.spec.updateStrategy?.type === 'Replace' && release !== releaseOf(before.spec);
+      return (
+        (index >= replicas && wanted.get(set)?.replicas === true) ||
+        (isReplaced && wanted.get(set)?.release === true)
+      );
+    });
+    return isAsked ? [{ uid, ...always, fromMs: atMs - lagMs, isDeletion: true }] : [];
+  });
+}
+
+function isWished(
+  { wishes, suspensions, disasters }: Recording,
+  key: 'release' | 'replicas',
+  value: unknown,
+  atMs: number,
+): boolean {
+  // A commit that was replaced during a suspension must not be applied after it.
+  const resumedMs = Math.max(
+    0,
+    ...suspensions.filter(({ endMs }) => endMs <= atMs).map(({ endMs }) => endMs),
+  );
+  return (
+    disasters.some(({ startMs, endMs }) => startMs <= atMs && atMs <= endMs) ||
+    wishes.some(
+      (wish) =>
+        wish[key] === value &&
+        wish.startMs <= atMs &&
+        wish.endMs >= Math.max(atMs - lagMs, wish.source === 'git' ? resumedMs : 0),
+    )
+  );
+}
+
+function shapeOf(set: InstanceSet | undefined): {
+  readonly replicas: number;
+  readonly release: string | undefined;
+} {
+  return { replicas: set?.spec.replicas ?? 0, release: releaseOf(set?.spec.template.spec) };
+}
+
+function releaseOf(spec: Pick<Instance['spec'], 'config'> | undefined): string | undefined {
+  return spec?.config?.['environment.RELEASE'];
+}

@@ -1,0 +1,34 @@
+import path from 'node:path';
+
+import { defineAction } from '../history/action.ts';
+
+/** Loses all hosts, and restores the latest complete backup on new ones, as `back-up.md` describes. Nothing else happens meanwhile. */
+export default defineAction({
+  weight: 1,
+  isExclusive: true,
+  choose(random, model) {
+    if (model.backedUp.length === 0 || random.next() < 0.6) return undefined;
+    model.instances.clear();
+    for (const name of model.backedUp) if (!name.startsWith('web-')) model.instances.add(name);
+    return {};
+  },
+  async perform(_args, run) {
+    const { recording, world } = run;
+    const backup = recording.backups.at(-1);
+    if (backup === undefined) return;
+    await run.endFaults();
+    run.killCommands();
+    const place = path.join(world.directory, 'backups');
+    const disaster = { backup, startMs: performance.now(), endMs: Infinity };
+    recording.disasters.push(disaster);
+    run.say(
+      `musterd cluster restore ${place} --id ${backup.id} --name n1 # on a new host, after all are lost; then join n2 and n3`,
+    );
+    await world.replaceCluster(backup.id);
+    disaster.endMs = performance.now();
+    const { outcome, output } = await run.muster(`backup restore ${place} --id ${backup.id}`);
+    if (outcome !== 'succeeded')
+      run.report(5, 'restore', `the complete backup ${backup.id} does not restore: ${output.trim()}`);
+    await run.muster('backup resume nightly');
+  },
+});

@@ -1,0 +1,16 @@
+import { defineAction } from '../history/action.ts';
+import { pickSeconds } from '../history/model.ts';
+import { members } from '../world.ts';
+
+export default defineAction({
+  weight: 1,
+  choose: (random) => ({ member: random.pick(members), seconds: pickSeconds(random) }),
+  perform: ({ member, seconds }, run) =>
+    run.fault(
+      member,
+      'the host loses power',
+      seconds,
+      () => run.world.powerOff(member),
+      () => run.world.start(member),
+    ),
+});

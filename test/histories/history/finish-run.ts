@@ -1,0 +1,64 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import * as kinds from '../../../src/api/generated/resources.ts';
+import { checkCauses } from '../checks/check-causes.ts';
+import { checkLeftovers } from '../checks/check-leftovers.ts';
+import { listPoolEntries } from '../record/read-pools.ts';
+import type { Run } from './run.ts';
+
+/** Ends the faults, and checks the cluster at rest: as it is, after an operator has put all members back, and once it is empty. */
+export async function finishRun(run: Run, steps: Promise<unknown>): Promise<void> {
+  const { recording, observer, world } = run;
+  await run.endFaults();
+  run.say('# the faults have ended');
+  if (await converge(run, false)) {
+    // What still waits is blocked by something that only the operator can change, such as a budget.
+    run.killCommands();
+    await steps;
+    await run.accessDisks(false);
+    await repair(run);
+  }
+  if (recording.violations.length > 0 || !(await converge(run, true))) return run.killCommands();
+  await run.accessDisks(false);
+  const hosts = { entries: listPoolEntries(world), defined: await world.listDefined() };
+  for (const { rule, message } of checkLeftovers(observer, hosts)) run.report(7, rule, message);
+}
+
+async function repair(run: Run): Promise<void> {
+  const { observer } = run;
+  for (const { metadata, spec } of observer.list(kinds.members))
+    if (spec.evacuated === true)
+      await run.muster(`cluster restore ${metadata.name} --yes --no-wait --ignore-budgets`);
+  for (const { metadata, spec } of observer.list(kinds.instances))
+    if (spec.running === false) await run.muster(`start ${metadata.name} --no-wait`);
+  for (const { metadata, status } of observer.list(kinds.members))
+    for (const { id } of status?.strays ?? [])
+      await run.muster(`stray discard ${id} --member ${metadata.name} --yes`);
+}
+
+/** Waits until nothing is written, and all that is not Ready names a true cause. Reports it if that takes too long. */
+async function converge(run: Run, isRepaired: boolean): Promise<boolean> {
+  const { world, observer } = run;
+  const { convergeMs, quietMs } = world.bounds;
+  const startMs = performance.now();
+  for (;;) {
+    await sleep(1_000);
+    const [nowMs, { lastWrite }] = [performance.now(), observer];
+    const isQuiet = nowMs - Math.max(startMs, lastWrite.atMs) >= quietMs;
+    const isLate = nowMs - startMs > convergeMs;
+    if (!isQuiet && !isLate) continue;
+    const problems = checkCauses(observer, {
+      guests: await world.listGuests(),
+      entries: listPoolEntries(world),
+      isRepaired,
+    });
+    if (isQuiet && problems.length === 0) return true;
+    if (!isLate) continue;
+    for (const { rule, message } of problems) run.report(3, rule, message);
+    if (problems.length > 0) return false;
+    // A standby copy may be under way, so a quiet span gets some more time.
+    if (nowMs - startMs < convergeMs + 4 * quietMs) continue;
+    run.report(3, 'restless', `the cluster does not stop writing, last to ${lastWrite.key}`);
+    return false;
+  }
+}

@@ -1,0 +1,53 @@
+import type { Random } from '../../proof/random.ts';
+import type { SetShape } from '../scene.ts';
+
+/** What probably exists at some point of a history, if every command succeeds. It only keeps the generator from wasting steps. */
+export class Model {
+  /** Without the replicas. */
+  readonly instances = new Set<string>();
+  /** The instance that uses each volume. */
+  readonly volumes = new Map<string, string | undefined>();
+  readonly snapshots: { readonly instance: string; readonly snapshot: string }[] = [];
+  readonly evacuated = new Set<string>();
+  /** The instances in the latest backup. */
+  backedUp: readonly string[] = [];
+  set: SetShape | undefined;
+  git: 'active' | 'suspended' | undefined;
+  #serial = 0;
+
+  /** Returns a name or value that this history has not used yet. */
+  invent(prefix: string): string {
+    return `${prefix}${(this.#serial += 1)}`;
+  }
+
+  listAll(): readonly string[] {
+    return [
+      ...this.instances,
+      ...Array.from({ length: this.set?.replicas ?? 0 }, (_, index) => `web-${index}`),
+    ];
+  }
+
+  /** Returns an instance or a replica, or undefined if there is none. */
+  pickInstance(random: Random): { readonly instance: string } | undefined {
+    const instance = pickAny(random, this.listAll());
+    return instance === undefined ? undefined : { instance };
+  }
+
+  /** There are few names, so that a new instance meets what a former one of its name has left. */
+  pickFreeName(random: Random): string | undefined {
+    return pickAny(
+      random,
+      ['a', 'b', 'c', 'd'].filter((name) => !this.instances.has(name)),
+    );
+  }
+}
+
+export function pickAny<T>(random: Random, items: Iterable<T>): T | undefined {
+  const all = [...items];
+  return all.length === 0 ? undefined : random.pick(all);
+}
+
+/** The length of a fault: shorter than an election, than a run lease, or long enough for a healing. */
+export function pickSeconds(random: Random): number {
+  return random.pick([1, 3, 10, 25, 45, 90, 120]);
+}

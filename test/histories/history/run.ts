@@ -1,0 +1,187 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { isApiError } from '../../../src/api/api-error.ts';
+import { instances, storageVolumes } from '../../../src/api/generated/resources.ts';
+import type { KubernetesObject } from '../../../src/api/meta.ts';
+import type { Resource } from '../../../src/api/resource.ts';
+import { describeError } from '../../../src/base/describe-error.ts';
+import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
+import type { Observer } from '../record/observer.ts';
+import { Recording, type Command, type Promised } from '../record/recording.ts';
+import type { Mount, World } from '../world.ts';
+import { applyObject } from './apply-object.ts';
+
+/** What `muster` prints when the API or the command itself has turned a request down, as opposed to a failure of the work. */
+const refusal = /^muster: .*(is forbidden|is invalid|not found|already exists|is running)/m;
+
+/** One execution of a history: what its actions can do, and what they have recorded. */
+export class Run {
+  readonly world: World;
+  readonly observer: Observer;
+  readonly recording: Recording;
+  /** Each line is a command that a person can run, or a comment. */
+  readonly script: { readonly atMs: number; readonly text: string; readonly command?: Command }[] = [];
+  /** Aborts when the faults must end. */
+  ending = new AbortController();
+  #commands = new AbortController();
+  #serial = 0;
+
+  constructor(world: World) {
+    this.world = world;
+    this.observer = world.observer;
+    this.recording = new Recording(world.observer);
+  }
+
+  say(text: string): void {
+    this.script.push({ atMs: performance.now(), text });
+  }
+
+  report(guarantee: number, rule: string, message: string): void {
+    this.say(`# violation: ${message}`);
+    this.recording.violations.push({ guarantee, rule, message });
+  }
+
+  async endFaults(): Promise<void> {
+    this.ending.abort();
+    while (this.recording.faults.some(({ endMs }) => endMs === Infinity)) await sleep(100);
+    this.ending = new AbortController();
+  }
+
+  killCommands(): void {
+    this.#commands.abort();
+    this.#commands = new AbortController();
+  }
+
+  muster<T extends KubernetesObject>(line: string, promised?: Promised<T>): Promise<Command> {
+    return this.#command(`muster ${line}`, promised, async (signal) => {
+      const { code, output } = await this.world.muster(line.split(' '), signal);
+      return {
+        output,
+        outcome: code === 0 ? 'succeeded' : code === 2 || refusal.test(output) ? 'refused' : 'unknown',
+      };
+    });
+  }
+
+  apply(objects: readonly object[]): Promise<Command> {
+    const list = JSON.stringify(
+      objects.length === 1 ? objects[0] : { apiVersion: 'v1', kind: 'List', items: objects },
+    );
+    return this.#kubectl(
+      `apply --server-side --force-conflicts -f - <<<'${list}'`,
+      undefined,
+      async (api, signal) => {
+        for (const object of objects) await applyObject(api, object, signal);
+      },
+    );
+  }
+
+  /** `isPatched` tells whether an object has the patch. */
+  patch<T extends KubernetesObject>(
+    resource: Resource<T>,
+    name: string,
+    patch: object,
+    isPatched?: (object: T) => boolean,
+  ): Promise<Command> {
+    const isDone = (object: T | undefined): boolean => object !== undefined && (isPatched?.(object) ?? true);
+    const promised = isPatched && { resource, name, isDone, isRequested: isDone };
+    const place = resource.namespaced ? { name, namespace: 'default' } : { name };
+    return this.#kubectl(
+      `patch ${resource.plural} ${name} --type=merge -p '${JSON.stringify(patch)}'`,
+      promised,
+      (api, signal) => api.mergePatch(resource, place, patch, { fieldManager: 'kubectl-patch' }, signal),
+    );
+  }
+
+  /** Begins a fault, and ends it after that time or with the history. A member has one fault at a time. */
+  async fault(
+    member: string,
+    what: string,
+    seconds: number,
+    begin: () => Promise<void>,
+    end: () => Promise<void>,
+  ): Promise<void> {
+    if (
+      this.ending.signal.aborted ||
+      this.recording.faults.some((one) => one.member === member && one.endMs === Infinity)
+    )
+      return;
+    const fault = { member, startMs: performance.now(), endMs: Infinity };
+    this.recording.faults.push(fault);
+    this.say(`# ${member}: ${what}`);
+    await begin();
+    await sleep(seconds * 1_000, undefined, { signal: this.ending.signal }).catch(() => undefined);
+    await end();
+    this.say(`# ${member}: the fault ends`);
+    fault.endMs = performance.now();
+  }
+
+  /** Each instance reads the logs of its disks, and appends a new record to each unless told otherwise. */
+  async accessDisks(isWriting = true): Promise<void> {
+    const mounts = this.observer.list(instances).flatMap((instance): Mount[] => [
+      { instance, path: '/' },
+      ...Object.values(instance.spec.devices ?? {}).flatMap(({ disk }) => {
+        const volume = this.observer.get(storageVolumes, disk?.volume ?? '');
+        return volume === undefined ? [] : { instance, path: disk?.path ?? '', volume };
+      }),
+    ]);
+    const record = isWriting ? `r${(this.#serial += 1)}` : undefined;
+    if (isWriting) this.say(`write ${record}`);
+    await Promise.all(mounts.map((mount) => this.#access(mount, record)));
+  }
+
+  async #access(mount: Mount, record: string | undefined): Promise<void> {
+    const { kind, metadata } = mount.volume ?? mount.instance;
+    const [startMs, uid] = [performance.now(), metadata.uid ?? ''];
+    const written = record && `${record}-${uid.slice(0, 4)}`;
+    const text = await this.world.append(mount, written === undefined ? '' : `${written}\n`);
+    if (text === undefined) return;
+    const where = `${kind} ${metadata.name}`;
+    this.recording.accesses.push({
+      uid,
+      where,
+      written,
+      found: new Set(text.split('\n')),
+      startMs,
+      endMs: performance.now(),
+    });
+  }
+
+  #kubectl<T extends KubernetesObject>(
+    line: string,
+    promised: Promised<T> | undefined,
+    send: (api: ClusterApi, signal: AbortSignal) => Promise<unknown>,
+  ): Promise<Command> {
+    return this.#command(`kubectl ${line}`, promised, (signal) =>
+      this.world
+        .withApi((api) => send(api, signal))
+        .then(
+          () => ({ outcome: 'succeeded', output: '' }),
+          (error: unknown) => ({
+            outcome: isApiError(error, 'BadRequest', 'Conflict', 'Forbidden', 'Invalid', 'NotFound')
+              ? 'refused'
+              : 'unknown',
+            output: describeError(error),
+          }),
+        ),
+    );
+  }
+
+  async #command<T extends KubernetesObject>(
+    text: string,
+    promised: Promised<T> | undefined,
+    execute: (signal: AbortSignal) => Promise<Pick<Command, 'outcome' | 'output'>>,
+  ): Promise<Command> {
+    const command: Command = {
+      text,
+      startMs: performance.now(),
+      endMs: Infinity,
+      outcome: 'unknown',
+      output: '',
+    };
+    this.recording.commands.push(command);
+    this.script.push({ atMs: command.startMs, text, command });
+    if (promised !== undefined)
+      this.recording.promises.push({ command, promised: promised as unknown as Promised });
+    return Object.assign(command, await execute(this.#commands.signal), { endMs: performance.now() });
+  }
+}

@@ -1,0 +1,46 @@
+import * as kinds from '../../../src/api/generated/resources.ts';
+import { overlap, type Recording } from './recording.ts';
+
+/** A run of many histories that never reaches one of these proves too little. */
+export const required = [
+  ...['Pending', 'Copying', 'Stopping', 'Finishing', 'Copied', 'Starting', 'Failed'].map(
+    (phase) => `move ${phase}`,
+  ),
+  ...['Delete', 'Evacuate', 'Heal', 'Move', 'Overwrite', 'Rebuild', 'Rename', 'Restart', 'Restore'].map(
+    (action) => `claim ${action}`,
+  ),
+  ...['Shared', 'Standby'].map((disk) => `healing from ${disk}`),
+  ...['Complete', 'Partial'].map((state) => `backup ${state}`),
+  'cluster restored',
+  'stray',
+  'evacuate + roll-out',
+  'move + restore',
+  'move + power-off',
+  'back-up + rename',
+];
+
+/** Returns the phases that the run has reached, and the pairs of actions that overlapped, as `ONE + OTHER`. */
+export function listReached({ observer, steps, disasters }: Recording): readonly string[] {
+  const phases = [
+    ...observer.listChanges(kinds.instances).flatMap(({ after }) => {
+      const { move, claim, healed } = after?.status ?? {};
+      return [
+        move?.phase && `move ${move.phase}`,
+        claim && `claim ${claim.action}`,
+        healed && `healing from ${healed.disk}`,
+      ];
+    }),
+    ...observer
+      .listChanges(kinds.backupSchedules)
+      .map(({ after }) => after?.status?.lastRun && `backup ${after.status.lastRun.state}`),
+    ...observer.listChanges(kinds.members).map(({ after }) => after?.status?.strays && 'stray'),
+    ...disasters.map(() => 'cluster restored'),
+  ];
+  const pairs = steps.flatMap((one, index) =>
+    steps
+      .slice(0, index)
+      .filter((other) => overlap(one, other))
+      .map((other) => [one.action, other.action].toSorted().join(' + ')),
+  );
+  return [...new Set([...phases, ...pairs])].filter((name) => name !== undefined).toSorted();
+}

@@ -1,0 +1,28 @@
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+import { logFile, type World } from '../world.ts';
+
+export interface PoolEntry {
+  /** `shared` for the shared pool. */
+  readonly member: string;
+  /** A volume's name on the host, followed by `@NAME` for a snapshot. */
+  readonly name: string;
+  readonly directory: string;
+}
+
+/** Simulated pools have the layout of real `dir` pools, so this reads both. */
+export function listPoolEntries({ directory }: World): readonly PoolEntry[] {
+  return globSync(['n?/pools/*/instances/*', 'shared/*/instances/*'], { cwd: directory })
+    .toSorted()
+    .map((entry) => ({
+      member: entry.split('/')[0] ?? '',
+      name: path.basename(entry),
+      directory: path.join(directory, entry),
+    }));
+}
+
+export function readAllRecords(world: World): ReadonlySet<string> {
+  const logs = listPoolEntries(world).map(({ directory }) => path.join(directory, 'rootfs', logFile));
+  return new Set(logs.filter(existsSync).flatMap((file) => readFileSync(file, 'utf8').split('\n')));
+}

@@ -1,0 +1,29 @@
+import type { RunningMember } from '../../../src/daemon/run/run-member.ts';
+import type { Machine } from './machine.ts';
+import { Owner } from './virtual-time.ts';
+
+/** One musterd process. */
+export class Daemon extends Owner {
+  readonly machine: Machine;
+  /** Until when its watches of a resource lag, by the resource's plural. */
+  readonly staleUntilMs = new Map<string, number>();
+  readonly #onKill = new Set<() => void>();
+  /** Set once it serves its API. */
+  member: RunningMember | undefined;
+
+  constructor(machine: Machine) {
+    super();
+    this.machine = machine;
+  }
+
+  /** Returns a function that unsubscribes. */
+  onKill(listener: () => void): () => void {
+    this.#onKill.add(listener);
+    return () => this.#onKill.delete(listener);
+  }
+
+  override kill(): void {
+    super.kill();
+    for (const listener of this.#onKill) listener();
+  }
+}
