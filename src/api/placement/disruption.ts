@@ -5,6 +5,8 @@ import { keepsServing, isServing } from '../instance/is-ready.ts';
 import { selects } from '../label-selector.ts';
 import { shouldRun } from '../instance/should-run.ts';
 
+const briefActions: ReadonlySet<string> = new Set(['Rebuild', 'Restart', 'Restore']);
+
 /** Computes a budget's status from the instances of its namespace. */
 export function countBudget(budget: DisruptionBudget, instances: readonly Instance[]) {
   const counted = instances.filter((instance) => isCounted(budget, instance));
@@ -25,11 +27,13 @@ export function countMargin(budget: DisruptionBudget, instances: readonly Instan
 /**
  * Returns what interrupting the instance takes from the margin, or undefined if the budget does not protect it. One that
  * serves under a claim is not in the margin, but its holder may never stop it, so an overdrawn budget still protects it.
+ * The same holds for one that is being restarted, because it serves again by the time that its move begins.
  */
 export function findCost(budget: DisruptionBudget, instance: Instance): 0 | 1 | undefined {
   if (!isCounted(budget, instance)) return undefined;
   if (keepsServing(instance)) return 1;
-  return isServing(instance) && findClaim(instance) !== undefined ? 0 : undefined;
+  const { action } = findClaim(instance) ?? {};
+  return action !== undefined && (isServing(instance) || briefActions.has(action)) ? 0 : undefined;
 }
 
 function isCounted({ spec }: DisruptionBudget, instance: Instance): boolean {

@@ -173,7 +173,10 @@ describe('reconcilers/maintenance/plan-member', () => {
   const off = buildRunning('off', { spec: { running: false }, status: { member: 'b' } });
   const claim = { action: 'Overwrite', holder: 'BackupRestore r', uid: 'r' } as const;
   const staging = buildRunning('staging', { status: { claim, conditions: [buildCondition('Serving')] } });
+  const operation = { name: 'r', uid: 'r', action: 'Restart' } as const;
+  const restarting = buildRunning('restarting', { status: { operation, conditions: [] } });
   for (const [name, spec, more, want] of [
+    ['one that is being restarted stays if the budget is overdrawn', { maxUnavailable: 0 }, [restarting], 0],
     ['one that serves under a claim stays if the budget is overdrawn', { maxUnavailable: 0 }, [staging], 0],
     ['one that serves under a claim is charged once', { maxUnavailable: 2 }, [staging], 2],
     ['eight moves at a time', { minAvailable: 0 }, [moving], 7],
