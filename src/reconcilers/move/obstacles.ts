@@ -49,13 +49,17 @@ export function findTarget(draft: Draft<Instance>, deps: MoveDeps): Obstacle | s
 }
 
 export function findObstacle(draft: Draft<Instance>, to: string, deps: MoveDeps): Obstacle | undefined {
-  const { member = '', imageDigest } = draft.status;
+  const { member = '', imageDigest, state } = draft.status;
   if (isUnheard(deps.getMember(member))) return { kind: 'outage', message: `member ${member} is offline` };
   if (deps.getMember(member) === undefined)
     return { kind: 'unavailable', message: `member ${member} is gone` };
   const claimed = findClaimObstacle(draft, deps);
   if (claimed !== undefined) return claimed;
-  if (imageDigest === undefined) return { kind: 'unfit', message: 'it has no disk yet' };
+  if (imageDigest === undefined) {
+    // Otherwise an evacuation would spend all its attempts on a new instance at once, and leave it behind.
+    const isComing = state !== 'Error' && deps.isResolvable(draft);
+    return { kind: isComing ? 'claim' : 'unfit', message: 'it has no disk yet' };
+  }
   if (holdsUpStop(draft, deps))
     return { kind: 'unavailable', message: `member ${member} is evacuated by stopping its instances` };
   const ofTarget = findTargetObstacle(draft, to, deps);

@@ -235,7 +235,8 @@ describe('reconcilers/instance/move', () => {
     ['b', { member: 'z' }, /MoveWaits: .*z is gone/],
     ['z', {}, /CannotMove: .*"z" does not exist/],
     ['small', {}, /CannotMove: .*has no room/],
-    ['b', { imageDigest: undefined }, /CannotMove: .*no disk yet/],
+    ['b', { imageDigest: undefined }, /MoveQueued: .*no disk yet/],
+    ['b', { imageDigest: undefined, state: 'Error' }, /CannotMove: .*no disk yet/],
     ['b', { renamedTo: { name: 'shop', uid: 'u' } }, /CannotMove: .*claimed by its rename to shop/],
     [
       'b',
