@@ -5,7 +5,7 @@ import { heldReason } from '../link/replica.ts';
 import type { Condition } from '../meta.ts';
 import { evacuatedReason } from '../placement/evacuation.ts';
 import { readyCondition } from '../report-condition.ts';
-import { hasEnded, isAutostartIgnored, isExitIgnored } from './should-run.ts';
+import { hasEnded, isAutostartIgnored, isExitIgnored, shouldRun } from './should-run.ts';
 
 export interface Waiting {
   readonly kind: 'waiting';
@@ -52,6 +52,9 @@ export function evaluateRunning(instance: Instance, running: boolean): Progress 
   const said = findCurrent(instance, 'Running');
   if (running && (said?.reason === evacuatedReason || said?.reason === heldReason)) return wait(said, true);
   const progress = classifyProgress(instance);
+  const isReverted = running ? instance.spec.running === false : shouldRun(instance);
+  if (progress.kind === 'done' && isReverted)
+    return wait({ message: `another client has ${running ? 'stopped' : 'started'} it again` }, true);
   if (progress.kind === 'done' || !(running ? isUp(instance) : hasStopped(instance))) return progress;
   const refusal = findCondition(instance.status, 'Resolved');
   if (refusal?.status === 'False') return { kind: 'done', lacks: refusal.message };

@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+
+import { evaluateRunning } from '../../../src/api/instance/instance-progress.ts';
+import { buildCondition, buildInstance } from '../../support/build-objects.ts';
+
+describe('api/instance/instance-progress: a start or stop', () => {
+  for (const [asked, running, want] of [
+    [true, true, /^done$/],
+    [false, false, /^done$/],
+    [false, true, /another client has started it again/],
+    [true, false, /another client has stopped it again/],
+  ] as const)
+    it(`to running=${asked}, of an instance that is Ready with running=${running}`, () => {
+      const instance = buildInstance('web', {
+        spec: { running },
+        status: { observedGeneration: 9, conditions: [buildCondition('Ready')] },
+      });
+      const progress = evaluateRunning(instance, asked);
+      assert.match(
+        progress.kind === 'waiting' && progress.isStalled ? progress.message : progress.kind,
+        want,
+      );
+    });
+});
