@@ -1,6 +1,7 @@
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import type { Observer } from '../record/observer.ts';
+import { served } from '../scene.ts';
 import type { Facts } from './check-causes.ts';
 
 interface Said {
@@ -18,6 +19,27 @@ interface Cause {
 
 /** The reasons for which the manual lets an object stay not Ready in a cluster without faults, and how to verify each. */
 export const causes: readonly Cause[] = [
+  // devices.md: a host directory needs a grant.
+  {
+    says: /^Instance NotAllowed: .* the path /,
+    isTrue: ({ observer }) => observer.get(kinds.clusters, 'cluster')?.spec?.hostAccess === undefined,
+  },
+  {
+    says: /^NetworkForward NoTargets/,
+    isTrue: ({ observer }) =>
+      observer
+        .list(kinds.instances)
+        .every(
+          ({ metadata, status }) => metadata.labels?.['app'] !== served.app || status?.state !== 'Running',
+        ),
+  },
+  // maintenance.md: what no member can take, or cannot move, is stopped in place.
+  {
+    says: /^Instance Evacuated/,
+    isTrue: ({ observer, object }) =>
+      observer.get(kinds.members, object.status?.member ?? '')?.spec.evacuated === true,
+  },
+
   // storage.md: a volume without a member is created for its first user.
   {
     says: /^StorageVolume Unused/,

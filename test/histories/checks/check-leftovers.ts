@@ -72,13 +72,18 @@ function listUnowned(observer: Observer, entries: readonly PoolEntry[]): readonl
       standby === undefined
         ? owner !== undefined &&
           [owner.status?.member, 'shared'].includes(member) &&
-          (snapshot === undefined || hasSnapshot(observer, snapshot))
+          (snapshot === undefined || hasSnapshot(observer, name, snapshot))
         : owner !== undefined &&
           observer.list(kinds.instances).some(({ status }) => status?.standby?.member === member);
     return isOwned && isFirst ? [] : `${member}: ${entry}`;
   });
 }
 
-function hasSnapshot(observer: Observer, onHost: string): boolean {
-  return observer.list(kinds.snapshots).some(({ metadata }) => onHost.startsWith(metadata.name));
+/** A snapshot keeps its name on the host when its instance is renamed. */
+function hasSnapshot(observer: Observer, owner: string, onHost: string): boolean {
+  const ending = (name: string): string | undefined => name.split('.').at(-1);
+  const wanted = ending(onHost.replace(/_[^_]*$/, ''));
+  return observer
+    .list(kinds.snapshots)
+    .some(({ metadata, spec }) => spec.of.name === owner && ending(metadata.name) === wanted);
 }

@@ -1,10 +1,8 @@
 import { defineAction } from '../history/action.ts';
-import { pickSeconds } from '../history/model.ts';
-import { members } from '../world.ts';
 
 export default defineAction({
-  weight: 1,
-  choose: (random) => ({ member: random.pick(members), seconds: pickSeconds(random) }),
+  weight: 2,
+  choose: (random, model) => model.pickOutage(random),
   perform: ({ member, seconds }, run) =>
     run.fault(
       member,

@@ -22,7 +22,9 @@ export function generateHistory(actions: Actions, seed: number, length: number):
     const [name, action] = random.pick(tickets);
     const args = action.choose(random, model);
     const afterMs = steps.length === opened ? 15_000 : pickPause(random);
-    if (args !== undefined) steps.push({ afterMs, action: name, args });
+    if (args === undefined) continue;
+    steps.push({ afterMs, action: name, args });
+    model.nowMs += afterMs;
   }
   return { seed, steps };
 }

@@ -1,5 +1,6 @@
 import type { Random } from '../../proof/random.ts';
 import type { SetShape } from '../scene.ts';
+import { members } from '../world.ts';
 
 /** What probably exists at some point of a history, if every command succeeds. It only keeps the generator from wasting steps. */
 export class Model {
@@ -13,6 +14,9 @@ export class Model {
   backedUp: readonly string[] = [];
   set: SetShape | undefined;
   git: 'active' | 'suspended' | undefined;
+  /** The time of the step, and the end of the last outage of a member. */
+  nowMs = 0;
+  #outageEndMs = 0;
   #serial = 0;
 
   /** Returns a name or value that this history has not used yet. */
@@ -31,6 +35,16 @@ export class Model {
   pickInstance(random: Random): { readonly instance: string } | undefined {
     const instance = pickAny(random, this.listAll());
     return instance === undefined ? undefined : { instance };
+  }
+
+  /** Without a quorum nothing happens at all, so an outage seldom meets another one or an evacuation. */
+  pickOutage(random: Random): { readonly member: string; readonly seconds: number } | undefined {
+    const [member, seconds] = [random.pick(members), pickSeconds(random)];
+    const losesQuorum =
+      this.#outageEndMs > this.nowMs || [...this.evacuated].some((other) => other !== member);
+    if (losesQuorum && seconds > 3 && random.next() < 0.85) return undefined;
+    this.#outageEndMs = Math.max(this.#outageEndMs, this.nowMs + seconds * 1_000);
+    return { member, seconds };
   }
 
   /** There are few names, so that a new instance meets what a former one of its name has left. */

@@ -13,16 +13,18 @@ import { Simulation, type SimVerdict } from './simulation.ts';
 
 const job = JSON.parse(readFileSync(process.argv[2] ?? '', 'utf8')) as Job;
 const actions = await loadActions();
-const logger = job.isVerbose === true ? createVerboseLogger() : undefined;
 installTerminals();
 const simulation = new Simulation();
 await simulation.prepare();
 for (const one of job.histories) {
   if (process.uptime() > (job.seconds ?? Infinity)) break;
   const history = typeof one === 'number' ? generateHistory(actions, one, job.length) : one;
-  const startSeconds = process.uptime();
+  const logger = job.isVerbose === true ? createVerboseLogger() : undefined;
+  logger?.info({ seed: history.seed }, 'a history begins');
+  const start = process.cpuUsage();
   const verdict = await simulation.run(actions, history, logger);
-  const seconds = process.uptime() - startSeconds;
+  const { user, system } = process.cpuUsage(start);
+  const seconds = (user + system) / 1e6;
   writeSync(1, `${JSON.stringify({ ...(await shrinkFailure(verdict)), seconds })}\n`);
 }
 process.exit(0);
