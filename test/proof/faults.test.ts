@@ -7,7 +7,7 @@ import { explainResult, findShortcomings } from './run/explain-result.ts';
 import { runFaults } from './run/run-faults.ts';
 
 // What happens most, and one of the others. The long run (npm run test:faults) has them all.
-const faults = ['kill', 'leader-alone', 'pause', 'transfer'];
+const faults = ['kill', 'leader-alone', 'pause', 'transfer', 'power-cut', 'power-cut-all', 'delay'];
 const others = ['one-way', 'disk-slow', 'clock-jump', 'stall', 'kill-database', 'bridge', 'packet-loss'];
 
 describe('consensus: members under faults', function () {

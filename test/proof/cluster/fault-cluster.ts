@@ -4,6 +4,7 @@ import path from 'node:path';
 
 import { createLab, type Lab } from '../../../scripts/lab/lab.ts';
 import { findMember, type MemberRuntime } from '../../../scripts/lab/member-process.ts';
+import { musterdProgram } from '../../../scripts/lab/musterd-program.ts';
 import {
   findProcessesIn,
   findProcessesOf,
@@ -23,7 +24,8 @@ import { createMemberClocks, type MemberClocks } from './member-clocks.ts';
 import { findStoreProcesses } from './member-processes.ts';
 import { createMemberDisks, type MemberDisks } from './member-disks.ts';
 import { createMemberStalls, type MemberStalls } from './member-stalls.ts';
-import { mutationVariable, type Mutation } from '../mutations/mutation.ts';
+import { describeMutant } from '../mutations/describe-mutant.ts';
+import type { Mutation } from '../mutations/mutation.ts';
 
 export interface FaultMember {
   readonly name: string;
@@ -46,6 +48,8 @@ export interface FaultCluster {
   forget(member: FaultMember): Promise<void>;
   /** kill -9 of musterd; answers when it is gone. */
   kill(member: FaultMember): Promise<void>;
+  /** Kills every process of these members at once, and discards what they have not synced. */
+  cutPower(members: readonly FaultMember[]): Promise<void>;
   start(member: FaultMember): Promise<void>;
   /** Every member runs and has the state of the store. */
   waitUntilServing(timeoutMs: number): Promise<void>;
@@ -64,13 +68,9 @@ export interface FaultClusterOptions {
   readonly mutation?: () => Mutation | undefined;
   /** Of each member's disk, where it has to hold instances too. */
   readonly diskMiB?: number;
-  /** Asked at each start. A member that runs a program and not the sources can neither be stalled nor mutated. */
+  /** Asked at each start. A member that is given a program can neither be stalled nor mutated. */
   readonly program?: (member: LabMember) => readonly string[];
 }
-
-const preloads = ['mutations/preload.ts', 'cluster/stall.ts'].map((file) =>
-  path.join(import.meta.dirname, '..', file),
-);
 
 /** Cleans up what a killed run left, then starts members and waits until they serve. */
 export async function openFaultCluster(options: FaultClusterOptions): Promise<FaultCluster> {
@@ -80,15 +80,15 @@ export async function openFaultCluster(options: FaultClusterOptions): Promise<Fa
   const clocks = await createMemberClocks(path.join(directory, 'clocks'));
   const disks = createMemberDisks(path.join(directory, 'disks'), options.diskMiB);
   const stalls = createMemberStalls(path.join(directory, 'stalls'));
-  const runtime = (member: LabMember): MemberRuntime => ({
-    ...(options.program === undefined ? {} : { program: options.program(member) }),
-    nodeArguments: preloads.flatMap((module) => ['--import', module]),
-    environment: {
-      ...clocks.environmentOf(member.name),
-      ...stalls.environmentOf(member.name),
-      [mutationVariable]: JSON.stringify(options.mutation?.() ?? null),
-    },
-  });
+  const runtime = (member: LabMember): MemberRuntime => {
+    const environment = { ...clocks.environmentOf(member.name), ...stalls.environmentOf(member.name) };
+    if (options.program !== undefined) return { program: options.program(member), environment };
+    const stallable = { ...environment, NODE_OPTIONS: `--import ${import.meta.resolve('./stall.ts')}` };
+    const mutation = options.mutation?.();
+    // Only a mutation needs the sources, from which a member takes several times as long to start.
+    if (mutation === undefined) return { program: musterdProgram(), environment: stallable };
+    return describeMutant(mutation, stallable, directory);
+  };
   const lab = createLab({ name, subnet, directory: path.join(directory, 'members'), runtime });
   const members: FaultMember[] = [];
   const logs = createLogReader();
@@ -123,7 +123,7 @@ export async function openFaultCluster(options: FaultClusterOptions): Promise<Fa
     },
     async forget(member) {
       members.splice(members.indexOf(member), 1);
-      await killAll(member.lab);
+      await killAll([member.lab]);
       await disks.unmount(member.lab.dataDirectory);
       await rm(member.lab.dataDirectory, { recursive: true, force: true });
       await rm(member.lab.pidFile, { force: true });
@@ -134,6 +134,10 @@ export async function openFaultCluster(options: FaultClusterOptions): Promise<Fa
       if (identity === undefined) return;
       await sendSignal(identity, 'SIGKILL');
       await waitUntilGone(identity, 5_000);
+    },
+    async cutPower(victims) {
+      await killAll(victims.map((one) => one.lab));
+      await Promise.all(victims.map((one) => disks.discardUnsynced(one.name, one.lab.dataDirectory)));
     },
     start: (member) => lab.start(member.lab),
     async waitUntilServing(timeoutMs) {
@@ -184,13 +188,16 @@ async function resumeAll(directory: string): Promise<void> {
   for (const identity of await findProcessesOf(directory)) await sendSignal(identity, 'SIGCONT');
 }
 
-async function killAll(member: LabMember): Promise<void> {
-  const processes = [
-    ...(await findStoreProcesses(member, 'both')),
-    ...(await findProcessesIn(member.namespace)),
-    ...(await findProcessesOf(member.dataDirectory)),
-  ];
-  for (const identity of processes) await sendSignal(identity, 'SIGKILL');
+async function killAll(members: readonly LabMember[]): Promise<void> {
+  const found = await Promise.all(
+    members.flatMap((member) => [
+      findStoreProcesses(member, 'both'),
+      findProcessesIn(member.namespace),
+      findProcessesOf(member.dataDirectory),
+    ]),
+  );
+  const processes = found.flat();
+  await Promise.all(processes.map((identity) => sendSignal(identity, 'SIGKILL')));
   for (const identity of processes) await waitUntilGone(identity, 5_000);
 }
 

@@ -1,7 +1,8 @@
 import type { ActiveFault, Fault, FaultContext } from './fault.ts';
 import { clockJump, diskFull, diskSlow } from './host-faults.ts';
 import { membership } from './membership-fault.ts';
-import { bridge, isolateLeader, lossy, oneWay, partition } from './network-faults.ts';
+import { bridge, isolateLeader, lossy, networkDelay, oneWay, partition } from './network-faults.ts';
+import { powerCut, powerCutAll } from './power-faults.ts';
 import { kill, killAll, killDatabase, pause, transfer } from './process-faults.ts';
 import { asleepThroughTerms, stall } from './stall-faults.ts';
 
@@ -46,11 +47,15 @@ export const catalog: readonly Fault[] = [
   stall,
   killAll,
   asleepThroughTerms,
+  powerCut,
+  powerCutAll,
+  networkDelay,
   combine('pause + partition', pause, partition),
   combine('leader-alone + kill', isolateLeader, kill),
   combine('disk-slow + transfer', diskSlow, transfer),
   combine('clock-jump + pause', clockJump, pause),
   combine('packet-loss + kill', lossy, kill),
+  combine('delay + power-cut-all', networkDelay, powerCutAll),
 ];
 
 export function findFault(name: string): Fault {

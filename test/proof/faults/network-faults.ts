@@ -1,5 +1,6 @@
 import { block, type Block } from '../cluster/firewall.ts';
 import type { FaultMember } from '../cluster/fault-cluster.ts';
+import { delayPackets } from '../cluster/slow-link.ts';
 import { pickVictim, type ActiveFault, type Fault, type FaultContext } from './fault.ts';
 
 /** Members in two groups that do not hear each other; a majority is on one side. */
@@ -57,6 +58,28 @@ export const lossy: Fault = {
     const percent = random.between(5, 30);
     const blocks = cutBetween(cluster.members, cluster.members).map((one) => ({ ...one, percent }));
     return { what: `${percent} %`, heal: await block(blocks, 'lossy') };
+  },
+};
+
+/** What one member or every member sends to the others arrives late. Clients are not delayed. */
+export const networkDelay: Fault = {
+  name: 'delay',
+  durationMs: [2_000, 4_000],
+  async inject(context) {
+    const { cluster, random } = context;
+    const senders = random.next() < 0.5 ? [pickVictim(context)] : cluster.members;
+    const delayMs = random.pick([20, 50, 150, 400]);
+    const jitterMs = random.between(0, delayMs / 2);
+    await using links = new AsyncDisposableStack();
+    for (const sender of senders) {
+      const to = othersThan(context, [sender]).map(({ lab }) => lab);
+      links.use(await delayPackets(cluster.lab.spec, { from: sender.lab, to, delayMs, jitterMs }));
+    }
+    const kept = links.move();
+    return {
+      what: `${senders.map(({ name }) => name).join(', ')} by ${delayMs} ± ${jitterMs} ms`,
+      heal: () => kept.disposeAsync(),
+    };
   },
 };
 

@@ -14,7 +14,7 @@ export const kill: Fault = {
   },
 };
 
-/** Every process of every member at once, as a power failure of the rack does. */
+/** Every process of every member at once. What they wrote stays, synced or not. */
 export const killAll: Fault = {
   name: 'kill-all',
   durationMs: [200, 800],

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 import { findFault } from '../faults/catalog.ts';
@@ -9,12 +9,13 @@ import { rewrite } from './rewrite.ts';
 const root = path.join(import.meta.dirname, '..', '..', '..');
 
 describe('mutations', () => {
-  for (const { name, edits, faults } of mutations) {
+  for (const { name, edits, library, faults } of mutations) {
     it(`finds what it changes for "${name}", once`, () => {
       for (const edit of edits) {
         const source = readFileSync(path.join(root, edit.file), 'utf8');
         assert.notEqual(rewrite(source, edit), source);
       }
+      if (library !== undefined) assert(existsSync(path.join(import.meta.dirname, library)), library);
       for (const fault of faults) findFault(fault);
     });
   }

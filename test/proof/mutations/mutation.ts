@@ -9,6 +9,8 @@ export interface Edit {
 export interface Mutation {
   readonly name: string;
   readonly edits: readonly Edit[];
+  /** A C file in this directory that the members' processes preload, for what is broken below `src`. */
+  readonly library?: string;
   /** Faults under which it shows, by name; none when it shows without. */
   readonly faults: readonly string[];
   /** Checks of which at least one has to find it. */
@@ -105,6 +107,14 @@ export const mutations: readonly Mutation[] = [
     ],
     faults: ['kill'],
     checks: ['bookmarkable', 'reliable', 'resumable'],
+  },
+  // Last, because the members' logs may differ for good afterwards.
+  {
+    name: 'the log is not synced',
+    edits: [],
+    library: 'unsynced-log.c',
+    faults: ['power-cut-all'],
+    checks: ['lost'],
   },
 ];
 
