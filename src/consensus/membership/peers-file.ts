@@ -1,7 +1,9 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
 
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
+import { syncNames } from '../../base/sync-to-disk.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import { ConsensusError } from '../consensus-error.ts';
 import type { Peer, PeerDirectory } from './membership.ts';
@@ -21,6 +23,7 @@ export async function writePeersFile(path: string, peers: readonly Peer[]): Prom
   const draft = `${path}.new`;
   await writeFile(draft, `${JSON.stringify(peers, undefined, 2)}\n`, { mode: 0o600, flush: true });
   await rename(draft, path);
+  await syncNames(dirname(path));
 }
 
 /** Keeps the file in sync with the peer directory. Returns a function that stops this and waits for the last write. */

@@ -1,6 +1,7 @@
 import path from 'node:path';
 import { cp, rename, rm } from 'node:fs/promises';
 import { systemClock } from '../../../base/clock.ts';
+import { syncTree } from '../../../base/sync-to-disk.ts';
 import type { Peer } from '../../../consensus/membership/membership.ts';
 import { createNodeId, decodePeer, peersPrefix } from '../../../consensus/membership/peer-entry.ts';
 import { writePeersFile } from '../../../consensus/membership/peers-file.ts';
@@ -50,6 +51,8 @@ export async function foundEpochHere(
     return { epoch: plan.epoch, peers: fresh };
   });
   const address = peers.find((peer) => peer.id === id)?.address ?? config.address;
+  // dqlite has synced only what it wrote, not the files that were copied.
+  await syncTree(draft);
   const aside = await setAside(dataDir.database, nowMs);
   await rename(draft, dataDir.database);
   await writePeersFile(dataDir.peers, peers);
