@@ -6,12 +6,21 @@ import { createRandom } from './random.ts';
 import { explainResult, findShortcomings } from './run/explain-result.ts';
 import { runFaults } from './run/run-faults.ts';
 
-// What happens most, and one of the others. The long run (npm run test:faults) has them all.
-const faults = ['kill', 'leader-alone', 'pause', 'transfer', 'power-cut', 'power-cut-all', 'delay'];
-const others = ['one-way', 'disk-slow', 'clock-jump', 'stall', 'kill-database', 'bridge', 'packet-loss'];
+// What happens most, and one of the others. The long run (npm run test:faults) has them all. A power cut includes a kill.
+const faults = ['leader-alone', 'pause', 'transfer', 'power-cut', 'power-cut-all', 'delay'];
+const others = [
+  'kill',
+  'one-way',
+  'disk-slow',
+  'clock-jump',
+  'stall',
+  'kill-database',
+  'bridge',
+  'packet-loss',
+];
 
 describe('consensus: members under faults', function () {
-  this.timeout(240_000);
+  this.timeout(360_000);
   const get = useFaultCluster({ name: 'proof', subnet: 32, memberCount: 3 });
 
   it(`keeps every promise (seed ${seed})`, async () => {

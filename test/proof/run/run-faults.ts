@@ -86,7 +86,9 @@ export async function runFaults(options: RunOptions): Promise<RunResult> {
     stopping.abort();
     await Promise.all(clients);
   }
-  const seconds0 = (performance.now() - startMs) / 1_000;
+  // Nothing is acknowledged while all members start, which takes long on a busy machine and has a limit of its own.
+  const recoveryMs = faults.reduce((sum, one) => sum + one.recoveryMs, 0);
+  const workSeconds = (performance.now() - startMs - recoveryMs) / 1_000;
   await cluster.waitUntilHealthy(healthLimitMs);
   await readEverything(cluster, recorder);
   const end = await writeMarker(cluster, recorder, options.prefix ?? '');
@@ -102,7 +104,7 @@ export async function runFaults(options: RunOptions): Promise<RunResult> {
     faults,
     violations: evaluate(recorder, streams),
     operationCount: recorder.operations.length,
-    acknowledgedPerSecond: acknowledged / seconds0,
+    acknowledgedPerSecond: acknowledged / workSeconds,
     listCount: recorder.lists.length,
     streamCount: streams.length,
     eventCount: streams.reduce((sum, { items }) => sum + items.length, 0),
