@@ -84,13 +84,13 @@ export function createRenameController(
 async function finish(
   clusterApi: ClusterApi,
   { metadata }: Instance,
-  { metadata: { name: heir }, status: { requestedBy } = {} }: Instance,
+  { metadata: heir, status: { requestedBy } = {} }: Instance,
   signal: AbortSignal,
 ): Promise<void> {
   const { namespace = defaultNamespace, uid = '' } = metadata;
   const list = async (of: string) =>
     (await clusterApi.list(snapshots, { namespace, fieldSelector: `spec.of.name=${of}` }, signal)).items;
-  const passed = await list(heir);
+  const passed = await list(heir.name);
   const done = new Set(passed.map(({ spec }) => spec.renamedFrom?.uid));
   const used = new Set(passed.map((one) => one.metadata.name));
   for (const snapshot of await list(metadata.name)) {
@@ -100,7 +100,7 @@ async function finish(
     used.add(renamed.metadata.name);
   }
   for (const stored of (await clusterApi.list(networkForwards, { namespace }, signal)).items) {
-    const draft = renameTargets(stored, metadata.name, heir);
+    const draft = renameTargets(stored, metadata.name, heir.name);
     await commitDraft(clusterApi, { resource: networkForwards, stored, draft }, signal);
   }
   await clusterApi.delete(resource, { namespace, name: metadata.name }, { uid, requestedBy }, signal);

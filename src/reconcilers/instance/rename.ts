@@ -3,6 +3,7 @@ import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { describeClaim, findClaim } from '../../api/instance/claim.ts';
+import { snapshotFinalizer } from '../../api/names.ts';
 import { readStay } from '../../api/placement/evacuation.ts';
 import { isHeirOf } from '../../api/placement/is-heir-of.ts';
 import type { Draft } from '../draft.ts';
@@ -88,7 +89,7 @@ export function planRename(former: Instance, heir: Instance | undefined): Rename
  */
 export function renameSnapshot(
   { apiVersion, kind, metadata, spec, status }: Snapshot,
-  heir: string,
+  { name: heir, uid: heirUid = '' }: Pick<Instance['metadata'], 'name' | 'uid'>,
   used: ReadonlySet<string> = new Set(),
 ): Snapshot | undefined {
   const { name, namespace = '', uid = '', labels, deletionTimestamp } = metadata;
@@ -101,7 +102,14 @@ export function renameSnapshot(
   return {
     apiVersion,
     kind,
-    metadata: { namespace, name: free, ...(labels === undefined ? {} : { labels }) },
+    metadata: {
+      namespace,
+      name: free,
+      ...(labels === undefined ? {} : { labels }),
+      // Its data exists already, and must be removed even if it is deleted before its first reconcile.
+      ownerReferences: [{ apiVersion, kind: 'Instance', name: heir, uid: heirUid }],
+      finalizers: [snapshotFinalizer],
+    },
     spec: {
       of: { kind: 'Instance', name: heir },
       renamedFrom: spec.renamedFrom ?? { name, uid, takenAt },

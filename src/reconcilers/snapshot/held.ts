@@ -15,12 +15,18 @@ export interface HeldDeps {
 export const held: Step<Snapshot, HeldDeps> = {
   run(draft, { getSource, hasMember }) {
     const { metadata, spec, status } = draft;
+    const source = getSource(spec.of);
     if (isDeleting(metadata)) {
       const member = status?.member;
-      if (member === undefined || !hasMember(member)) removeFinalizer(metadata, snapshotFinalizer);
+      // The snapshot of a renamed instance has data before it has a member.
+      const isFollowing =
+        spec.renamedFrom !== undefined &&
+        source !== undefined &&
+        source.metadata.uid === findSource(draft)?.uid;
+      if (member === undefined ? !isFollowing : !hasMember(member))
+        removeFinalizer(metadata, snapshotFinalizer);
       return settled;
     }
-    const source = getSource(spec.of);
     if (findSource(draft) === undefined && source?.metadata.uid !== undefined) {
       const { apiVersion, kind } = snapshotSources[spec.of.kind];
       const { name, uid } = source.metadata;

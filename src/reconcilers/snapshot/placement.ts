@@ -21,7 +21,8 @@ export const following: Step<Draft<Snapshot>, PlacementDeps> = {
   run(draft, { getSource }) {
     const { spec, status } = draft;
     const source = getSource(spec.of);
-    if (status.member !== undefined && source?.metadata.uid === findSource(draft)?.uid)
+    const hasData = status.member !== undefined || spec.renamedFrom !== undefined;
+    if (hasData && source?.metadata.uid === findSource(draft)?.uid)
       status.member = source?.status?.member ?? status.member;
     return settled;
   },

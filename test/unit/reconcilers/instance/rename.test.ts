@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { Instance, InstanceStatus } from '../../../../src/api/generated/instance.ts';
 import type { Snapshot } from '../../../../src/api/generated/snapshot.ts';
 import { planRename, renameSnapshot, takeOver } from '../../../../src/reconcilers/instance/rename.ts';
+import { held } from '../../../../src/reconcilers/snapshot/held.ts';
 import { following } from '../../../../src/reconcilers/snapshot/placement.ts';
 import { buildCondition, buildInstance, runStep, type Differences } from '../../../support/build-objects.ts';
 
@@ -81,18 +82,33 @@ describe('reconcilers/instance/rename', () => {
   };
 
   it('keeps what a snapshot was first taken as', () => {
-    const twice = renameSnapshot(renameSnapshot(snapshot, 'shop') ?? assert.fail(), 'store');
+    const twice = renameSnapshot(renameSnapshot(snapshot, { name: 'shop', uid: 'new' }) ?? assert.fail(), {
+      name: 'store',
+      uid: 'newer',
+    });
     assert.deepEqual(
       [twice?.metadata.name, twice?.spec.renamedFrom],
       ['store.before', { name: 'web.before', uid: 's', takenAt: time }],
     );
-    assert.equal(renameSnapshot({ ...snapshot, status: {} }, 'shop'), undefined);
+    assert.equal(renameSnapshot({ ...snapshot, status: {} }, { name: 'shop', uid: 'new' }), undefined);
   });
 
   it('calls a snapshot by its uid where its name is taken, or would be too long', () => {
     const long = { ...snapshot, metadata: { ...snapshot.metadata, name: 'a'.repeat(250) } };
-    assert.equal(renameSnapshot(snapshot, 'shop', new Set(['shop.before']))?.metadata.name, 'shop.s');
-    assert.equal(renameSnapshot(long, 'shop')?.metadata.name, 'shop.s');
+    assert.equal(
+      renameSnapshot(snapshot, { name: 'shop', uid: 'new' }, new Set(['shop.before']))?.metadata.name,
+      'shop.s',
+    );
+    assert.equal(renameSnapshot(long, { name: 'shop', uid: 'new' })?.metadata.name, 'shop.s');
+  });
+
+  it('has the member remove the data of a renamed snapshot that is deleted at once', async () => {
+    const renamed = renameSnapshot(snapshot, { name: 'shop', uid: 'new' }) ?? assert.fail();
+    const draft = { ...renamed, metadata: { ...renamed.metadata, deletionTimestamp: time }, status: {} };
+    const deps = { getSource: () => former({ member: 'b' }, { uid: 'new' }), hasMember: () => true };
+    await runStep(held, draft, deps);
+    await runStep(following, draft, deps);
+    assert.deepEqual([draft.metadata.finalizers?.length, draft.status], [1, { member: 'b' }]);
   });
 
   it('has a snapshot follow its own instance, and no other of that name', async () => {
