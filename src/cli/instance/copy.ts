@@ -2,6 +2,7 @@ import { images, instances } from '../../api/generated/resources.ts';
 import { buildRenamed } from '../../api/instance/build-renamed.ts';
 import { parseRemoteWord } from '../../api/image/remote-word.ts';
 import { parseSnapshotWord } from '../../api/storage/snapshot-names.ts';
+import { withdrawRename } from '../../operations/withdraw-rename.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { requireRemoteImage } from '../image/fetch-image.ts';
 import { choosePlace, type PlaceFlags } from './shared/choose-place.ts';
@@ -108,18 +109,13 @@ export async function renameInstance(
   console.error(`Instance ${from} renamed to ${name}`);
 }
 
-/** Deletes the new instance, unless the disk is already being handed to it: then the cluster completes the rename when it can. */
 async function cancelRename(
   connection: ClusterConnection,
   from: string,
   created: Instance,
   error: unknown,
 ): Promise<never> {
-  const { clusterApi, namespace, signal } = connection;
-  const { uid = '' } = created.metadata;
-  const former = await clusterApi.get(instances, { namespace, name: from }, signal);
-  if (former === undefined || former.status?.renamedTo?.uid === uid) throw error;
-  await clusterApi.delete(instances, created.metadata, { uid }, signal);
+  if (!(await withdrawRename(connection, created))) throw error;
   await waitForInstance(connection, created, { evaluate: classifyProgress, done: 'is deleted' });
   throw new Error(`${describeError(error).replace(/; it continues\b.*$/s, '')}; ${from} was not renamed`);
 }

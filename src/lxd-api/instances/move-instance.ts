@@ -4,6 +4,7 @@ import { classifyProgress, type Progress } from '../../api/instance/instance-pro
 import { buildRenamed } from '../../api/instance/build-renamed.ts';
 import { findMoveHindrance, isAtTarget, describeMoveProgress } from '../../api/placement/move-target.ts';
 import { buildCancelPatch } from '../../api/placement/move.ts';
+import { withdrawRename } from '../../operations/withdraw-rename.ts';
 import type { Call } from '../call.ts';
 import { checkName, findObject } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
@@ -62,7 +63,10 @@ async function rename(call: Call, former: Instance, name: string): Promise<Reply
       const { clusterApi, signal } = lasting;
       if (isUp(former)) throw new Error('Renaming of running container not allowed');
       const created = await clusterApi.create(instances, buildRenamed(former, name), signal);
-      await followInstance(lasting, created, classifyProgress);
+      await followInstance(lasting, created, classifyProgress).catch(async (error: unknown) => {
+        await withdrawRename(lasting, created);
+        throw error;
+      });
       await waitFor(lasting, instances, former, () => 'deleting the former name');
       await clusterApi.mergePatch(instances, created.metadata, { spec: { renamedFrom: null } }, {}, signal);
     },

@@ -1,0 +1,24 @@
+import type { Instance } from '../api/generated/instance.ts';
+import { instances } from '../api/generated/resources.ts';
+import type { Waiter } from '../runtime/watch-until.ts';
+
+/**
+ * Deletes the new instance of a rename that has failed, because it would take over the next instance with the former name. Returns
+ * false if the disk is already being handed to it: then the cluster completes the rename when it can.
+ */
+export async function withdrawRename(
+  { clusterApi, signal }: Waiter,
+  { metadata, spec }: Instance,
+): Promise<boolean> {
+  const { uid = '' } = metadata;
+  const former = await clusterApi.get(instances, { ...metadata, name: spec.renamedFrom ?? '' }, signal);
+  const heir = await clusterApi.get(instances, metadata, signal);
+  if (
+    heir?.metadata.uid !== uid ||
+    heir.status?.renamedFrom !== undefined ||
+    former?.status?.renamedTo?.uid === uid
+  )
+    return false;
+  await clusterApi.delete(instances, metadata, { uid }, signal);
+  return true;
+}
