@@ -5,14 +5,11 @@ export default defineAction({
   weight: 2,
   choose: (random, model) => model.pickInstance(random),
   async perform({ instance }, run) {
-    for (const [verb, state] of [
-      ['stop', 'Stopped'],
-      ['start', 'Running'],
-    ])
+    for (const verb of ['stop', 'start'])
       await run.muster(`${verb} ${instance}`, {
         resource: instances,
         name: instance,
-        isDone: (one) => one?.status?.state === state,
+        isDone: (one) => (one?.status?.pid !== undefined) === (verb === 'start'),
       });
   },
 });

@@ -19,6 +19,15 @@ interface Cause {
 
 /** The reasons for which the manual lets an object stay not Ready in a cluster without faults, and how to verify each. */
 export const causes: readonly Cause[] = [
+  // back-up.md, healing.md: backups and standby copies have no snapshots.
+  {
+    says: /^Snapshot (Gone|NoDisk)/,
+    isTrue: ({ facts, object }) =>
+      !facts.entries.some(
+        ({ name, member }) => name.includes(`@${object.metadata.name}_`) && member === object.status?.member,
+      ),
+  },
+
   // devices.md: a host directory needs a grant.
   {
     says: /^Instance NotAllowed: .* the path /,

@@ -1,6 +1,10 @@
 import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 
+import { isTrue } from '../../../src/api/conditions.ts';
+import * as kinds from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
+import { members } from '../world.ts';
 
 /** Loses all hosts, and restores the latest complete backup on new ones, as `back-up.md` describes. Nothing else happens meanwhile. */
 export default defineAction({
@@ -25,6 +29,9 @@ export default defineAction({
       `musterd cluster restore ${place} --id ${backup.id} --name n1 # on a new host, after all are lost; then join n2 and n3`,
     );
     await world.replaceCluster(backup.id);
+    const isOnline = (name: string): boolean =>
+      isTrue(run.observer.get(kinds.members, name)?.status, 'Online');
+    for (let left = 60; left > 0 && !members.every(isOnline); left -= 1) await sleep(1_000);
     disaster.endMs = performance.now();
     const { outcome, output } = await run.muster(`backup restore ${place} --id ${backup.id}`);
     if (outcome !== 'succeeded')

@@ -210,7 +210,6 @@ export class SimWorld implements World {
       this.raft.write({ conditions: [], operations: [putPeer(peer)] }, `join ${peer.name}`);
       await this.start(peer.name);
     }
-    await sleep(10_000);
   }
 
   #find(member: string): Machine {
