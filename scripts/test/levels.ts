@@ -47,6 +47,12 @@ export const levels: readonly Level[] = [
     timeoutMs: 240_000,
     hasFilesApart: true,
   },
+  {
+    name: 'histories',
+    what: 'generated histories of a simulated cluster',
+    timeoutMs: 1_200_000,
+    isLight: true,
+  },
   { name: 'timing', what: 'the store answers in time, and rests', timeoutMs: 60_000, isTimed: true },
   {
     name: 'hostile',

@@ -81,6 +81,7 @@ export function buildSet({ replicas, release, strategy, hasStandby }: SetShape):
   return build('InstanceSet', 'web', {
     replicas,
     updateStrategy: { type: strategy },
+    progressDeadlineSeconds: 40,
     volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: { pool: 'local' } }],
     template: { metadata: { labels: served }, spec },
   });

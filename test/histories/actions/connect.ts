@@ -4,8 +4,8 @@ import { grantedPath } from '../scene.ts';
 import { members } from '../world.ts';
 
 export default defineAction({
-  weight: 5,
-  isAlways: true,
+  weight: 0,
+  perSecond: 0.5,
   choose: (random) => ({ member: random.pick(members) }),
   async perform({ member }, { world, observer, recording: { probes } }) {
     probes.push({

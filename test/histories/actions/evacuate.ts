@@ -1,4 +1,5 @@
 import * as kinds from '../../../src/api/generated/resources.ts';
+import { instances } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 import { members } from '../world.ts';
 
@@ -10,10 +11,30 @@ export default defineAction({
     if (!isReturning) evacuated.add(member);
     return { member, isReturning };
   },
-  perform: ({ member, isReturning }, run) =>
-    run.muster(`cluster ${isReturning ? 'restore' : 'evacuate'} ${member} --yes`, {
-      resource: kinds.members,
-      name: member,
-      isDone: (one) => one?.status?.state === (isReturning ? 'Online' : 'Evacuated'),
-    }),
+  async perform({ member, isReturning }, run) {
+    const running = run.observer
+      .list(instances)
+      .filter(({ status }) => status?.member === member && status.state === 'Running');
+    const { outcome, text } = await run.muster(
+      `cluster ${isReturning ? 'restore' : 'evacuate'} ${member} --yes`,
+      {
+        resource: kinds.members,
+        name: member,
+        isDone: (one) => one?.status?.state === (isReturning ? 'Online' : 'Evacuated'),
+      },
+    );
+    // maintenance.md: only an instance with a host device is meant to be stopped in place.
+    const left = running.find(({ metadata }) => {
+      const { spec, status, metadata: now } = run.observer.get(instances, metadata.name) ?? {};
+      return (
+        now?.uid === metadata.uid &&
+        status?.evacuation?.hold !== undefined &&
+        status.member === member &&
+        spec?.running !== false &&
+        spec?.devices?.['granted'] === undefined
+      );
+    });
+    if (outcome === 'succeeded' && !isReturning && left !== undefined)
+      run.report(4, 'left behind', `"${text}" succeeded, but has stopped ${left.metadata.name} in place`);
+  },
 });

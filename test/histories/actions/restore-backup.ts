@@ -1,5 +1,6 @@
 import path from 'node:path';
 
+import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances, storageVolumes } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
@@ -29,6 +30,26 @@ export default defineAction({
     const created = new Set(later.flatMap((one) => one?.metadata.uid ?? []));
     if (!isOverwriting) {
       const [uid] = created;
+      // disruptions.md, round trips: it keeps its labels, and inherits from its profiles what it did before.
+      const [restored, describe] = [
+        later.find((one) => one !== undefined),
+        (one: Instance | undefined): string =>
+          `${one?.metadata.labels?.['app']} ${Object.keys(one?.spec.devices ?? {})
+            .filter((name) => name !== 'granted')
+            .toSorted()
+            .join()}`,
+      ];
+      if (
+        command.outcome === 'succeeded' &&
+        later[0] === undefined &&
+        created.size === 1 &&
+        !saved.some((one) => describe(one) === describe(restored))
+      )
+        run.report(
+          4,
+          'round trip',
+          `after "${command.text}", its label and devices are ${describe(restored)}, and were ${describe(saved[0])}`,
+        );
       if (command.outcome === 'succeeded' && uid !== undefined && created.size === 1)
         recording.copies.push({ uid, ofUid, backup, atMs: command.startMs });
       return;

@@ -4,7 +4,7 @@ import { defineAction } from '../history/action.ts';
 export default defineAction({
   weight: 3,
   choose(random, model) {
-    model.set &&= { ...model.set, replicas: random.between(1, 3) };
+    model.set &&= { ...model.set, replicas: random.pick([0, 1, 1, 2, 2, 3, 3]) };
     return model.set && { replicas: model.set.replicas };
   },
   async perform({ replicas }, run) {

@@ -1,8 +1,8 @@
 import { defineAction } from '../history/action.ts';
 
 export default defineAction({
-  weight: 20,
-  isAlways: true,
+  weight: 0,
+  perSecond: 3,
   choose: () => ({}),
   perform: (_args, run) => run.accessDisks(),
 });

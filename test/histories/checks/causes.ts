@@ -1,7 +1,8 @@
+import { isTrue } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import type { Observer } from '../record/observer.ts';
-import { served } from '../scene.ts';
+import { served, maxInstances } from '../scene.ts';
 import type { Facts } from './check-causes.ts';
 
 interface Said {
@@ -19,7 +20,42 @@ interface Cause {
 
 /** The reasons for which the manual lets an object stay not Ready in a cluster without faults, and how to verify each. */
 export const causes: readonly Cause[] = [
-  // back-up.md, healing.md: backups and standby copies have no snapshots.
+  // devices.md: a host directory needs a grant.
+  {
+    says: /^Instance NotAllowed: .* the path /,
+    isTrue: ({ observer }) => observer.get(kinds.clusters, 'cluster')?.spec?.hostAccess === undefined,
+  },
+  // maintenance.md: what cannot move is stopped in place, and only a budget blocks an evacuation.
+  {
+    says: /^Instance Evacuated/,
+    isTrue: ({ observer, object }) => isEvacuated(observer, object.status?.member),
+  },
+  {
+    says: /^Member (Evacuating|Restoring)/,
+    isTrue: ({ observer, object }) =>
+      observer
+        .get(kinds.members, object.metadata.name)
+        ?.status?.evacuation?.instances?.some(({ message }) => message?.includes('disruption budget')) ===
+      true,
+  },
+  // moving.md: a volume with several users stays, and so do they.
+  {
+    says: /^Instance \w+: .*volume \S+, which is on \S+ and stays there/,
+    isTrue: ({ observer, object }) =>
+      listVolumes(object).some((volume) => listUsers(observer, volume).length > 1),
+  },
+  {
+    says: /^Instance \w+: .*\bvolume\b/,
+    isTrue: ({ observer, object }) =>
+      listVolumes(object).some((name) => isElsewhere(observer, name, object) || isMissing(observer, name)),
+  },
+  // healing.md: a stray keeps its name from being used, and its member from the instance, until it is discarded.
+  {
+    says: /^(Instance|StorageVolume) \w+: .*\bstray\b/,
+    isTrue: ({ observer, facts }) =>
+      !facts.isRepaired && observer.list(kinds.members).some(({ status }) => status?.strays !== undefined),
+  },
+  // back-up.md: backups and standby copies have no snapshots, and a backup has no disk that was deleted while it ran.
   {
     says: /^Snapshot (Gone|NoDisk)/,
     isTrue: ({ facts, object }) =>
@@ -27,11 +63,50 @@ export const causes: readonly Cause[] = [
         ({ name, member }) => name.includes(`@${object.metadata.name}_`) && member === object.status?.member,
       ),
   },
-
-  // devices.md: a host directory needs a grant.
   {
-    says: /^Instance NotAllowed: .* the path /,
-    isTrue: ({ observer }) => observer.get(kinds.clusters, 'cluster')?.spec?.hostAccess === undefined,
+    says: /^(Instance RootDiskGone|StorageVolume Gone)/,
+    isTrue: ({ observer, object }) => wasDeleted(observer, object),
+  },
+  // storage.md: a volume without a member is created for its first user.
+  {
+    says: /^StorageVolume Unused/,
+    isTrue: ({ observer, object }) =>
+      listUsers(observer, object.metadata.name).every(({ status }) => status?.member === undefined),
+  },
+  // rollouts.md: a set waits for its replicas, which are checked by themselves, and stops at a template that does not work.
+  {
+    says: /^InstanceSet (Waiting|ReplicaStopped|ProgressDeadlineExceeded|Updating)/,
+    isTrue: ({ observer }) =>
+      listReplicas(observer).some(({ status }) => !isTrue(status, 'Ready') || !isTrue(status, 'Serving')),
+  },
+  {
+    says: /^InstanceSet (RolledBack|RollbackFailed)/,
+    isTrue: ({ observer }) =>
+      observer.listChanges(kinds.instances).some(({ after }) => after?.spec.restore !== undefined),
+  },
+  {
+    says: /^InstanceSet NameTaken/,
+    isTrue: ({ observer }) =>
+      observer.get(kinds.instanceSets, 'web')?.spec.updateStrategy?.type === 'Replace' &&
+      observer
+        .listChanges(kinds.instances)
+        .some(
+          ({ after }) =>
+            after?.spec.config?.['environment.RELEASE'] !== undefined &&
+            after.spec.config['environment.RELEASE'] !== 'v0',
+        ),
+  },
+  {
+    says: /^Instance \w+: .*readiness/,
+    isTrue: ({ object }) => object.spec.readiness?.command?.[0] === 'false',
+  },
+  {
+    says: /^(InstanceSet|GitRepository) \w+: .*exceeded quota/,
+    isTrue: ({ observer }) => observer.list(kinds.instances).length >= maxInstances,
+  },
+  {
+    says: /^GitRepository Suspended/,
+    isTrue: ({ observer }) => observer.get(kinds.gitRepositories, 'shop')?.spec.suspend === true,
   },
   {
     says: /^NetworkForward NoTargets/,
@@ -39,26 +114,45 @@ export const causes: readonly Cause[] = [
       observer
         .list(kinds.instances)
         .every(
-          ({ metadata, status }) => metadata.labels?.['app'] !== served.app || status?.state !== 'Running',
+          (one) =>
+            one.metadata.labels?.['app'] !== served.app ||
+            one.status?.state !== 'Running' ||
+            one.spec.readiness !== undefined,
         ),
-  },
-  // maintenance.md: what no member can take, or cannot move, is stopped in place.
-  {
-    says: /^Instance Evacuated/,
-    isTrue: ({ observer, object }) =>
-      observer.get(kinds.members, object.status?.member ?? '')?.spec.evacuated === true,
-  },
-
-  // storage.md: a volume without a member is created for its first user.
-  {
-    says: /^StorageVolume Unused/,
-    isTrue: ({ observer, object }) =>
-      listUsers(observer, object.metadata.name).every(({ status }) => status?.member === undefined),
   },
 ];
 
+function listVolumes({ spec }: Instance): readonly string[] {
+  return Object.values(spec.devices ?? {}).flatMap(({ disk }) => disk?.volume ?? []);
+}
+
 function listUsers(observer: Observer, volume: string): readonly Instance[] {
-  return observer
-    .list(kinds.instances)
-    .filter(({ spec }) => Object.values(spec.devices ?? {}).some(({ disk }) => disk?.volume === volume));
+  return observer.list(kinds.instances).filter((one) => listVolumes(one).includes(volume));
+}
+
+function listReplicas(observer: Observer): readonly Instance[] {
+  return observer.list(kinds.instances).filter(({ metadata }) => metadata.name.startsWith('web-'));
+}
+
+function isEvacuated(observer: Observer, member = ''): boolean {
+  return observer.get(kinds.members, member)?.spec.evacuated === true;
+}
+
+/** The volume's other user keeps it on another member, or it was attached there to an instance that had its member already. */
+function isElsewhere(observer: Observer, name: string, user: Instance): boolean {
+  const { member } = observer.get(kinds.storageVolumes, name)?.status ?? {};
+  return user.status?.member === undefined
+    ? listUsers(observer, name).length > 1
+    : member !== user.status.member;
+}
+
+function isMissing(observer: Observer, name: string): boolean {
+  const volume = observer.get(kinds.storageVolumes, name);
+  return volume === undefined ? !name.startsWith('data-web-') : wasDeleted(observer, volume);
+}
+
+function wasDeleted(observer: Observer, { metadata }: Pick<Instance, 'metadata'>): boolean {
+  return [...observer.listChanges(kinds.instances), ...observer.listChanges(kinds.storageVolumes)].some(
+    ({ after }) => after?.metadata.uid === metadata.uid && after?.metadata.deletionTimestamp !== undefined,
+  );
 }

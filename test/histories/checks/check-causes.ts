@@ -1,4 +1,4 @@
-import { findCondition } from '../../../src/api/conditions.ts';
+import { findCondition, isTrue } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import type { Observer } from '../record/observer.ts';
@@ -34,7 +34,7 @@ export function checkCauses(observer: Observer, facts: Facts): readonly Problem[
       const name = `${resource.kind} ${object.metadata.name}`;
       const said = { observer, facts, object, text: `${resource.kind} ${reason}: ${message}` };
       if (object.metadata.deletionTimestamp === undefined && status === 'True') return [];
-      if (causes.some(({ says, isTrue }) => says.test(said.text) && isTrue(said))) return [];
+      if (causes.some((cause) => cause.says.test(said.text) && cause.isTrue(said))) return [];
       const deleting = object.metadata.deletionTimestamp === undefined ? '' : ' being deleted and';
       return [
         {
@@ -44,8 +44,16 @@ export function checkCauses(observer: Observer, facts: Facts): readonly Problem[
       ];
     }),
   );
+  const unfinished = [kinds.operations, kinds.backupRestores]
+    .flatMap((resource) => observer.list(resource as typeof kinds.operations))
+    .filter(({ status }) => !isTrue(status, 'Complete') && !isTrue(status, 'Failed'))
+    .map(({ kind, metadata, status }) => ({
+      rule: `unfinished ${kind}`,
+      message: `${kind} ${metadata.name} does not end: ${findCondition(status, 'Ready')?.message}`,
+    }));
   return [
     ...unready,
+    ...(facts.isRepaired ? unfinished : []),
     ...observer.list(kinds.instances).flatMap((instance) => compareWithHosts(instance, facts)),
   ];
 }

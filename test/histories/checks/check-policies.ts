@@ -1,6 +1,6 @@
 import { isTrue } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
-import { clusters, instances, profiles } from '../../../src/api/generated/resources.ts';
+import { clusters, instances, profiles, networkForwards } from '../../../src/api/generated/resources.ts';
 import { formatTime } from '../history/format-script.ts';
 import type { Probe, Recording, Violation } from '../record/recording.ts';
 import { maxInstances, served } from '../scene.ts';
@@ -24,13 +24,21 @@ export function checkPolicies(recording: Recording): readonly Violation[] {
 function findProblem({ observer }: Recording, { kind, name, atMs, isReached }: Probe): string | undefined {
   const around = [atMs - spreadMs, atMs + spreadMs] as const;
   if (kind === 'forward') {
-    const healthy = observer
+    const isHealthy = (one: string, afterMs: number): boolean =>
+      observer
+        .during(instances, one, atMs - spreadMs, atMs + afterMs)
+        .every(
+          (state) =>
+            isServed(state) && state?.status?.state === 'Running' && state.spec.readiness === undefined,
+        );
+    const listed = observer
+      .during(networkForwards, 'www', atMs - 1_000, atMs + 1_000)
+      .flatMap((forward) => forward?.status?.targets ?? []);
+    const dropped = observer
       .listNames(instances)
-      .find((one) =>
-        observer
-          .during(instances, one, ...around)
-          .every((state) => isServed(state) && state?.status?.state === 'Running'),
-      );
+      .find((one) => isHealthy(one, 1_000) && !listed.some(({ instance }) => instance === one));
+    if (dropped !== undefined) return `the forward has dropped ${dropped}, which runs`;
+    const healthy = observer.listNames(instances).find((one) => isHealthy(one, spreadMs));
     return isReached || healthy === undefined
       ? undefined
       : `the forward does not answer on ${name}, although ${healthy} runs`;

@@ -1,9 +1,12 @@
 import type { Recording, Violation } from '../record/recording.ts';
+import { checkDisruptions, checkReturns } from './check-disruptions.ts';
 import { checkPolicies } from './check-policies.ts';
 import { checkPromises } from './check-promises.ts';
 import { checkWrites } from './check-writes.ts';
 
 /** The checks that need only what was recorded. `finish-run.ts` calls those of the cluster at rest. */
 export function checkRecording(recording: Recording): readonly Violation[] {
-  return [checkWrites, checkPromises, checkPolicies].flatMap((check) => check(recording));
+  return [checkWrites, checkDisruptions, checkReturns, checkPromises, checkPolicies].flatMap((check) =>
+    check(recording),
+  );
 }

@@ -115,11 +115,12 @@ function checkKept({ kept, accesses }: Recording, findDisk: FindDisk): readonly 
 
 function checkErased(recording: Recording, findDisk: FindDisk): readonly Violation[] {
   const { losses, observer, accesses, disasters } = recording;
-  return losses.flatMap(({ resource, name, command, to }) => {
+  return losses.flatMap(({ resource, name, command, to, isDone }) => {
     const uids = new Set(
       observer.during(resource, name, command.startMs, command.endMs).map((one) => one?.metadata.uid),
     );
-    if (command.outcome !== 'succeeded' || to === 'deleted' || uids.size > 1) return [];
+    if (command.outcome !== 'succeeded' || to === 'deleted' || isDone !== undefined || uids.size > 1)
+      return [];
     const disk = findDisk([...uids][0]);
     const erased = disk.records.filter(
       (one) => one.endMs < command.startMs && (to === 'empty' || one.startMs > to.endMs),

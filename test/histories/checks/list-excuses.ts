@@ -1,6 +1,8 @@
+import { isTrue } from '../../../src/api/conditions.ts';
 import { instances, instanceSets, operations, backupRestores } from '../../../src/api/generated/resources.ts';
 import type { InstanceSet } from '../../../src/api/generated/instance-set.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
+import type { Change } from '../record/observer.ts';
 import type { Command, Recording, Span } from '../record/recording.ts';
 
 /** Permits the loss of the records of a disk that were written within the span. */
@@ -17,6 +19,8 @@ export interface Excuse extends Span {
 
 /** The longest that a request or a cached object can be under way. */
 const lagMs = 30_000;
+/** disruptions.md: the longest time between the check before an erasure and the erasure itself. */
+const confirmMs = 5_000;
 const always = { startMs: -Infinity, endMs: Infinity };
 
 /** Returns the losses that the manual names for what has happened. */
@@ -35,10 +39,20 @@ export function listExcuses(recording: Recording): readonly Excuse[] {
 }
 
 function excuseCommands(recording: Recording): readonly Excuse[] {
-  return recording.losses.flatMap(({ resource, name, command, to, ofUid, isKept }) => {
+  return recording.losses.flatMap(({ resource, name, command, to, ofUid, isKept, isDone }) => {
     if (command.outcome === 'refused') return [];
+    const doneMs =
+      isDone &&
+      (recording.observer
+        .listChanges(resource)
+        .findLast(
+          ({ before, after }) =>
+            after !== undefined && isDone(after) && before !== undefined && !isDone(before),
+        )?.atMs ??
+        Infinity);
     const endMs =
-      command.outcome === 'succeeded' ? command.endMs : findEndOfWork(recording, command.endMs + lagMs);
+      doneMs ??
+      (command.outcome === 'succeeded' ? command.endMs : findEndOfWork(recording, command.endMs + lagMs));
     const named = recording.observer.during(
       resource,
       name,
@@ -63,8 +77,10 @@ function findEndOfWork({ observer }: Recording, atMs: number): number {
       .filter((changes) => (changes[0]?.atMs ?? 0) <= atMs)
       .map(
         (changes) =>
-          changes.find(({ after }) => after === undefined || after.status?.finishedAt !== undefined)?.atMs ??
-          Infinity,
+          changes.find(
+            ({ after }) =>
+              after === undefined || isTrue(after.status, 'Complete') || isTrue(after.status, 'Failed'),
+          )?.atMs ?? Infinity,
       ),
   );
   return Math.max(atMs, ...ends);
@@ -103,8 +119,11 @@ function excuseReplicas(recording: Recording): readonly Excuse[] {
       return [];
     const { uid } = before.metadata;
     if (after !== undefined && after.metadata.deletionTimestamp === undefined)
-      return after.spec.restore === undefined ? [] : [{ uid, ...always, fromMs: atMs }];
-    const isAsked = observer.during(instanceSets, 'web', atMs - lagMs, atMs + 1_000).some((set) => {
+      return after.spec.restore?.snapshot === before.spec.restore?.snapshot &&
+        after.spec.restore?.request === before.spec.restore?.request
+        ? []
+        : [{ uid, startMs: -Infinity, endMs: findEndOfRestore(recording, uid, atMs), fromMs: atMs }];
+    const isAsked = observer.during(instanceSets, 'web', atMs - confirmMs, atMs + 1_000).some((set) => {
       const { replicas, release } = shapeOf(set);
       const isReplaced = set?.spec.updateStrategy?.type === 'Replace' && release !== releaseOf(before.spec);
       return (
@@ -114,6 +133,14 @@ function excuseReplicas(recording: Recording): readonly Excuse[] {
     });
     return isAsked ? [{ uid, ...always, fromMs: atMs - lagMs, isDeletion: true }] : [];
   });
+}
+
+function findEndOfRestore({ observer }: Recording, uid: string | undefined, atMs: number): number {
+  const isEnd = ({ before, after }: Change<Instance>): boolean =>
+    after?.metadata.uid === uid && after?.status?.diskID !== before?.status?.diskID;
+  return (
+    observer.listChanges(instances).find((change) => change.atMs >= atMs && isEnd(change))?.atMs ?? Infinity
+  );
 }
 
 function isWished(
@@ -133,7 +160,7 @@ function isWished(
       (wish) =>
         wish[key] === value &&
         wish.startMs <= atMs &&
-        wish.endMs >= Math.max(atMs - lagMs, wish.source === 'git' ? resumedMs : 0),
+        wish.endMs >= Math.max(atMs - confirmMs, wish.source === 'git' ? resumedMs : 0),
     )
   );
 }

@@ -12,7 +12,9 @@ export default defineAction({
     const { world, ending } = run;
     const member = chosen === 'leader' ? world.findLeader() : chosen;
     if (member === undefined) return;
+    const startMs = performance.now();
     await world.awaitWrites(member, writes, ending.signal);
+    if (run.recording.disasters.some(({ endMs }) => endMs >= startMs)) return;
     await run.fault(
       member,
       'kill -9 musterd after a write',

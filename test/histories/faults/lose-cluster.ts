@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { isTrue } from '../../../src/api/conditions.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
+import backUp from '../actions/back-up.ts';
 import { defineAction } from '../history/action.ts';
 import { members } from '../world.ts';
 
@@ -11,16 +12,20 @@ export default defineAction({
   weight: 1,
   isExclusive: true,
   choose(random, model) {
-    if (model.backedUp.length === 0 || random.next() < 0.6) return undefined;
+    if (random.next() < 0.6) return undefined;
+    const isFresh = model.backedUp.length === 0 || random.next() < 0.5;
+    if (isFresh) model.backedUp = model.listAll();
     model.instances.clear();
     for (const name of model.backedUp) if (!name.startsWith('web-')) model.instances.add(name);
-    return {};
+    return { isFresh };
   },
-  async perform(_args, run) {
+  async perform({ isFresh }, run) {
     const { recording, world } = run;
+    await run.awaitFaults();
+    if (isFresh) await backUp.perform({}, run);
+    await run.awaitFaults();
     const backup = recording.backups.at(-1);
     if (backup === undefined) return;
-    await run.endFaults();
     run.killCommands();
     const place = path.join(world.directory, 'backups');
     const disaster = { backup, startMs: performance.now(), endMs: Infinity };

@@ -9,6 +9,8 @@ import type { Run } from './run.ts';
 export interface Action<Args = never> {
   /** How often it is chosen, relative to the others. */
   readonly weight: number;
+  /** It goes on in the background of every history, at about this rate. */
+  readonly perSecond?: number;
   /** The most times that it is in the opening of a history, where each step waits for the one before. */
   readonly opening?: number;
   /** It is in every history, and not only in those whose seed enables it. */

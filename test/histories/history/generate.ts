@@ -4,9 +4,11 @@ import { Model } from './model.ts';
 
 /** Mostly shorter than an action takes, and sometimes long enough for a standby copy or a healing. */
 const pausesMs = [0, 0, 10, 10, 50, 50, 200, 200, 500, 500, 1_000, 1_000, 2_000, 2_000, 4_000, 8_000, 20_000];
+const openingMs = 10_000;
+const maxInPause = 8;
 
 /** The seed also decides which actions exist at all: a few that meet often find more than all of them together. */
-export function generateHistory(actions: Actions, seed: number, length: number): History {
+export function generateHistory(actions: Actions, seed: number, length = 60): History {
   const random = createRandom(seed).fork('history');
   const model = new Model();
   const steps: Step[] = [];
@@ -18,17 +20,42 @@ export function generateHistory(actions: Actions, seed: number, length: number):
   const share = random.pick([0.25, 0.4, 0.7]);
   const enabled = [...actions].filter(([, { isAlways }]) => isAlways === true || random.next() < share);
   const tickets = enabled.flatMap((entry) => Array.from({ length: entry[1].weight }, () => entry));
-  for (const opened = steps.length; steps.length < opened + length;) {
+  for (let count = 0; count < length;) {
     const [name, action] = random.pick(tickets);
     const args = action.choose(random, model);
-    const afterMs = steps.length === opened ? 15_000 : pickPause(random);
     if (args === undefined) continue;
-    steps.push({ afterMs, action: name, args });
-    model.nowMs += afterMs;
+    const pauseMs = count === 0 ? openingMs : random.between(0, random.pick(pausesMs));
+    steps.push(...fillPause(actions, { random, model }, { afterMs: pauseMs, action: name, args }));
+    model.nowMs += pauseMs;
+    count += 1;
   }
   return { seed, steps };
 }
 
-function pickPause(random: Random): number {
-  return random.between(0, random.pick(pausesMs));
+/** Returns the step, after the background actions that fall into its pause. */
+function fillPause(
+  actions: Actions,
+  { random, model }: { readonly random: Random; readonly model: Model },
+  last: Step,
+): readonly Step[] {
+  const timed = [...actions].flatMap(([name, action]) => {
+    const count = Math.min(
+      maxInPause,
+      Math.floor((last.afterMs / 1_000) * (action.perSecond ?? 0) + random.next()),
+    );
+    return Array.from({ length: count }, () => ({
+      atMs: random.between(0, last.afterMs),
+      action: name,
+      args: action.choose(random, model),
+    }));
+  });
+  const all = [
+    ...timed.toSorted((a, b) => a.atMs - b.atMs),
+    { atMs: last.afterMs, action: last.action, args: last.args },
+  ];
+  return all.map(({ atMs, action, args }, index) => ({
+    afterMs: atMs - (all[index - 1]?.atMs ?? 0),
+    action,
+    args,
+  }));
 }

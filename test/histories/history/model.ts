@@ -37,14 +37,18 @@ export class Model {
     return instance === undefined ? undefined : { instance };
   }
 
-  /** Without a quorum nothing happens at all, so an outage seldom meets another one or an evacuation. */
   pickOutage(random: Random): { readonly member: string; readonly seconds: number } | undefined {
     const [member, seconds] = [random.pick(members), pickSeconds(random)];
+    return this.mayBeDown(random, seconds, member) ? { member, seconds } : undefined;
+  }
+
+  /** Without a quorum nothing happens at all, so an outage seldom meets another one or an evacuation. */
+  mayBeDown(random: Random, seconds: number, member?: string): boolean {
     const losesQuorum =
       this.#outageEndMs > this.nowMs || [...this.evacuated].some((other) => other !== member);
-    if (losesQuorum && seconds > 3 && random.next() < 0.85) return undefined;
+    if (losesQuorum && seconds > 3 && random.next() < 0.85) return false;
     this.#outageEndMs = Math.max(this.#outageEndMs, this.nowMs + seconds * 1_000);
-    return { member, seconds };
+    return true;
   }
 
   /** There are few names, so that a new instance meets what a former one of its name has left. */

@@ -16,7 +16,8 @@ export interface Verdict {
   readonly script: string;
   /** The phases and the overlapping pairs of actions. */
   readonly reached: readonly string[];
-  readonly commands: number;
+  /** How many commands, faults and writes to a disk there were. */
+  readonly counts: Readonly<Record<'commands' | 'faults' | 'writes', number>>;
 }
 
 export async function runHistory(world: World, actions: Actions, history: History): Promise<Verdict> {
@@ -39,6 +40,10 @@ export async function runHistory(world: World, actions: Actions, history: Histor
     violations: [...recording.violations, ...checkRecording(recording)],
     script: formatScript(run),
     reached: listReached(recording),
-    commands: recording.commands.length,
+    counts: {
+      commands: recording.commands.length,
+      faults: recording.faults.length + recording.disasters.length,
+      writes: recording.accesses.filter(({ written }) => written !== undefined).length,
+    },
   };
 }

@@ -22,9 +22,10 @@ export class Run {
   /** Each line is a command that a person can run, or a comment. */
   readonly script: { readonly atMs: number; readonly text: string; readonly command?: Command }[] = [];
   /** Aborts when the faults must end. */
-  ending = new AbortController();
+  readonly ending = new AbortController();
   #commands = new AbortController();
   #serial = 0;
+  readonly #busy = new Set<string>();
 
   constructor(world: World) {
     this.world = world;
@@ -43,8 +44,11 @@ export class Run {
 
   async endFaults(): Promise<void> {
     this.ending.abort();
+    await this.awaitFaults();
+  }
+
+  async awaitFaults(): Promise<void> {
     while (this.recording.faults.some(({ endMs }) => endMs === Infinity)) await sleep(100);
-    this.ending = new AbortController();
   }
 
   killCommands(): void {
@@ -126,7 +130,14 @@ export class Run {
     ]);
     const record = isWriting ? `r${(this.#serial += 1)}` : undefined;
     if (isWriting) this.say(`write ${record}`);
-    await Promise.all(mounts.map((mount) => this.#access(mount, record)));
+    // A real guest takes its time, and does not begin a write before its last one has ended.
+    const idle = mounts.filter((mount) => !isWriting || !this.#busy.has(nameMount(mount)));
+    await Promise.all(
+      idle.map(async (mount) => {
+        this.#busy.add(nameMount(mount));
+        await this.#access(mount, record).finally(() => this.#busy.delete(nameMount(mount)));
+      }),
+    );
   }
 
   async #access(mount: Mount, record: string | undefined): Promise<void> {
@@ -184,4 +195,8 @@ export class Run {
       this.recording.promises.push({ command, promised: promised as unknown as Promised });
     return Object.assign(command, await execute(this.#commands.signal), { endMs: performance.now() });
   }
+}
+
+function nameMount({ instance, path }: Mount): string {
+  return `${instance.metadata.name}:${path}`;
 }

@@ -2,7 +2,7 @@ import * as kinds from '../../../src/api/generated/resources.ts';
 import { overlap, type Recording } from './recording.ts';
 
 /** A run of many histories that never reaches one of these proves too little. */
-export const required = [
+const required = [
   ...['Pending', 'Copying', 'Stopping', 'Finishing', 'Copied', 'Starting', 'Failed'].map(
     (phase) => `move ${phase}`,
   ),
@@ -43,4 +43,32 @@ export function listReached({ observer, steps, disasters }: Recording): readonly
       .map((other) => [one.action, other.action].toSorted().join(' + ')),
   );
   return [...new Set([...phases, ...pairs])].filter((name) => name !== undefined).toSorted();
+}
+/** Counts the histories that have reached each phase and pair. */
+export class Coverage {
+  readonly #counts = new Map<string, number>();
+
+  add(reached: readonly string[]): void {
+    for (const name of reached) this.#counts.set(name, (this.#counts.get(name) ?? 0) + 1);
+  }
+
+  listMissing(): readonly string[] {
+    return required.filter((name) => !this.#counts.has(name));
+  }
+
+  describe(): string {
+    const names = [...this.#counts.keys()].toSorted();
+    const phases = names
+      .filter((name) => !name.includes(' + '))
+      .map((name) => `${name} (${this.#counts.get(name)})`);
+    const pairs = Map.groupBy(
+      names.filter((name) => name.includes(' + ')).map((name) => name.split(' + ')),
+      ([first]) => first,
+    );
+    return [
+      `Phases reached, and in how many histories: ${phases.join(', ')}`,
+      'Actions that overlapped:',
+      ...Array.from(pairs, ([first, all]) => `  ${first}: ${all.map(([, second]) => second).join(', ')}`),
+    ].join('\n');
+  }
 }

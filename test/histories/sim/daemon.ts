@@ -5,8 +5,8 @@ import { Owner } from './virtual-time.ts';
 /** One musterd process. */
 export class Daemon extends Owner {
   readonly machine: Machine;
-  /** Until when its watches of a resource lag, by the resource's plural. */
-  readonly staleUntilMs = new Map<string, number>();
+  /** How its watches of a resource lag, by the resource's plural. */
+  readonly stale = new Map<string, { readonly untilMs: number; readonly lagMs: number }>();
   readonly #onKill = new Set<() => void>();
   /** Set once it serves its API. */
   member: RunningMember | undefined;

@@ -95,7 +95,7 @@ export class Kernel {
 
   /** Most delays are short, and a few are long enough for other actions to begin meanwhile. */
   #drawMs(maxMs: number): number {
-    return 5 + Math.floor(this.#site.random.next() ** 3 * maxMs);
+    return 5 + Math.floor(this.#site.random.next() ** 2.5 * maxMs);
   }
 
   #wrapInstances(daemon: Daemon): InstanceDriver {

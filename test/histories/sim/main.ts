@@ -16,9 +16,9 @@ const actions = await loadActions();
 installTerminals();
 const simulation = new Simulation();
 await simulation.prepare();
-for (const one of job.histories) {
-  if (process.uptime() > (job.seconds ?? Infinity)) break;
-  const history = typeof one === 'number' ? generateHistory(actions, one, job.length) : one;
+for (const [index, one] of job.histories.entries()) {
+  if (index > 0 && process.uptime() > (job.seconds ?? Infinity)) break;
+  const history = typeof one === 'number' ? generateHistory(actions, one) : one;
   const logger = job.isVerbose === true ? createVerboseLogger() : undefined;
   logger?.info({ seed: history.seed }, 'a history begins');
   const start = process.cpuUsage();
@@ -41,5 +41,5 @@ async function shrinkFailure(verdict: SimVerdict): Promise<SimVerdict> {
     return isSame;
   };
   await shrink(verdict.history, fails, () => process.uptime() < endSeconds);
-  return { ...smallest, reached: verdict.reached };
+  return { ...smallest, reached: verdict.reached, counts: verdict.counts };
 }

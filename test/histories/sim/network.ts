@@ -136,13 +136,15 @@ export function installNetwork(): void {
   syncBuiltinESMExports();
 }
 
+/** Each event is late by the same time, so the cache shows every state, and each after the next has replaced it. */
 function delayWhileStale(response: http.IncomingMessage, daemon: Daemon, plural: string): void {
   const push = response.push.bind(response);
-  const held: unknown[] = [];
+  let lastDueMs = -Infinity;
   response.push = (chunk: unknown) => {
-    const waitMs = (daemon.staleUntilMs.get(plural) ?? 0) - performance.now();
-    if (waitMs <= 0 && held.length === 0) return push(chunk);
-    if (held.push(chunk) === 1) daemon.after(waitMs, () => held.splice(0).forEach((one) => push(one)));
+    const [nowMs, { untilMs = 0, lagMs = 0 }] = [performance.now(), daemon.stale.get(plural) ?? {}];
+    if (nowMs >= untilMs && nowMs > lastDueMs) return push(chunk);
+    lastDueMs = Math.max(lastDueMs + 0.5, nowMs + (nowMs < untilMs ? lagMs : 0));
+    daemon.after(lastDueMs - nowMs, () => push(chunk));
     return true;
   };
 }

@@ -168,7 +168,10 @@ export class SimWorld implements World {
   }
 
   async delayWatches(member: string, plural: string, forMs: number): Promise<void> {
-    this.#find(member).daemon?.staleUntilMs.set(plural, performance.now() + forMs);
+    this.#find(member).daemon?.stale.set(plural, {
+      untilMs: performance.now() + forMs / 2,
+      lagMs: forMs / 2,
+    });
   }
 
   /** Follows `musterd cluster restore`, without the database that it writes. */

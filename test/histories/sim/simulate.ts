@@ -12,9 +12,7 @@ import type { SimVerdict } from './simulation.ts';
 export interface Job {
   /** Each is a seed or a history. */
   readonly histories: readonly (History | number)[];
-  /** The number of steps that a seed gives, after the opening. */
-  readonly length: number;
-  /** No history begins after this time. */
+  /** No history but the first begins after this time. */
   readonly seconds?: number;
   /** The most time for shrinking each failure. */
   readonly shrinkSeconds?: number;

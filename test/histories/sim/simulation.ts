@@ -20,6 +20,7 @@ import { resetTime } from './virtual-time.ts';
 export interface SimVerdict extends Verdict {
   /** The same for every run of the same history. */
   readonly trace: string;
+  readonly simulatedSeconds: number;
 }
 
 const sceneMs = 100_000;
@@ -84,7 +85,11 @@ export class Simulation {
     const verdict = await runHistory(world, actions, history);
     this.#world = undefined;
     resetTime(performance.now());
-    return { ...verdict, trace: world.trace.digest('hex') };
+    return {
+      ...verdict,
+      trace: world.trace.digest('hex'),
+      simulatedSeconds: (performance.now() - sceneMs) / 1_000,
+    };
   }
 
   #createWorld(seed: number, logger: Logger): SimWorld {

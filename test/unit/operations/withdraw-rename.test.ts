@@ -7,7 +7,7 @@ import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.t
 
 describe('operations/withdraw-rename', () => {
   const buildHeir = (status = {}) =>
-    buildInstance('shop', { metadata: { uid: 'new' }, spec: { renamedFrom: 'web' }, status });
+    buildInstance('shop', { uid: 'new', spec: { renamedFrom: 'web' }, status });
   const buildFormer = (uid: string) => buildInstance('web', { status: { renamedTo: { name: 'shop', uid } } });
   for (const [name, heir, others, want] of [
     ['deletes one whose former instance another rename has taken', buildHeir(), [], true],

@@ -1,0 +1,28 @@
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import { instances } from '../../../src/api/generated/resources.ts';
+import { defineAction } from '../history/action.ts';
+import { pickAny } from '../history/model.ts';
+
+/** Requests a rebuild as a manifest does. It is carried out once, at any later time. */
+export default defineAction({
+  weight: 1,
+  choose(random, model) {
+    const instance = pickAny(random, model.instances);
+    return instance === undefined ? undefined : { instance, request: model.invent('q') };
+  },
+  async perform({ instance, request }, run) {
+    const command = await run.patch(
+      instances,
+      instance,
+      { spec: { rebuild: request } },
+      ({ spec }) => spec.rebuild === request,
+    );
+    run.recording.losses.push({
+      resource: instances,
+      name: instance,
+      command,
+      to: 'empty',
+      isDone: (one) => (one as Instance).status?.rebuilt === request,
+    });
+  },
+});
