@@ -97,7 +97,7 @@ export const causes: readonly Cause[] = [
         ),
   },
   {
-    says: /^Instance \w+: .*readiness/,
+    says: /^Instance NotReady: false has not exited with 0/,
     isTrue: ({ object }) => object.spec.readiness?.command?.[0] === 'false',
   },
   {
