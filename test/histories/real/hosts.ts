@@ -1,6 +1,7 @@
 import { findMember, stopMember } from '../../../scripts/lab/member-process.ts';
 import { sendSignal, waitUntilGone } from '../../../scripts/lab/processes.ts';
 import { block } from '../../proof/cluster/firewall.ts';
+import { findStoreProcesses } from '../../proof/cluster/member-processes.ts';
 import type { TestCluster } from '../../support/cluster.ts';
 import { members } from '../world.ts';
 import { findHost } from './containers.ts';
@@ -53,13 +54,13 @@ export class Hosts {
     if (daemon !== undefined && (await sendSignal(daemon, 'SIGKILL'))) await waitUntilGone(daemon, endMs);
   }
 
-  /** Resolves when the pause has begun. */
+  /** Resolves when the pause has begun. The database pauses too, or a leader would keep its office and block all writes. */
   async pause(member: string, forMs: number): Promise<void> {
-    const daemon = await findMember(findHost(this.#cluster, member));
-    if (daemon === undefined) return;
+    const processes = await findStoreProcesses(findHost(this.#cluster, member), 'both');
+    const send = (signal: NodeJS.Signals) => Promise.all(processes.map((one) => sendSignal(one, signal)));
     this.#paused.add(member);
-    await sendSignal(daemon, 'SIGSTOP');
-    setTimeout(() => void sendSignal(daemon, 'SIGCONT').then(() => this.#paused.delete(member)), forMs);
+    await send('SIGSTOP');
+    setTimeout(() => void send('SIGCONT').then(() => this.#paused.delete(member)), forMs);
   }
 
   powerOff(member: string): Promise<void> {
