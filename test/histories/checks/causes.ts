@@ -65,7 +65,7 @@ export const causes: readonly Cause[] = [
   },
   {
     says: /^(Instance RootDiskGone|StorageVolume Gone)/,
-    isTrue: ({ observer, object }) => wasDeleted(observer, object),
+    isTrue: ({ observer, object, facts }) => wasDeleted(observer, object) || facts.awaitsRestore === true,
   },
   // storage.md: a volume without a member is created for its first user.
   {

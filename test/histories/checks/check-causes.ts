@@ -12,6 +12,7 @@ export interface Facts {
   readonly entries: readonly PoolEntry[];
   /** No member is evacuated, and the strays are discarded. */
   readonly isRepaired: boolean;
+  readonly awaitsRestore?: boolean;
 }
 
 type Problem = Omit<Violation, 'guarantee'>;
@@ -47,6 +48,13 @@ export function checkCauses(observer: Observer, facts: Facts): readonly Problem[
   const unfinished = [kinds.operations, kinds.backupRestores]
     .flatMap((resource) => observer.list(resource as typeof kinds.operations))
     .filter(({ status }) => !isTrue(status, 'Complete') && !isTrue(status, 'Failed'))
+    // One that waits for its instance has that instance's cause, which is checked by itself.
+    .filter(
+      ({ spec }) =>
+        !observer
+          .list(kinds.instances)
+          .some(({ metadata, status }) => metadata.name === spec.of?.name && !isTrue(status, 'Ready')),
+    )
     .map(({ kind, metadata, status }) => ({
       rule: `unfinished ${kind}`,
       message: `${kind} ${metadata.name} does not end: ${findCondition(status, 'Ready')?.message}`,

@@ -36,7 +36,8 @@ function listDisruptions(instance: Instance | undefined): readonly string[] {
       operation.phase !== 'Done' &&
       `operation ${operation.name}`,
     renamedTo !== undefined && 'a rename',
-    claim?.action === 'Overwrite' && 'an overwrite',
+    // An overwrite replaces the disks through Operations of its own.
+    claim?.action === 'Overwrite' && operation?.name.startsWith('restore-') !== true && 'an overwrite',
   ].filter((one) => one !== false);
 }
 

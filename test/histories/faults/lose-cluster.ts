@@ -1,11 +1,13 @@
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { isTrue } from '../../../src/api/conditions.ts';
+import { isTrue, findCondition } from '../../../src/api/conditions.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import backUp from '../actions/back-up.ts';
 import { defineAction } from '../history/action.ts';
 import { members } from '../world.ts';
+
+const blocking = /^(NotAllowed|StorageVolumeNotFound|VolumeNotReady)$/;
 
 /** Loses all hosts, and restores the latest complete backup on new ones, as `back-up.md` describes. Nothing else happens meanwhile. */
 export default defineAction({
@@ -30,6 +32,7 @@ export default defineAction({
     const place = path.join(world.directory, 'backups');
     const disaster = { backup, startMs: performance.now(), endMs: Infinity };
     recording.disasters.push(disaster);
+    recording.unfinishedRestore = undefined;
     run.say(
       `musterd cluster restore ${place} --id ${backup.id} --name n1 # on a new host, after all are lost; then join n2 and n3`,
     );
@@ -39,7 +42,16 @@ export default defineAction({
     for (let left = 60; left > 0 && !members.every(isOnline); left -= 1) await sleep(1_000);
     disaster.endMs = performance.now();
     const { outcome, output } = await run.muster(`backup restore ${place} --id ${backup.id}`);
-    if (outcome !== 'succeeded')
+    // An instance whose spec cannot be applied gets its disk once that is fixed, and the command is repeated.
+    const left = [...output.matchAll(/^(\w+) default\/(\S+) was not restored/gm)];
+    const wasBlocked = ([, kind, name = '']: RegExpExecArray): boolean =>
+      kind === 'instance' &&
+      run.observer
+        .during(kinds.instances, name, backup.startMs, backup.endMs)
+        .some((one) => blocking.test(findCondition(one?.status, 'Ready')?.reason ?? ''));
+    if (left.length > 0 && left.every(wasBlocked))
+      recording.unfinishedRestore = `backup restore ${place} --id ${backup.id}`;
+    else if (outcome !== 'succeeded')
       run.report(5, 'restore', `the complete backup ${backup.id} does not restore: ${output.trim()}`);
     await run.muster('backup resume nightly');
   },

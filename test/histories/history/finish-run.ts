@@ -34,6 +34,7 @@ async function repair(run: Run): Promise<void> {
   for (const { metadata, status } of observer.list(kinds.members))
     for (const { id } of status?.strays ?? [])
       await run.muster(`stray discard ${id} --member ${metadata.name} --yes`);
+  if (run.recording.unfinishedRestore !== undefined) await run.muster(run.recording.unfinishedRestore);
 }
 
 /** Waits until nothing is written, and all that is not Ready names a true cause. Reports it if that takes too long. */
@@ -51,6 +52,7 @@ async function converge(run: Run, isRepaired: boolean): Promise<boolean> {
       guests: await world.listGuests(),
       entries: listPoolEntries(world),
       isRepaired,
+      awaitsRestore: !isRepaired && run.recording.unfinishedRestore !== undefined,
     });
     if (isQuiet && problems.length === 0) return true;
     if (!isLate) continue;

@@ -95,6 +95,8 @@ export class Recording {
   readonly backups: (Span & { readonly id: string })[] = [];
   /** Each loss of the whole cluster, until its restore has ended. */
   readonly disasters: (Span & { readonly backup: Span })[] = [];
+  /** The command that has to be repeated for the disks that it could not restore yet. */
+  unfinishedRestore: string | undefined;
   readonly faults: (Span & { readonly member: string })[] = [];
   readonly probes: Probe[] = [];
   /** The records in all pools, including those of snapshots, just after each loss that keeps them. */
