@@ -1,3 +1,4 @@
+import { useProxySettings } from '../../base/net/outbound/find-proxy.ts';
 import { evacuateServiceCgroup } from '../../hostagent/cgroup/evacuate-service-cgroup.ts';
 import { createCommandBroker } from '../../hostagent/exec/command-broker.ts';
 import { createGitFetcher } from '../../hostagent/git/git-fetcher.ts';
@@ -18,4 +19,5 @@ export const linuxPlatform: Platform = {
   openHost,
   openLxdSocket,
   tryStore,
+  useProxySettings,
 };

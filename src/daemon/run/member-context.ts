@@ -1,6 +1,7 @@
 import type { FeatureLevels } from '../../api/cluster/feature-level.ts';
 import type { GitFetcher } from '../../api/cluster/git.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { useProxySettings } from '../../base/net/outbound/find-proxy.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
 import type { CommandBroker } from '../../hostagent/exec/command-broker.ts';
 import type { CommandRunner } from '../../hostagent/exec/command.ts';
@@ -22,7 +23,7 @@ export interface MemberContext extends OwnMember {
   readonly featureLevels: FeatureLevels;
 }
 
-/** The parts of a member that start other processes or listen on sockets. The simulation in `test/histories` replaces them. */
+/** The parts of a member that start processes, listen on sockets, or change the whole process. The simulation in `test/histories` replaces them. */
 export interface Platform {
   readonly openBroker: (logger: Logger) => CommandBroker;
   readonly openConsensus: (context: MemberContext) => Promise<Consensus>;
@@ -30,4 +31,5 @@ export interface Platform {
   readonly openHost: typeof openHost;
   readonly openLxdSocket: typeof openLxdSocket;
   readonly tryStore: typeof tryStore;
+  readonly useProxySettings: typeof useProxySettings;
 }

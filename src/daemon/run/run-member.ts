@@ -3,7 +3,6 @@ import { isUnheard } from '../../api/healing/is-unheard.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
 import { memberServerName, manifestsComponent } from '../../api/names.ts';
 import type { ApiServer } from '../../apiserver/api-server.ts';
-import { useProxySettings } from '../../base/net/outbound/find-proxy.ts';
 import type { Consensus } from '../../consensus/consensus.ts';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import type { LeadershipView } from '../../consensus/store/store.ts';
@@ -60,7 +59,7 @@ export async function startMember(context: MemberContext): Promise<RunningMember
   starting.defer(() => hostAgent.close());
   const consensus = await context.platform.openConsensus(context);
   starting.defer(() => consensus.close());
-  starting.use(useProxySettings(() => readProxySettings(consensus.store)));
+  starting.use(context.platform.useProxySettings(() => readProxySettings(consensus.store)));
   const { peers } = consensus.membership;
   const record = openStoredRotation(consensus.store);
 

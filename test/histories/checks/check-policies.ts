@@ -18,27 +18,19 @@ export function checkPolicies(recording: Recording): readonly Violation[] {
         ? []
         : { guarantee: 6, rule: probe.kind, message: `at ${formatTime(probe.atMs)}, ${problem}` };
     });
-  return [...failed.slice(0, 1), ...checkCounts(recording).slice(0, 1)];
+  return [
+    ...failed.slice(0, 1),
+    ...checkTargets(recording).slice(0, 1),
+    ...checkCounts(recording).slice(0, 1),
+  ];
 }
 
 function findProblem({ observer }: Recording, { kind, name, atMs, isReached }: Probe): string | undefined {
   const around = [atMs - spreadMs, atMs + spreadMs] as const;
   if (kind === 'forward') {
-    const isHealthy = (one: string, afterMs: number): boolean =>
-      observer
-        .during(instances, one, atMs - spreadMs, atMs + afterMs)
-        .every(
-          (state) =>
-            isServed(state) && state?.status?.state === 'Running' && state.spec.readiness === undefined,
-        );
-    const listed = observer
-      .during(networkForwards, 'www', atMs - 1_000, atMs + 1_000)
-      .flatMap((forward) => forward?.status?.targets ?? []);
-    const dropped = observer
+    const healthy = observer
       .listNames(instances)
-      .find((one) => isHealthy(one, 1_000) && !listed.some(({ instance }) => instance === one));
-    if (dropped !== undefined) return `the forward has dropped ${dropped}, which runs`;
-    const healthy = observer.listNames(instances).find((one) => isHealthy(one, spreadMs));
+      .find((one) => observer.during(instances, one, ...around).every(isHealthy));
     return isReached || healthy === undefined
       ? undefined
       : `the forward does not answer on ${name}, although ${healthy} runs`;
@@ -54,6 +46,22 @@ function findProblem({ observer }: Recording, { kind, name, atMs, isReached }: P
     .during(clusters, 'cluster', ...around)
     .some((one) => (one?.spec?.hostAccess?.length ?? 0) > 0);
   return isGranted ? undefined : `${name} has a host directory without a grant`;
+}
+
+/** network-policies.md: a forward drops a target only when that is drained, or has stopped. */
+function checkTargets(recording: Recording): readonly Violation[] {
+  const { observer } = recording;
+  return observer.listChanges(networkForwards).flatMap(({ atMs, before, after }) => {
+    const sinceMs = atMs - (recording.isCalm(atMs - recoveryMs, atMs) ? spreadMs : recoveryMs);
+    return (before?.status?.targets ?? [])
+      .filter(({ instance }) => after?.status?.targets?.some((one) => one.instance === instance) !== true)
+      .filter(({ instance }) => observer.during(instances, instance, sinceMs, atMs + 1_000).every(isHealthy))
+      .map(({ instance }) => ({
+        guarantee: 6,
+        rule: 'dropped target',
+        message: `at ${formatTime(atMs)}, the forward drops ${instance}, which runs`,
+      }));
+  });
 }
 
 /** Replays the changes of the instances, and checks the quota and the budget after each. */
@@ -99,6 +107,10 @@ function isServed(instance: Instance | undefined): boolean {
   return (
     instance?.metadata.labels?.['app'] === served.app && instance.metadata.deletionTimestamp === undefined
   );
+}
+
+function isHealthy(instance: Instance | undefined): boolean {
+  return isServed(instance) && instance?.status?.state === 'Running' && instance.spec.readiness === undefined;
 }
 
 function isAvailable(instance: Instance): boolean {

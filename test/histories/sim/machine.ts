@@ -81,6 +81,7 @@ export class Machine {
           openConsensus: () => Promise.resolve(new Replica(daemon, raft).open()),
           openGit: () => git,
           openHost: (_drivers, deps) => this.kernel.openHost(deps, daemon),
+          useProxySettings: () => new DisposableStack(),
           openLxdSocket: () => Promise.resolve(),
           tryStore: (_context, _directory, archive) => Promise.try(() => void openStore(archive)),
         },
