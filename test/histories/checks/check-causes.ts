@@ -17,6 +17,8 @@ export interface Facts {
 
 type Problem = Omit<Violation, 'guarantee'>;
 
+/** How long the snapshots of a standby copy may exist. */
+const copyMs = 60_000;
 const checked = [
   kinds.instances,
   kinds.instanceSets,
@@ -35,6 +37,11 @@ export function checkCauses(observer: Observer, facts: Facts): readonly Problem[
       const name = `${resource.kind} ${object.metadata.name}`;
       const said = { observer, facts, object, text: `${resource.kind} ${reason}: ${message}` };
       if (object.metadata.deletionTimestamp === undefined && status === 'True') return [];
+      if (
+        object.metadata.name.includes('.standby-') &&
+        Date.now() - Date.parse(object.metadata.creationTimestamp ?? '') < copyMs
+      )
+        return [];
       if (causes.some((cause) => cause.says.test(said.text) && cause.isTrue(said))) return [];
       const deleting = object.metadata.deletionTimestamp === undefined ? '' : ' being deleted and';
       return [

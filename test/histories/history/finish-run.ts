@@ -20,6 +20,9 @@ export async function finishRun(run: Run, steps: Promise<unknown>): Promise<void
   }
   if (recording.violations.length > 0 || !(await converge(run, true))) return run.killCommands();
   await run.accessDisks(false);
+  const isCopying = (): boolean =>
+    observer.list(kinds.snapshots).some(({ metadata }) => metadata.name.includes('.standby-'));
+  for (let left = 600; left > 0 && isCopying(); left -= 1) await sleep(100);
   const hosts = { entries: listPoolEntries(world), defined: await world.listDefined() };
   for (const { rule, message } of checkLeftovers(observer, hosts)) run.report(7, rule, message);
 }
@@ -58,8 +61,6 @@ async function converge(run: Run, isRepaired: boolean): Promise<boolean> {
     if (!isLate) continue;
     for (const { rule, message } of problems) run.report(3, rule, message);
     if (problems.length > 0) return false;
-    // A standby copy may be under way, so a quiet span gets some more time.
-    if (nowMs - startMs < convergeMs + 4 * quietMs) continue;
     run.report(3, 'restless', `the cluster does not stop writing, last to ${lastWrite.key}`);
     return false;
   }

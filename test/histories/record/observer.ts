@@ -1,3 +1,4 @@
+import type { Instance } from '../../../src/api/generated/instance.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { Resource } from '../../../src/api/resource.ts';
@@ -30,7 +31,7 @@ export interface Change<T> {
 
 /** Every state of the observed objects, with its time. Histories use one namespace, so a name is enough. */
 export class Observer {
-  /** The latest write to any object but an Event, for a report that the cluster does not come to rest. */
+  /** The latest write to any object, apart from Events and standby copies, for a report that the cluster does not come to rest. */
   lastWrite = { atMs: 0, key: '' };
   readonly #objects = new Map<string, Map<string, KubernetesObject>>();
   readonly #changes = new Map<string, Change<KubernetesObject>[]>();
@@ -48,7 +49,7 @@ export class Observer {
     else objects.set(name, after);
     this.#objects.set(kind, objects);
     this.#changes.set(kind, changes);
-    this.lastWrite = { atMs, key: `${kind} ${name}` };
+    if (!isOfStandbyCopy(name, before, after)) this.lastWrite = { atMs, key: `${kind} ${name}` };
   }
 
   /** Takes the result of a new list. */
@@ -86,4 +87,17 @@ export class Observer {
   listNames(resource: Resource<KubernetesObject>): readonly string[] {
     return [...new Set(this.listChanges(resource).map(({ name }) => name))];
   }
+}
+
+/** Standby copies go on in a cluster at rest. */
+function isOfStandbyCopy(
+  name: string,
+  before: KubernetesObject | undefined,
+  after: KubernetesObject | undefined,
+): boolean {
+  const copyOf = (object: unknown): string => {
+    const { copy, next } = (object as Instance | undefined)?.status?.standby ?? {};
+    return `${copy?.serial} ${next?.serial}`;
+  };
+  return name.includes('.standby-') || copyOf(before) !== copyOf(after);
 }
