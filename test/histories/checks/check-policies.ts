@@ -42,8 +42,18 @@ function findProblem({ observer }: Recording, { kind, name, atMs, isReached }: P
       .every((one) => one?.spec?.devices?.['eth0']?.nic?.acls?.length === 1);
     return isGuarded ? `${name} is reachable on the port that the ACL of its profile closes` : undefined;
   }
+  // tenants.md: a running instance keeps a revoked grant until its next start.
+  const start = observer
+    .listChanges(instances)
+    .findLast(
+      (one) =>
+        one.name === name &&
+        one.atMs <= atMs &&
+        one.before?.status?.pid !== one.after?.status?.pid &&
+        one.after?.status?.pid !== undefined,
+    );
   const isGranted = observer
-    .during(clusters, 'cluster', ...around)
+    .during(clusters, 'cluster', (start?.atMs ?? atMs) - recoveryMs, atMs + spreadMs)
     .some((one) => (one?.spec?.hostAccess?.length ?? 0) > 0);
   return isGranted ? undefined : `${name} has a host directory without a grant`;
 }
