@@ -30,7 +30,7 @@ const shrinkSeconds = readNumber('shrink-minutes', flags['shrink-minutes'], 10_0
 const firstSeed = flags.seed === undefined ? randomInt(1e9) : readNumber('seed', flags.seed, 1e9);
 if (!Number.isInteger(firstSeed)) refuse('--seed must be a whole number');
 if (flags.real && flags.verbose)
-  refuse('--verbose is for simulations; a failure on real members prints their logs');
+  refuse('--verbose is for simulations; the logs of real members are in build/histories');
 if (flags.real && process.getuid?.() !== 0) refuse('--real needs root');
 if (flags.replay !== undefined && flags.seed !== undefined) refuse('--replay has its own seed');
 
@@ -66,7 +66,8 @@ async function* explore(histories: readonly (History | number)[]): AsyncGenerato
   if (!flags.real) return yield* simulate({ ...job, seconds: (endMs - performance.now()) / 1_000 });
   const { runReal } = await import('../test/histories/real/run-real.ts');
   for (const one of histories) {
-    const real = await runReal(actions, typeof one === 'number' ? generateHistory(actions, one) : one);
+    const history = typeof one === 'number' ? generateHistory(actions, one) : one;
+    const real = await runReal(actions, history, path.join(root, 'build', 'histories', `${history.seed}`));
     const [first] = real.violations;
     const [simulated] =
       first === undefined ? [] : await Array.fromAsync(simulate({ ...job, histories: [real.history] }));

@@ -5,12 +5,13 @@ import type { Recording, Violation } from '../record/recording.ts';
 import { identifyDisks } from './disks.ts';
 
 /** disruptions.md: an instance has one disruption at a time, and a rollout waits for the others. This reads the requests, not the claim. */
-export function checkDisruptions({ observer, commands }: Recording): readonly Violation[] {
+export function checkDisruptions({ observer, commands, disasters }: Recording): readonly Violation[] {
   const found = observer.listChanges(instances).flatMap(({ atMs, name, before, after }) => {
     const isDeleted =
       before?.metadata.deletionTimestamp === undefined && after?.metadata.deletionTimestamp !== undefined;
     const isReplaced =
       isDeleted &&
+      !disasters.some(({ startMs, endMs }) => startMs <= atMs && atMs <= endMs) &&
       observer
         .during(instanceSets, 'web', atMs - 30_000, atMs)
         .every((set) => Number(name.replace('web-', '')) < (set?.spec.replicas ?? 0)) &&
