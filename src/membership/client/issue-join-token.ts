@@ -22,7 +22,7 @@ import {
 } from './join-token-secret.ts';
 
 export interface IssueJoinTokenDeps {
-  readonly clusterApi: Pick<ClusterApi, 'create' | 'delete' | 'get' | 'list'>;
+  readonly clusterApi: Pick<ClusterApi, 'create' | 'delete' | 'get' | 'list' | 'update'>;
   /** PEM of the cluster's CAs, with the signing one first. */
   readonly caPem: string;
   readonly clock: Clock;
@@ -65,19 +65,26 @@ export async function issueJoinToken(
     authoritySha256: fingerprint,
     ...(isKept ? { token: encodeJoinToken(token) } : {}),
   });
-  // The controller also creates tokens, for a Member without a host (as after a restore). A user's token takes precedence.
-  for (let triesLeft = isKept ? 0 : 2; ; triesLeft -= 1) {
-    if (!isFirst) await clusterApi.delete(secrets, nameJoinTokenSecret(memberName), {}, signal);
-    try {
-      await clusterApi.create(secrets, stored, signal);
-      return token;
-    } catch (cause) {
-      if (!isApiError(cause, 'AlreadyExists')) throw cause;
-      if (triesLeft === 0)
-        throw new JoinTokenError(`another client has just created a token for ${memberName}; try again`, {
-          cause,
-        });
-    }
+  const place = nameJoinTokenSecret(memberName);
+  if (!isFirst) await clusterApi.delete(secrets, place, {}, signal);
+  try {
+    await clusterApi.create(secrets, stored, signal).catch(async (error: unknown) => {
+      if (isKept || !isApiError(error, 'AlreadyExists')) throw error;
+      // The controller creates a token for a Member without a host, as after a restore, whenever there is none. A user's
+      // token takes precedence, and replaces it without another gap.
+      const { resourceVersion = '' } = (await clusterApi.get(secrets, place, signal))?.metadata ?? {};
+      await clusterApi.update(
+        secrets,
+        { ...stored, metadata: { ...stored.metadata, resourceVersion } },
+        signal,
+      );
+    });
+    return token;
+  } catch (cause) {
+    if (!isApiError(cause, 'AlreadyExists', 'Conflict', 'NotFound')) throw cause;
+    throw new JoinTokenError(`another client has just created a token for ${memberName}; try again`, {
+      cause,
+    });
   }
 }
 

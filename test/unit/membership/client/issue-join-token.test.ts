@@ -27,6 +27,20 @@ describe('runtime/issue-join-token', () => {
     assert.deepEqual((await token).addresses, [member.spec.address]);
   });
 
+  it('replaces the token of a controller that always recreates it first', async () => {
+    const [clusterApi, { signal }] = [new MemoryClusterApi([buildMember('n1')]), new AbortController()];
+    const caPem = await createAuthority('test', createPrivateKeyPem(), Date.now());
+    const deps = { clusterApi, caPem, clock: new FakeClock(Date.now()) };
+    const remove = clusterApi.delete.bind(clusterApi);
+    clusterApi.delete = async (...given) => {
+      await remove(...given);
+      await ensureJoinToken(deps, 'n2', signal);
+    };
+    const { secret } = await issueJoinToken(deps, 'n2', signal);
+    const stored = await clusterApi.get(secrets, nameJoinTokenSecret('n2'));
+    assert.equal(stored && parseJoinTokenSecret(stored)?.secretSha256, hashJoinSecret(secret));
+  });
+
   for (const turns of [0, 1, 2, 3, 4, 5, 6])
     it(`lets the token of a person stand against that of the controller, which is ${turns} turns later`, async () => {
       const [clusterApi, { signal }] = [new MemoryClusterApi(), new AbortController()];
