@@ -22,7 +22,7 @@ problems=$(LD_PRELOAD=$3 cp -a -u --reflink=auto -T -- "$1" "$2" 2>&1) || {
   [ $code = 1 ] || { echo "cp ended with $code" >&2; exit 1; }
   others=$(printf '%s\\n' "$problems" |
     grep -v -e ': No such file or directory$' -e ': Too many levels of symbolic links$' \\
-      -e ', as it was replaced while being copied$') &&
+      -e ', as it was replaced while being copied$' -e '^ERROR: ld.so: ') &&
     printf '%s\\n' "$others" >&2 && exit 1
 }
 [ -d "$1" ] || { echo "$1 was deleted while it was copied" >&2; exit 1; }
