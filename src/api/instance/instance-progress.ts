@@ -52,7 +52,7 @@ export function evaluateRunning(instance: Instance, running: boolean): Progress 
   const said = findCurrent(instance, 'Running');
   if (running && (said?.reason === evacuatedReason || said?.reason === heldReason)) return wait(said, true);
   const progress = classifyProgress(instance);
-  const isReverted = running ? instance.spec.running === false : shouldRun(instance);
+  const isReverted = running ? instance.spec.running === false && !shouldRun(instance) : shouldRun(instance);
   if (progress.kind === 'done' && isReverted)
     return wait({ message: `another client has ${running ? 'stopped' : 'started'} it again` }, true);
   if (progress.kind === 'done' || !(running ? isUp(instance) : hasStopped(instance))) return progress;

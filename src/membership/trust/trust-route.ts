@@ -14,7 +14,7 @@ import { answerElsewhere, readPosted, type LedDeps } from '../member-routes.ts';
 import { createAttemptLimit, type AttemptLimit } from './attempt-limit.ts';
 
 export interface TrustRouteDeps extends LedDeps {
-  readonly clusterApi: Pick<ClusterApi, 'create' | 'delete' | 'get' | 'list'>;
+  readonly clusterApi: Pick<ClusterApi, 'create' | 'delete' | 'get' | 'list' | 'update'>;
   readonly authority: { readonly certPem: string };
   readonly clock: Clock;
   readonly logger: Logger;

@@ -21,4 +21,16 @@ describe('api/instance/instance-progress: a start or stop', () => {
         want,
       );
     });
+
+  it('is done for an instance that its host has started at boot, although its spec says stopped', () => {
+    const status = {
+      observedGeneration: 9,
+      autostart: { running: true, bootID: 'b' },
+      conditions: [buildCondition('Ready')],
+    };
+    assert.equal(
+      evaluateRunning(buildInstance('web', { spec: { running: false }, status }), true).kind,
+      'done',
+    );
+  });
 });
