@@ -10,11 +10,12 @@ export default defineAction({
     return {};
   },
   async perform(_args, run) {
-    const { outcome, endMs } = await run.muster('backup run nightly');
+    const { endMs } = await run.muster('backup run nightly');
     const changes = run.observer.listChanges(backupSchedules);
     const { id = '', state } = changes.at(-1)?.after?.status?.lastRun ?? {};
     const startMs = changes.find(({ after }) => after?.status?.running?.id === id)?.atMs;
-    if (outcome !== 'succeeded' || state !== 'Complete' || startMs === undefined) return;
+    if (state !== 'Complete' || startMs === undefined || run.recording.backups.some((one) => one.id === id))
+      return;
     // The observer may have heard late that the backup began.
     run.recording.backups.push({ id, startMs: startMs - 1_000, endMs });
     const verified = await run.muster(

@@ -22,7 +22,14 @@ export default defineAction({
       name: instance,
       command,
       to: 'empty',
-      isDone: (one) => (one as Instance).status?.rebuilt === request,
+      isPending(one) {
+        const { spec, status } = (one ?? {}) as Partial<Instance>;
+        // A later request replaces this one, but not a rebuild that has begun.
+        return (
+          (spec?.rebuild === request && status?.rebuilt !== request) ||
+          (spec?.rebuild !== undefined && status?.operation?.action === 'Rebuild')
+        );
+      },
     });
   },
 });

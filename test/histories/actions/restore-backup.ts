@@ -5,6 +5,7 @@ import { instances, storageVolumes } from '../../../src/api/generated/resources.
 import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
 import { readAllRecords } from '../record/read-pools.ts';
+import { overlap } from '../record/recording.ts';
 
 /** Restores an instance from the latest complete backup: over itself, or beside it, or in its place if it was deleted. */
 export default defineAction({
@@ -26,6 +27,18 @@ export default defineAction({
     const ofUid = (uids.size === 1 && [...uids][0]) || '';
     const flags = `--id ${backup.id} --instance ${instance}${as === undefined ? '' : ` --as ${as}`}${isOverwriting ? ' --overwrite' : ''}`;
     const command = await run.muster(`backup restore ${path.join(world.directory, 'backups')} ${flags}`);
+    const isAlone = recording.commands.every(
+      (other) => other === command || !overlap(other, { ...command, startMs: command.startMs - 30_000 }),
+    );
+    const hasFailed =
+      command.output.includes('the restore failed') &&
+      !/cannot be|exceeded quota|already exists|not ready|does not exist|does not allow/.test(command.output);
+    if (hasFailed && isAlone && recording.isCalm(command.startMs - 45_000, command.endMs))
+      run.report(
+        5,
+        'restore',
+        `"${command.text}" fails although nothing else happens: ${command.output.trim()}`,
+      );
     const later = observer.during(instances, as ?? instance, command.startMs, command.endMs);
     const created = new Set(later.flatMap((one) => one?.metadata.uid ?? []));
     if (!isOverwriting) {

@@ -58,10 +58,9 @@ export const causes: readonly Cause[] = [
   // back-up.md: backups and standby copies have no snapshots, and a backup has no disk that was deleted while it ran.
   {
     says: /^Snapshot (Gone|NoDisk)/,
-    isTrue: ({ facts, object }) =>
-      !facts.entries.some(
-        ({ name, member }) => name.includes(`@${object.metadata.name}_`) && member === object.status?.member,
-      ),
+    isTrue: ({ observer, facts }) =>
+      facts.hasLostCluster ||
+      observer.listChanges(kinds.instances).some(({ after }) => after?.status?.healed?.disk === 'Standby'),
   },
   {
     says: /^(Instance RootDiskGone|StorageVolume Gone)/,

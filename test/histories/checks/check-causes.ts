@@ -12,7 +12,9 @@ export interface Facts {
   readonly entries: readonly PoolEntry[];
   /** No member is evacuated, and the strays are discarded. */
   readonly isRepaired: boolean;
-  readonly awaitsRestore?: boolean;
+  readonly hasLostCluster: boolean;
+  /** A restore of the cluster has to be repeated. */
+  readonly awaitsRestore: boolean;
 }
 
 type Problem = Omit<Violation, 'guarantee'>;

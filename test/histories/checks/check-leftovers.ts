@@ -1,5 +1,5 @@
 import * as kinds from '../../../src/api/generated/resources.ts';
-import type { Observer } from '../record/observer.ts';
+import { observed, type Observer } from '../record/observer.ts';
 import type { PoolEntry } from '../record/read-pools.ts';
 import type { Violation } from '../record/recording.ts';
 
@@ -49,8 +49,8 @@ export function checkLeftovers(observer: Observer, hosts: Hosts): readonly Probl
     ),
     ...report(
       'finalizer',
-      [kinds.images, kinds.operations, kinds.backupRestores]
-        .flatMap((resource) => observer.list(resource as typeof kinds.images))
+      observed
+        .flatMap((resource) => observer.list(resource))
         .filter(({ metadata }) => metadata.deletionTimestamp !== undefined)
         .map(({ kind, metadata }) => `${kind} ${metadata.name}`),
     ),

@@ -17,18 +17,12 @@ export function checkPromises({ promises, observer, commands }: Recording): read
     const isAlone = commands.every(
       (other) =>
         other === command ||
-        !other.text.includes(name) ||
+        !new RegExp(`\\b${name.split('.').at(-1)}\\b`).test(other.text) ||
         other.startMs > endMs + observerLagMs ||
         other.endMs < startMs - requestMs,
     );
     const [first, ...later] = states;
-    if (
-      outcome === 'refused' &&
-      isAlone &&
-      first !== undefined &&
-      isRequested?.(first) === false &&
-      later.some(isRequested)
-    )
+    if (outcome === 'refused' && isAlone && isRequested?.(first) === false && later.some(isRequested))
       return [
         {
           guarantee: 4,

@@ -115,11 +115,11 @@ function checkKept({ kept, accesses }: Recording, findDisk: FindDisk): readonly 
 
 function checkErased(recording: Recording, findDisk: FindDisk): readonly Violation[] {
   const { losses, observer, accesses, disasters } = recording;
-  return losses.flatMap(({ resource, name, command, to, isDone }) => {
+  return losses.flatMap(({ resource, name, command, to, isPending }) => {
     const uids = new Set(
       observer.during(resource, name, command.startMs, command.endMs).map((one) => one?.metadata.uid),
     );
-    if (command.outcome !== 'succeeded' || to === 'deleted' || isDone !== undefined || uids.size > 1)
+    if (command.outcome !== 'succeeded' || to === 'deleted' || isPending !== undefined || uids.size > 1)
       return [];
     const disk = findDisk([...uids][0]);
     const erased = disk.records.filter(

@@ -1,9 +1,15 @@
 import { isTrue } from '../../../src/api/conditions.ts';
-import { instances, instanceSets, operations, backupRestores } from '../../../src/api/generated/resources.ts';
+import {
+  instances,
+  instanceSets,
+  operations,
+  backupRestores,
+  snapshots,
+} from '../../../src/api/generated/resources.ts';
 import type { InstanceSet } from '../../../src/api/generated/instance-set.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { Change } from '../record/observer.ts';
-import type { Command, Recording, Span } from '../record/recording.ts';
+import type { Command, Loss, Recording, Span } from '../record/recording.ts';
 
 /** Permits the loss of the records of a disk that were written within the span. */
 export interface Excuse extends Span {
@@ -39,17 +45,9 @@ export function listExcuses(recording: Recording): readonly Excuse[] {
 }
 
 function excuseCommands(recording: Recording): readonly Excuse[] {
-  return recording.losses.flatMap(({ resource, name, command, to, ofUid, isKept, isDone }) => {
+  return recording.losses.flatMap(({ resource, name, command, to, ofUid, isKept, isPending }) => {
     if (command.outcome === 'refused') return [];
-    const doneMs =
-      isDone &&
-      (recording.observer
-        .listChanges(resource)
-        .findLast(
-          ({ before, after }) =>
-            after !== undefined && isDone(after) && before !== undefined && !isDone(before),
-        )?.atMs ??
-        Infinity);
+    const doneMs = isPending && findEndOfRequest(recording, { resource, name, command, isPending });
     const endMs =
       doneMs ??
       (command.outcome === 'succeeded' ? command.endMs : findEndOfWork(recording, command.endMs + lagMs));
@@ -68,6 +66,19 @@ function excuseCommands(recording: Recording): readonly Excuse[] {
       keptBy: isKept && command,
     }));
   });
+}
+
+function findEndOfRequest(
+  { observer }: Recording,
+  { resource, name, command, isPending }: Required<Pick<Loss, 'command' | 'isPending' | 'name' | 'resource'>>,
+): number {
+  const changes = observer
+    .listChanges(resource)
+    .filter((change) => change.name === name && change.atMs >= command.startMs);
+  if (isPending(observer.get(resource, name))) return Infinity;
+  return (
+    changes.findLast(({ before, after }) => isPending(before) && !isPending(after))?.atMs ?? command.endMs
+  );
 }
 
 /** operations.md: the work goes on without its command. Returns when all that had been requested by that time had ended. */
@@ -113,16 +124,13 @@ function excuseReplicas(recording: Recording): readonly Excuse[] {
         : isWished(recording, key, shapeOf(after)[key], atMs);
     wanted.set(after, { replicas: isWanted('replicas'), release: isWanted('release') });
   }
-  return observer.listChanges(instances).flatMap(({ atMs, name, before, after }): Excuse[] => {
+  return observer.listChanges(instances).flatMap(({ atMs, name, before, after }): readonly Excuse[] => {
     const index = Number(/^web-(\d+)$/.exec(name)?.[1]);
     if (Number.isNaN(index) || before === undefined || before.metadata.deletionTimestamp !== undefined)
       return [];
     const { uid } = before.metadata;
     if (after !== undefined && after.metadata.deletionTimestamp === undefined)
-      return after.spec.restore?.snapshot === before.spec.restore?.snapshot &&
-        after.spec.restore?.request === before.spec.restore?.request
-        ? []
-        : [{ uid, startMs: -Infinity, endMs: findEndOfRestore(recording, uid, atMs), fromMs: atMs }];
+      return excuseRollback(recording, before, after, atMs);
     const isAsked = observer.during(instanceSets, 'web', atMs - confirmMs, atMs + 1_000).some((set) => {
       const { replicas, release } = shapeOf(set);
       const isReplaced = set?.spec.updateStrategy?.type === 'Replace' && release !== releaseOf(before.spec);
@@ -135,12 +143,25 @@ function excuseReplicas(recording: Recording): readonly Excuse[] {
   });
 }
 
-function findEndOfRestore({ observer }: Recording, uid: string | undefined, atMs: number): number {
-  const isEnd = ({ before, after }: Change<Instance>): boolean =>
-    after?.metadata.uid === uid && after?.status?.diskID !== before?.status?.diskID;
-  return (
-    observer.listChanges(instances).find((change) => change.atMs >= atMs && isEnd(change))?.atMs ?? Infinity
-  );
+/** The set restores the snapshot that it took before it changed the replica. */
+function excuseRollback(
+  { observer }: Recording,
+  before: Instance,
+  { metadata: { uid }, spec }: Instance,
+  atMs: number,
+): readonly Excuse[] {
+  if (spec.restore === undefined || JSON.stringify(spec.restore) === JSON.stringify(before.spec.restore))
+    return [];
+  const taken = observer
+    .listChanges(snapshots)
+    .findLast((one) => one.name === spec.restore?.snapshot && one.before === undefined && one.atMs <= atMs);
+  const isEnd = (change: Change<Instance>): boolean =>
+    change.atMs >= atMs &&
+    change.after?.metadata.uid === uid &&
+    (change.after?.status?.diskID !== change.before?.status?.diskID ||
+      change.after?.spec.restore === undefined);
+  const endMs = observer.listChanges(instances).find(isEnd)?.atMs ?? Infinity;
+  return taken === undefined ? [] : [{ uid, startMs: taken.atMs - 1_000, endMs, fromMs: atMs }];
 }
 
 function isWished(

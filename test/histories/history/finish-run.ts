@@ -3,10 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import { checkCauses } from '../checks/check-causes.ts';
 import { checkLeftovers } from '../checks/check-leftovers.ts';
-import { listPoolEntries } from '../record/read-pools.ts';
+import { listPoolEntries, readRecords } from '../record/read-pools.ts';
 import type { Run } from './run.ts';
 
-/** Ends the faults, and checks the cluster at rest: as it is, after an operator has put all members back, and once it is empty. */
+/** Ends the faults, and checks the cluster at rest: as it is, and after an operator has put all members back. */
 export async function finishRun(run: Run, steps: Promise<unknown>): Promise<void> {
   const { recording, observer, world } = run;
   await run.endFaults();
@@ -20,11 +20,36 @@ export async function finishRun(run: Run, steps: Promise<unknown>): Promise<void
   }
   if (recording.violations.length > 0 || !(await converge(run, true))) return run.killCommands();
   await run.accessDisks(false);
+  readInPools(run);
   const isCopying = (): boolean =>
     observer.list(kinds.snapshots).some(({ metadata }) => metadata.name.includes('.standby-'));
   for (let left = 600; left > 0 && isCopying(); left -= 1) await sleep(100);
   const hosts = { entries: listPoolEntries(world), defined: await world.listDefined() };
   for (const { rule, message } of checkLeftovers(observer, hosts)) run.report(7, rule, message);
+}
+
+/** Reads the disks in their pools too, because no guest reads a volume that it has not mounted. */
+function readInPools({ world, observer, recording }: Run): void {
+  const [entries, nowMs] = [listPoolEntries(world), performance.now()];
+  for (const { kind, metadata, status } of [
+    ...observer.list(kinds.instances),
+    ...observer.list(kinds.storageVolumes),
+  ]) {
+    const pattern = new RegExp(`^${kind === 'Instance' ? '' : 'volume_'}default_${metadata.name}_\\w+$`);
+    const [own, ...others] = entries.filter(
+      ({ member, name }) => pattern.test(name) && [status?.member, 'shared'].includes(member),
+    );
+    if (own === undefined || others.length > 0) continue;
+    const where = `the disk of ${kind} ${metadata.name}`;
+    recording.accesses.push({
+      uid: metadata.uid ?? '',
+      where,
+      written: undefined,
+      found: new Set(readRecords(own)),
+      startMs: nowMs,
+      endMs: nowMs,
+    });
+  }
 }
 
 async function repair(run: Run): Promise<void> {
@@ -55,6 +80,7 @@ async function converge(run: Run, isRepaired: boolean): Promise<boolean> {
       guests: await world.listGuests(),
       entries: listPoolEntries(world),
       isRepaired,
+      hasLostCluster: run.recording.disasters.length > 0,
       awaitsRestore: !isRepaired && run.recording.unfinishedRestore !== undefined,
     });
     if (isQuiet && problems.length === 0) return true;

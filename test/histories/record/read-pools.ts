@@ -22,7 +22,11 @@ export function listPoolEntries({ directory }: World): readonly PoolEntry[] {
     }));
 }
 
+export function readRecords({ directory }: PoolEntry): readonly string[] {
+  const file = path.join(directory, 'rootfs', logFile);
+  return existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
+}
+
 export function readAllRecords(world: World): ReadonlySet<string> {
-  const logs = listPoolEntries(world).map(({ directory }) => path.join(directory, 'rootfs', logFile));
-  return new Set(logs.filter(existsSync).flatMap((file) => readFileSync(file, 'utf8').split('\n')));
+  return new Set(listPoolEntries(world).flatMap(readRecords));
 }

@@ -51,8 +51,8 @@ export interface Loss {
   readonly to: Span | 'deleted' | 'empty';
   /** The state is that of this object, which may be a former one of the same name. */
   readonly ofUid?: string | undefined;
-  /** For a command that does not wait: whether the loss has happened. */
-  readonly isDone?: (object: KubernetesObject) => boolean;
+  /** For a command that does not wait: whether the loss is still to come. */
+  readonly isPending?: (object: KubernetesObject | undefined) => boolean;
   /** What is lost stays in a snapshot. */
   readonly isKept?: true;
 }

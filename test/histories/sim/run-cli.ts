@@ -3,6 +3,7 @@ import { format } from 'node:util';
 
 import { CommanderError } from 'commander';
 
+import { UsageError } from '../../../src/base/usage-error.ts';
 import { buildProgram } from '../../../src/cli/program/build-program.ts';
 import { formatError } from '../../../src/cli/shared/format-error.ts';
 import type { CommandResult } from '../world.ts';
@@ -49,7 +50,7 @@ export function runCli(words: readonly string[], signal: AbortSignal): Promise<C
         (error: unknown) => {
           if (error instanceof CommanderError) throw new Error(`muster ${words.join(' ')}: ${error.message}`);
           terminal.output += `muster: ${formatError(error)}\n`;
-          exit(1);
+          exit(error instanceof UsageError ? 2 : 1);
         },
       );
   });

@@ -141,7 +141,13 @@ describe('histories: the checker', () => {
       state: 'Running',
       conditions: [...conditions],
     }).recording;
-    const problems = checkCauses(observer, { guests: [], entries: [], isRepaired: false });
+    const problems = checkCauses(observer, {
+      guests: [],
+      entries: [],
+      isRepaired: false,
+      hasLostCluster: false,
+      awaitsRestore: false,
+    });
     assert.deepEqual(
       problems.map(({ rule }) => rule),
       ['Instance Evacuated', 'false state'],
