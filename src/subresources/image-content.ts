@@ -11,6 +11,7 @@ import type {
   SubresourceRequest,
 } from '../apiserver/subresources/streamed-subresource.ts';
 import { describeError } from '../base/describe-error.ts';
+import { isHostError } from '../hostagent/exec/host-error.ts';
 import type { ImageStore } from '../hostagent/image/image-store.ts';
 import type { Uploads } from '../hostagent/image/uploads.ts';
 import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';
@@ -94,7 +95,9 @@ async function receive(deps: ImageContentDeps, image: Image, asked: SubresourceR
     open: () => Promise.resolve(request),
   };
   await uploads.offer(keyOf(image), source).catch((error: unknown) => {
-    throw isApiError(error) ? error : apiError('BadRequest', describeError(error));
+    throw isApiError(error)
+      ? error
+      : apiError(isHostError(error, 'InUse') ? 'Conflict' : 'BadRequest', describeError(error));
   });
   request.resume();
   response.statusCode = 200;

@@ -90,11 +90,8 @@ export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan
     await job.report(`overwriting ${nameSource(of)}`);
     const { name, expiresAt } = { ...image.metadata, ...image.spec };
     const annotations = { [restoredFromAnnotation]: of.name };
-    const snapshot = await takeSnapshot(job, nameSnapshotOf(of, name), annotations, {
-      of,
-      image: name,
-      expiresAt,
-    });
+    const taking = takeSnapshot(job, nameSnapshotOf(of, name), annotations, { of, image: name, expiresAt });
+    const snapshot = await unlessDeleted(job, image, taking);
     await requireUnchanged(job, plan, stopped);
     await restoreSnapshot(job, job.user, subject, snapshot.metadata.name);
     await remove(job.own, snapshots, snapshot);
@@ -182,6 +179,18 @@ async function takeSnapshot(
   const metadata = { name, namespace: job.user.namespace, annotations };
   const snapshot = await createMarked(job, snapshots, { apiVersion, kind, metadata, spec });
   return waitUntil(job.own, snapshots, snapshot, ({ status }) => isTrue(status, 'Ready'));
+}
+
+/** Without its Image the snapshot would wait for hours, and the instance would stay stopped. */
+async function unlessDeleted<T>({ own }: Job, image: Image, work: Promise<T>): Promise<T> {
+  const ended = new AbortController();
+  const deleted = waitFor(
+    { ...own, signal: AbortSignal.any([own.signal, ended.signal]) },
+    images,
+    image,
+    () => false,
+  );
+  return Promise.race([work, deleted.then(() => work)]).finally(() => ended.abort());
 }
 
 async function restoreSnapshot(job: Job, client: Client, subject: Subject, snapshot: string): Promise<void> {

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
+import { isApiError } from '../../api/api-error.ts';
 import { isRestoreFinished, restoreRejectedReason } from '../../api/cluster/backup.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
@@ -91,7 +92,8 @@ export async function uploadItem(
     // A damaged backup would otherwise look like a lost connection, and be retried.
     (await sending.catch((error: unknown) => Promise.reject(body.errored ?? (error as Error)))).resume();
   }).catch(async (error: unknown) => {
-    if (signal.aborted) return;
+    // With a Conflict, the content is there or on its way: from an attempt whose answer was lost, or from a second command.
+    if (signal.aborted || isApiError(error, 'Conflict')) return;
     console.error(`${nameSubject(item)}: the upload failed: ${describeError(error)}`);
     // If this fails too, the restore times out.
     await clusterApi.delete(images, name, {}, signal).catch(() => undefined);

@@ -27,7 +27,7 @@ export function createUploads(clock: Clock): Uploads {
         if (error === undefined) resolve(undefined);
         else reject(error);
       };
-      if (offers.has(key)) throw new HostError('Busy', `importing ${key}: another upload is in progress`);
+      if (offers.has(key)) throw new HostError('InUse', `importing ${key}: another upload is in progress`);
       let cancel: (() => void) | undefined;
       const expire = (): void => {
         // The importer has taken this upload, so any upload that is now pending for the key belongs to another client.
