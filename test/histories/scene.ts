@@ -18,7 +18,11 @@ export function buildScene(gitServer: string): readonly object[] {
   const account = { kind: 'ServiceAccount', name: 'git', namespace: 'default' };
   const rbac = 'rbac.authorization.k8s.io';
   return [
-    build('Cluster', 'cluster', { healingThresholdSeconds: 30, gitServers: [gitServer] }),
+    build('Cluster', 'cluster', {
+      offlineThresholdSeconds: 11,
+      healingThresholdSeconds: 11,
+      gitServers: [gitServer],
+    }),
     build('Network', 'net', {
       type: 'bridge',
       bridge: { mode: 'vxlan' },

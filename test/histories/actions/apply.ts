@@ -4,7 +4,7 @@ import { build, buildVolumeDevice, served, standbySeconds } from '../scene.ts';
 
 export default defineAction({
   weight: 2,
-  opening: 3,
+  opening: 4,
   isAlways: true,
   choose(random, model) {
     const instance = model.pickFreeName(random);
@@ -15,12 +15,10 @@ export default defineAction({
     );
     model.instances.add(instance);
     if (volume !== undefined) model.volumes.set(volume, instance);
-    return {
-      instance,
-      volume,
-      disk: random.pick(['local', 'standby', 'standby', 'shared']),
-      isServed: random.next() < 0.4,
-    };
+    const disk = random.pick(['local', 'standby', 'standby', 'shared']);
+    if (disk === 'local') model.healable.delete(instance);
+    else model.healable.add(instance);
+    return { instance, volume, disk, isServed: random.next() < 0.4 };
   },
   async perform({ instance, volume, disk, isServed }, run) {
     const pool = disk === 'shared' ? run.world.sharedPool : 'local';

@@ -5,7 +5,7 @@ export default defineAction({
   weight: 2,
   choose(random, model) {
     const chosen = model.pickInstance(random);
-    model.instances.delete(chosen?.instance ?? '');
+    for (const names of [model.instances, model.healable]) names.delete(chosen?.instance ?? '');
     for (const [volume, user] of model.volumes)
       if (user === chosen?.instance) model.volumes.set(volume, undefined);
     return chosen;

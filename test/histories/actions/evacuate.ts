@@ -5,7 +5,9 @@ import { members } from '../world.ts';
 
 export default defineAction({
   weight: 3,
-  choose(random, { evacuated }) {
+  choose(random, { evacuated, hasOutage }) {
+    // The member gives up its vote, so the quorum would be lost.
+    if (hasOutage && evacuated.size === 0 && random.next() < 0.9) return undefined;
     const [member = random.pick(members)] = evacuated;
     const isReturning = evacuated.delete(member);
     if (!isReturning) evacuated.add(member);

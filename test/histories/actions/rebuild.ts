@@ -2,7 +2,7 @@ import { instances } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 
 export default defineAction({
-  weight: 2,
+  weight: 1,
   choose: (random, model) => model.pickInstance(random),
   async perform({ instance }, run) {
     const command = await run.muster(`rebuild --force ${instance}`);

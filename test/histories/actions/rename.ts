@@ -10,6 +10,7 @@ export default defineAction({
     if (instance === undefined || to === undefined) return undefined;
     model.instances.delete(instance);
     model.instances.add(to);
+    if (model.healable.delete(instance)) model.healable.add(to);
     for (const [volume, user] of model.volumes) if (user === instance) model.volumes.set(volume, to);
     return { instance, to };
   },

@@ -6,11 +6,13 @@ import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
 import { readAllRecords } from '../record/read-pools.ts';
 import { overlap } from '../record/recording.ts';
+import backUp from './back-up.ts';
 
 /** Restores an instance from the latest complete backup: over itself, or beside it, or in its place if it was deleted. */
 export default defineAction({
-  weight: 3,
+  weight: 4,
   choose(random, model) {
+    if (model.backedUp.length === 0) model.backedUp = model.listAll();
     const instance = pickAny(random, model.backedUp);
     if (instance === undefined) return undefined;
     const exists = model.listAll().includes(instance);
@@ -20,6 +22,7 @@ export default defineAction({
   },
   async perform({ instance, as, isOverwriting }, run) {
     const { observer, recording, world } = run;
+    if (recording.backups.length === 0) await backUp.perform({}, run);
     const backup = recording.backups.at(-1);
     if (backup === undefined) return;
     const saved = observer.during(instances, instance, backup.startMs, backup.endMs);
@@ -28,7 +31,7 @@ export default defineAction({
     const flags = `--id ${backup.id} --instance ${instance}${as === undefined ? '' : ` --as ${as}`}${isOverwriting ? ' --overwrite' : ''}`;
     const command = await run.muster(`backup restore ${path.join(world.directory, 'backups')} ${flags}`);
     const isAlone = recording.commands.every(
-      (other) => other === command || !overlap(other, { ...command, startMs: command.startMs - 30_000 }),
+      (other) => other.text === command.text || !overlap(other, { ...command, startMs: command.startMs - 30_000 }),
     );
     const hasFailed =
       command.output.includes('the restore failed') &&

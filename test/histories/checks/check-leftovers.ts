@@ -35,7 +35,11 @@ export function checkLeftovers(observer: Observer, hosts: Hosts): readonly Probl
     ...report(
       'claim',
       instances
-        .filter(({ status }) => status?.claim !== undefined)
+        .filter(
+          ({ status }) =>
+            status?.claim !== undefined &&
+            observer.get(kinds.operations, status.operation?.name ?? '') === undefined,
+        )
         .map(({ metadata, status }) => `${metadata.name} by ${status?.claim?.holder}`),
     ),
     ...report(

@@ -2,7 +2,7 @@ import { createRandom, type Random } from '../../proof/random.ts';
 import type { Actions, History, Step } from './action.ts';
 import { Model } from './model.ts';
 
-/** Mostly shorter than an action takes, and sometimes long enough for a standby copy or a healing. */
+/** Mostly shorter than an action takes. */
 const pausesMs = [0, 0, 10, 10, 50, 50, 200, 200, 500, 500, 1_000, 1_000, 2_000, 2_000, 4_000, 8_000, 20_000];
 const openingMs = 10_000;
 const maxInPause = 8;
@@ -20,13 +20,15 @@ export function generateHistory(actions: Actions, seed: number, length = 60): Hi
   const share = random.pick([0.25, 0.4, 0.7]);
   const enabled = [...actions].filter(([, { isAlways }]) => isAlways === true || random.next() < share);
   const tickets = enabled.flatMap((entry) => Array.from({ length: entry[1].weight }, () => entry));
+  let pauseMs = openingMs;
   for (let count = 0; count < length;) {
     const [name, action] = random.pick(tickets);
     const args = action.choose(random, model);
     if (args === undefined) continue;
-    const pauseMs = count === 0 ? openingMs : random.between(0, random.pick(pausesMs));
     steps.push(...fillPause(actions, { random, model }, { afterMs: pauseMs, action: name, args }));
+    pauseMs = model.waitMs + random.between(0, random.pick(pausesMs));
     model.nowMs += pauseMs;
+    model.waitMs = 0;
     count += 1;
   }
   return { seed, steps };

@@ -6,6 +6,7 @@ import { members } from '../world.ts';
 export class Model {
   /** Without the replicas. */
   readonly instances = new Set<string>();
+  readonly healable = new Set<string>();
   /** The instance that uses each volume. */
   readonly volumes = new Map<string, string | undefined>();
   readonly snapshots: { readonly instance: string; readonly snapshot: string }[] = [];
@@ -17,6 +18,8 @@ export class Model {
   /** The time of the step, and the end of the last outage of a member. */
   nowMs = 0;
   #outageEndMs = 0;
+  /** An additional pause before the next step. */
+  waitMs = 0;
   #serial = 0;
 
   /** Returns a name or value that this history has not used yet. */
@@ -42,11 +45,14 @@ export class Model {
     return this.mayBeDown(random, seconds, member) ? { member, seconds } : undefined;
   }
 
+  get hasOutage(): boolean {
+    return this.#outageEndMs > this.nowMs;
+  }
+
   /** Without a quorum nothing happens at all, so an outage seldom meets another one or an evacuation. */
   mayBeDown(random: Random, seconds: number, member?: string): boolean {
-    const losesQuorum =
-      this.#outageEndMs > this.nowMs || [...this.evacuated].some((other) => other !== member);
-    if (losesQuorum && seconds > 3 && random.next() < 0.85) return false;
+    const losesQuorum = this.hasOutage || [...this.evacuated].some((other) => other !== member);
+    if (losesQuorum && seconds > 3 && random.next() < 0.93) return false;
     this.#outageEndMs = Math.max(this.#outageEndMs, this.nowMs + seconds * 1_000);
     return true;
   }
@@ -65,7 +71,7 @@ export function pickAny<T>(random: Random, items: Iterable<T>): T | undefined {
   return all.length === 0 ? undefined : random.pick(all);
 }
 
-/** The length of a fault: shorter than an election, than a run lease, or long enough for a healing. */
+/** The length of a fault: shorter than an election, or up to the time at which a healing begins. */
 export function pickSeconds(random: Random): number {
-  return random.pick([1, 3, 10, 25, 45, 90, 120]);
+  return random.pick([1, 1, 3, 3, 10, 25, 45]);
 }

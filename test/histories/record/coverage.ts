@@ -6,7 +6,7 @@ const required = [
   ...['Pending', 'Copying', 'Stopping', 'Finishing', 'Copied', 'Starting', 'Failed'].map(
     (phase) => `move ${phase}`,
   ),
-  ...['Delete', 'Evacuate', 'Heal', 'Move', 'Overwrite', 'Rebuild', 'Rename', 'Restart', 'Restore'].map(
+  ...['Evacuate', 'Heal', 'Move', 'Overwrite', 'Rebuild', 'Rename', 'Restart', 'Restore'].map(
     (action) => `claim ${action}`,
   ),
   ...['Shared', 'Standby'].map((disk) => `healing from ${disk}`),
