@@ -31,7 +31,8 @@ export default defineAction({
     const flags = `--id ${backup.id} --instance ${instance}${as === undefined ? '' : ` --as ${as}`}${isOverwriting ? ' --overwrite' : ''}`;
     const command = await run.muster(`backup restore ${path.join(world.directory, 'backups')} ${flags}`);
     const isAlone = recording.commands.every(
-      (other) => other.text === command.text || !overlap(other, { ...command, startMs: command.startMs - 30_000 }),
+      (other) =>
+        other.text === command.text || !overlap(other, { ...command, startMs: command.startMs - 30_000 }),
     );
     const hasFailed =
       command.output.includes('the restore failed') &&
