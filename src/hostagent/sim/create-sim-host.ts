@@ -4,6 +4,7 @@ import { createSimInstanceDriver } from '../instance/sim/sim-instance-driver.ts'
 import { createSimGuard } from '../lease/sim-guard.ts';
 import { renderBridge } from '../network/bridge/render-bridge.ts';
 import { createSimNetworkDriver } from '../network/sim/sim-network-driver.ts';
+import { migrateSimPools } from '../storage/sim/migrate-sim-pools.ts';
 import { createSimStorageDriver } from '../storage/sim/sim-storage-driver.ts';
 import type { Host, HostDeps } from '../host.ts';
 import { makePlaces } from '../host-places.ts';
@@ -17,6 +18,7 @@ export async function createSimHost(
   { commands, clock, dataDir }: HostDeps,
   store = openSimStore(path.join(dataDir, 'sim.json')),
 ): Promise<Host> {
+  migrateSimPools(path.join(dataDir, 'sim.json'));
   const places = await makePlaces(dataDir);
   const imageStore = createImageStore({ commands, directory: places.images });
   await imageStore.removeLeftovers();

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { systemClock } from '../../../src/base/clock.ts';
@@ -48,6 +48,25 @@ describe('hostagent: simulated drivers', () => {
     image: { path: path.join(directory, 'image'), compression: 'none' },
     isSimulated: true,
   }));
+
+  it('finds the pools of release 0.3 in its state file', async () => {
+    const dataDir = path.join(directory, 'former');
+    const pool = { name: 'local', uid: 'p3', source: path.join(dataDir, 'pools', 'local') };
+    const pools = {
+      [pool.source]: { ...pool, volumes: { default_web_1: '' }, snapshots: ['default_web_1@first'] },
+    };
+    await mkdir(dataDir);
+    await writeFile(
+      path.join(dataDir, 'sim.json'),
+      JSON.stringify({ pools, networks: {}, instances: {}, nextPid: 1 }),
+    );
+    const { storage } = await createSimHost({ commands: open().commands, clock: systemClock, dataDir });
+    const { volumes, snapshots } = await storage.dir.observe(pool, new AbortController().signal);
+    assert.deepEqual(
+      [volumes.map(({ name }) => name), snapshots],
+      [['default_web_1'], [{ volume: 'default_web_1', snapshot: 'first' }]],
+    );
+  });
 
   describe('with two pools', () => {
     const end = (name: string) => ({

@@ -32,6 +32,8 @@ export function packFiles(files: SimFiles): Buffer {
 }
 
 export function unpackFiles(archive: Buffer): SimFiles {
+  // A member of release 0.3 sends nothing.
+  if (archive.length === 0) return new Map();
   return new Map(Array.from(parseTar(archive), ([name, bytes]) => [name, bytes.toString()]));
 }
 

@@ -9,9 +9,9 @@ import type { ForeignOrigin, Reception, VolumeSource } from '../../transfer/volu
 import { describeEntries, nameSnapshot } from '../content/tree-entries.ts';
 import type { PoolObservation, PoolRef, StorageDriver, StorageStep, VolumeOrigin } from '../driver.ts';
 import { volumesOf } from '../pool-files.ts';
+import { markFile } from './migrate-sim-pools.ts';
 import { packFiles, readFiles, readImage, unpackFiles, writeFiles, type SimFiles } from './sim-files.ts';
 
-const markFile = '.uid';
 /** In a volume of a shared pool: the name of the member that has attached it. */
 const holderFile = 'holder';
 /** While a test keeps this file in the pool, no transfer into it completes. */
@@ -33,17 +33,10 @@ export function createSimStorageDriver(name: StorageDriver['name'], clock: Clock
     async apply(pool, step, signal) {
       await Promise.resolve();
       signal.throwIfAborted();
-      if (step.action === 'createPool') return createPool(pool);
-      if (step.action === 'deletePool') return deletePool(pool);
-      if (step.action !== 'closePool' && step.action !== 'openPool') requirePool(pool);
+      if (!['closePool', 'createPool', 'deletePool', 'openPool'].includes(step.action)) requirePool(pool);
       if (step.action === 'createVolume' && !has(pool, step.volume.name)) await clock.sleep(copyMs, signal);
-      if (step.action !== 'createSnapshot' || has(pool, nameSnapshot(step)))
-        return applyStep(pool, step, isShared);
-      const own = readFiles(find(pool, step.volume));
-      writeFiles(
-        at(pool, nameSnapshot(step)),
-        step.from === undefined ? own : await readOther(pool, step.from, signal),
-      );
+      if (step.action === 'createSnapshot') await createSnapshot(pool, step, signal);
+      else applyStep(pool, step, isShared);
     },
     async pack(pool, snapshot, _signal, packing = 'gzip') {
       const archive = packFiles(readFiles(find(pool, nameSnapshot(snapshot))));
@@ -84,18 +77,27 @@ function observe(pool: PoolRef, isShared: boolean): PoolObservation {
 function applyStep(pool: PoolRef, step: StorageStep, isShared: boolean): void {
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- the other steps have nothing to simulate
   switch (step.action) {
+    case 'createPool':
+      createPool(pool);
+      return;
+    case 'deletePool':
+      deletePool(pool);
+      return;
     case 'createVolume':
       if (!has(pool, step.volume.name))
         writeFiles(at(pool, step.volume.name), readOrigin(pool, step.volume.from));
       return;
     case 'restoreSnapshot':
-      return writeFiles(at(pool, step.volume), readFiles(find(pool, nameSnapshot(step))));
+      writeFiles(at(pool, step.volume), readFiles(find(pool, nameSnapshot(step))));
+      return;
     case 'rebuildVolume':
-      return writeFiles(at(pool, step.volume), readOrigin(pool, step.from));
+      writeFiles(at(pool, step.volume), readOrigin(pool, step.from));
+      return;
     case 'attachVolume':
       if (!isShared) return;
       if (step.isTakeover !== true) requireFree(pool, step.name);
-      return writeFileSync(join(find(pool, step.name), holderFile), pool.member ?? '');
+      writeFileSync(join(find(pool, step.name), holderFile), pool.member ?? '');
+      return;
     case 'detachVolume':
       if (readText(at(pool, step.name), holderFile) === pool.member)
         rmSync(join(at(pool, step.name), holderFile), { force: true });
@@ -108,10 +110,24 @@ function applyStep(pool: PoolRef, step: StorageStep, isShared: boolean): void {
       return;
     case 'deleteVolume':
       // Locks are not checked, so that a test detects a wrong deletion by the cluster.
-      return remove(pool, listEntries(pool, step.name));
+      remove(pool, listEntries(pool, step.name));
+      return;
     case 'deleteSnapshot':
       remove(pool, [nameSnapshot(step)]);
   }
+}
+
+async function createSnapshot(
+  pool: PoolRef,
+  step: Extract<StorageStep, { action: 'createSnapshot' }>,
+  signal: AbortSignal,
+): Promise<void> {
+  if (has(pool, nameSnapshot(step))) return;
+  const own = readFiles(find(pool, step.volume));
+  writeFiles(
+    at(pool, nameSnapshot(step)),
+    step.from === undefined ? own : await readOther(pool, step.from, signal),
+  );
 }
 
 async function receive(pool: PoolRef, reception: Reception, signal: AbortSignal): Promise<void> {
