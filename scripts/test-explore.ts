@@ -41,29 +41,32 @@ const historiesForCoverage = 50;
 const actions = await loadActions();
 const saved = flags.replay === undefined ? undefined : await readHistory(flags.replay);
 const coverage = new Coverage();
-let [count, failures] = [0, 0];
+const tally = { count: 0, failures: 0 };
 do {
   const seeds = Array.from(
     { length: flags.real ? 1 : historiesPerProcess },
-    (_, index) => firstSeed + count + index,
+    (_, index) => firstSeed + tally.count + index,
   );
   for await (const verdict of explore(saved === undefined ? seeds : [saved])) {
-    count += 1;
+    tally.count += 1;
     coverage.add(verdict.reached);
     await report(verdict);
   }
 } while (saved === undefined && performance.now() < endMs);
 
 const missing = coverage.listMissing();
-const isTooNarrow = missing.length > 0 && count >= historiesForCoverage && !flags.real;
+const isTooNarrow = missing.length > 0 && tally.count >= historiesForCoverage && !flags.real;
 console.log(
-  `${coverage.describe()}\nNever reached: ${missing.join(', ') || 'nothing'}\n${count} histories, ${failures} failed`,
+  `${coverage.describe()}\nNever reached: ${missing.join(', ') || 'nothing'}\n${tally.count} histories, ${tally.failures} failed`,
 );
-process.exitCode = failures > 0 || isTooNarrow ? 1 : 0;
+process.exitCode = tally.failures > 0 || isTooNarrow ? 1 : 0;
 
 async function* explore(histories: readonly (History | number)[]): AsyncGenerator<Verdict> {
   const job = { histories, shrinkSeconds, isVerbose: flags.verbose };
-  if (!flags.real) return yield* simulate({ ...job, seconds: (endMs - performance.now()) / 1_000 });
+  if (!flags.real) {
+    yield* simulate({ ...job, seconds: (endMs - performance.now()) / 1_000 });
+    return;
+  }
   const { runReal } = await import('../test/histories/real/run-real.ts');
   for (const one of histories) {
     const history = typeof one === 'number' ? generateHistory(actions, one) : one;
@@ -86,7 +89,7 @@ async function report(verdict: Verdict): Promise<void> {
     `seed ${history.seed}: ${counts.commands} commands, ${counts.faults} faults, ${counts.writes} writes: ${violations.length === 0 ? 'passed' : 'FAILED'}`,
   );
   if (violations.length === 0) return;
-  failures += 1;
+  tally.failures += 1;
   const file =
     flags.replay ?? path.join(root, 'test', 'histories', 'regressions', `seed-${history.seed}.json`);
   const steps = history.steps.map((step) => JSON.stringify(step)).join(',\n');

@@ -1,7 +1,7 @@
 import { defineAction } from '../history/action.ts';
 import { buildSet } from '../scene.ts';
 
-export default defineAction({
+export const applySet = defineAction({
   weight: 1,
   opening: 2,
   choose(random, model) {

@@ -2,7 +2,7 @@ import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
 import { build, buildVolumeDevice, served, standbySeconds } from '../scene.ts';
 
-export default defineAction({
+export const apply = defineAction({
   weight: 2,
   opening: 4,
   isAlways: true,

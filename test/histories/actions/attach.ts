@@ -2,7 +2,7 @@ import { instances, storageVolumes } from '../../../src/api/generated/resources.
 import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
 
-export default defineAction({
+export const attach = defineAction({
   weight: 2,
   choose(random, model) {
     const [volume, instance] = [pickAny(random, model.volumes.keys()), pickAny(random, model.instances)];

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { backupSchedules } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 
-export default defineAction({
+export const backUp = defineAction({
   weight: 2,
   choose(_random, model) {
     model.backedUp = model.listAll();

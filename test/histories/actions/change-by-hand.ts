@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { defineAction } from '../history/action.ts';
-import applySet from './apply-set.ts';
-import commit from './commit.ts';
-import suspendGit from './suspend-git.ts';
+import { applySet } from './apply-set.ts';
+import { commit } from './commit.ts';
+import { suspendGit } from './suspend-git.ts';
 
 /** What `gitops.md` describes for a manual change: suspend, change, commit the same, resume. */
-export default defineAction({
+export const changeByHand = defineAction({
   weight: 2,
   choose(random, model) {
     if (model.git !== 'active' || model.set === undefined) return undefined;

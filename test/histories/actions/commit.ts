@@ -2,7 +2,7 @@ import { defineAction } from '../history/action.ts';
 import { build, buildSet, buildVolumeDevice } from '../scene.ts';
 
 /** Commits the InstanceSet and the instance `g`. The first commit also adds the GitRepository. */
-export default defineAction({
+export const commit = defineAction({
   weight: 3,
   opening: 1,
   choose(random, model) {

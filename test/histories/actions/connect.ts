@@ -3,7 +3,7 @@ import { defineAction } from '../history/action.ts';
 import { grantedPath } from '../scene.ts';
 import { members } from '../world.ts';
 
-export default defineAction({
+export const connect = defineAction({
   weight: 0,
   perSecond: 0.5,
   choose: (random) => ({ member: random.pick(members) }),

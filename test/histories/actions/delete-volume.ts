@@ -2,7 +2,7 @@ import { storageVolumes } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
 
-export default defineAction({
+export const deleteVolume = defineAction({
   weight: 1,
   choose(random, { volumes }) {
     const volume = pickAny(random, volumes.keys());

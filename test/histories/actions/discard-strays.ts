@@ -1,7 +1,7 @@
 import * as kinds from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 
-export default defineAction({
+export const discardStrays = defineAction({
   weight: 1,
   choose: () => ({}),
   async perform(_args, run) {

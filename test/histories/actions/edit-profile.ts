@@ -1,7 +1,7 @@
 import { profiles } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 
-export default defineAction({
+export const editProfile = defineAction({
   weight: 2,
   choose: (random) => ({ isGuarded: random.next() < 0.7, memory: `${random.pick([64, 96, 128])}Mi` }),
   perform({ isGuarded, memory }, run) {
@@ -9,6 +9,6 @@ export default defineAction({
       resources: { memory },
       devices: { eth0: { nic: { acls: isGuarded ? ['guard'] : null } } },
     };
-    return run.patch(profiles, 'default', { spec }, (one) => one.spec?.resources?.memory === memory);
+    return run.patch(profiles, 'default', { spec }, (one) => one.spec.resources?.memory === memory);
   },
 });

@@ -3,7 +3,7 @@ import { instances } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 import { members } from '../world.ts';
 
-export default defineAction({
+export const evacuate = defineAction({
   weight: 3,
   choose(random, { evacuated, hasOutage }) {
     // The member gives up its vote, so the quorum would be lost.

@@ -6,7 +6,7 @@ import { pickAny } from '../history/model.ts';
 import { grantedPath } from '../scene.ts';
 
 /** Grants or revokes a host directory, and gives it to an instance in either case. */
-export default defineAction({
+export const grant = defineAction({
   weight: 1,
   choose: (random, model) => ({ instance: pickAny(random, model.instances), isGranted: random.next() < 0.6 }),
   async perform({ instance, isGranted }, run) {

@@ -2,7 +2,7 @@ import { instances } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 import { members } from '../world.ts';
 
-export default defineAction({
+export const move = defineAction({
   weight: 5,
   choose(random, model) {
     const chosen = model.pickInstance(random);

@@ -4,7 +4,7 @@ import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
 
 /** Requests a rebuild as a manifest does. It is carried out once, at any later time. */
-export default defineAction({
+export const rebuildBySpec = defineAction({
   weight: 1,
   choose(random, model) {
     const instance = pickAny(random, model.instances);

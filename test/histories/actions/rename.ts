@@ -3,7 +3,7 @@ import { instances } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
 
-export default defineAction({
+export const rename = defineAction({
   weight: 3,
   choose(random, model) {
     const [instance, to] = [pickAny(random, model.instances), model.pickFreeName(random)];

@@ -1,7 +1,7 @@
 import { instances } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 
-export default defineAction({
+export const restart = defineAction({
   weight: 3,
   choose: (random, model) => model.pickInstance(random),
   perform({ instance }, run) {

@@ -6,10 +6,10 @@ import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
 import { readAllRecords } from '../record/read-pools.ts';
 import { overlap } from '../record/recording.ts';
-import backUp from './back-up.ts';
+import { backUp } from './back-up.ts';
 
 /** Restores an instance from the latest complete backup: over itself, or beside it, or in its place if it was deleted. */
-export default defineAction({
+export const restoreBackup = defineAction({
   weight: 4,
   choose(random, model) {
     if (model.backedUp.length === 0) model.backedUp = model.listAll();

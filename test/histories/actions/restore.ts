@@ -2,7 +2,7 @@ import { instances } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
 
-export default defineAction({
+export const restore = defineAction({
   weight: 4,
   choose: (random, model) =>
     pickAny(random, model.snapshots.filter(({ instance }) => model.listAll().includes(instance)).slice(-4)),

@@ -2,7 +2,7 @@ import { instanceSets } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 
 /** Changes the template. Now and then the new one never becomes ready, until the next change. */
-export default defineAction({
+export const rollOut = defineAction({
   weight: 3,
   choose(random, model) {
     model.set &&= { ...model.set, release: model.invent('v') };

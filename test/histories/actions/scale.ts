@@ -1,7 +1,7 @@
 import { instanceSets } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 
-export default defineAction({
+export const scale = defineAction({
   weight: 3,
   choose(random, model) {
     model.set &&= { ...model.set, replicas: random.pick([0, 1, 1, 2, 2, 3, 3]) };

@@ -2,7 +2,7 @@ import { isTrue } from '../../../src/api/conditions.ts';
 import { snapshots } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 
-export default defineAction({
+export const takeSnapshot = defineAction({
   weight: 3,
   isAlways: true,
   choose(random, model) {

@@ -1,7 +1,7 @@
 import { instances } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 
-export default defineAction({
+export const stopAndStart = defineAction({
   weight: 2,
   choose: (random, model) => model.pickInstance(random),
   async perform({ instance }, run) {

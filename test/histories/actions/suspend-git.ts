@@ -2,7 +2,7 @@ import * as kinds from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 
 /** Suspends the GitRepository, or resumes it. */
-export default defineAction({
+export const suspendGit = defineAction({
   weight: 3,
   choose(_random, model) {
     if (model.git === undefined) return undefined;

@@ -1,6 +1,6 @@
 import { defineAction } from '../history/action.ts';
 
-export default defineAction({
+export const write = defineAction({
   weight: 0,
   perSecond: 3,
   choose: () => ({}),

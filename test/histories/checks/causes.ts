@@ -64,7 +64,7 @@ export const causes: readonly Cause[] = [
   },
   {
     says: /^(Instance RootDiskGone|StorageVolume Gone)/,
-    isTrue: ({ observer, object, facts }) => wasDeleted(observer, object) || facts.awaitsRestore === true,
+    isTrue: ({ observer, object, facts }) => wasDeleted(observer, object) || facts.awaitsRestore,
   },
   // storage.md: a volume without a member is created for its first user.
   {

@@ -55,7 +55,7 @@ export function checkCauses(observer: Observer, facts: Facts): readonly Problem[
     }),
   );
   const unfinished = [kinds.operations, kinds.backupRestores]
-    .flatMap((resource) => observer.list(resource as typeof kinds.operations))
+    .flatMap((resource) => observer.list(resource as typeof kinds.backupRestores))
     .filter(({ status }) => !isTrue(status, 'Complete') && !isTrue(status, 'Failed'))
     // One that waits for its instance has that instance's cause, which is checked by itself.
     .filter(

@@ -39,7 +39,7 @@ function findProblem({ observer }: Recording, { kind, name, atMs, isReached }: P
   if (kind === 'guarded port') {
     const isGuarded = observer
       .during(profiles, 'default', ...around)
-      .every((one) => one?.spec?.devices?.['eth0']?.nic?.acls?.length === 1);
+      .every((one) => one?.spec.devices?.['eth0']?.nic?.acls?.length === 1);
     return isGuarded ? `${name} is reachable on the port that the ACL of its profile closes` : undefined;
   }
   // tenants.md: a running instance keeps a revoked grant until its next start.

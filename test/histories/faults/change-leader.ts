@@ -1,6 +1,6 @@
 import { defineAction } from '../history/action.ts';
 
-export default defineAction({
+export const changeLeader = defineAction({
   weight: 2,
   choose: () => ({}),
   async perform(_args, run) {

@@ -2,7 +2,7 @@ import { defineAction } from '../history/action.ts';
 import { members } from '../world.ts';
 
 /** Restarts the controllers or a host agent just after one of their next writes. */
-export default defineAction({
+export const crashBetweenWrites = defineAction({
   weight: 2,
   choose: (random) => ({
     member: random.pick([...members, 'leader', 'leader']),

@@ -1,14 +1,14 @@
 import { instances } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 import { pickAny } from '../history/model.ts';
-import cutOff from './cut-off.ts';
-import powerOff from './power-off.ts';
+import { cutOff } from './cut-off.ts';
+import { powerOff } from './power-off.ts';
 
 /** The thresholds of the scene and the wait for the leases, with some time to spare. */
 const seconds = 70;
 
 /** The host of an instance fails, until the instance has been healed if it can be. */
-export default defineAction({
+export const failHost = defineAction({
   weight: 3,
   choose(random, model) {
     const chosen = pickAny(random, model.healable) ?? model.pickInstance(random)?.instance;

@@ -2,7 +2,7 @@ import { defineAction } from '../history/action.ts';
 import { pickSeconds } from '../history/model.ts';
 import { members } from '../world.ts';
 
-export default defineAction({
+export const fillPool = defineAction({
   weight: 1,
   choose: (random) => ({ member: random.pick(members), seconds: pickSeconds(random) }),
   perform: ({ member, seconds }, run) =>

@@ -1,6 +1,6 @@
 import { defineAction } from '../history/action.ts';
 
-export default defineAction({
+export const killMember = defineAction({
   weight: 2,
   choose: (random, model) => model.pickOutage(random),
   perform: ({ member, seconds }, run) =>

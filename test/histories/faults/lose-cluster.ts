@@ -3,14 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { isTrue, findCondition } from '../../../src/api/conditions.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
-import backUp from '../actions/back-up.ts';
+import { backUp } from '../actions/back-up.ts';
 import { defineAction } from '../history/action.ts';
 import { members } from '../world.ts';
 
 const blocking = /^(NotAllowed|StorageVolumeNotFound|VolumeNotReady)$/;
 
 /** Loses all hosts, and restores the latest complete backup on new ones, as `back-up.md` describes. Nothing else happens meanwhile. */
-export default defineAction({
+export const loseCluster = defineAction({
   weight: 1,
   isExclusive: true,
   choose(random, model) {

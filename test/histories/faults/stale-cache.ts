@@ -11,7 +11,7 @@ const plurals = [
   'storagevolumes',
 ];
 
-export default defineAction({
+export const staleCache = defineAction({
   weight: 3,
   choose: (random) => ({
     member: random.pick([...members, 'leader', 'leader']),

@@ -5,7 +5,7 @@ import type { Random } from '../../proof/random.ts';
 import type { Model } from './model.ts';
 import type { Run } from './run.ts';
 
-/** What a user does, or what goes wrong. Each is the default export of a file in `actions/` or `faults/`, and has that file's name. */
+/** What a user does, or what goes wrong. Each is the only export of a file in `actions/` or `faults/`, and has that file's name. */
 export interface Action<Args = never> {
   /** How often it is chosen, relative to the others. */
   readonly weight: number;
@@ -45,8 +45,8 @@ export function defineAction<Args>(action: Action<Args>): Action<Args> {
 export async function loadActions(): Promise<Actions> {
   const actions = new Map<string, Action<unknown>>();
   for (const file of globSync('../{actions,faults}/*.ts', { cwd: import.meta.dirname }).toSorted()) {
-    const loaded = (await import(path.join(import.meta.dirname, file))) as { default: Action<unknown> };
-    actions.set(path.basename(file, '.ts'), loaded.default);
+    const loaded = (await import(path.join(import.meta.dirname, file))) as Record<string, Action<unknown>>;
+    for (const action of Object.values(loaded)) actions.set(path.basename(file, '.ts'), action);
   }
   return actions;
 }

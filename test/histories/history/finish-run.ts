@@ -18,7 +18,9 @@ export async function finishRun(run: Run, steps: Promise<unknown>): Promise<void
     await run.accessDisks(false);
     await repair(run);
   }
-  if (recording.violations.length > 0 || !(await converge(run, true))) return run.killCommands();
+  const isAtRest = recording.violations.length === 0 && (await converge(run, true));
+  run.killCommands();
+  if (!isAtRest) return;
   await run.accessDisks(false);
   readInPools(run);
   const isCopying = (): boolean =>

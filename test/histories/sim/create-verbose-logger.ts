@@ -39,7 +39,7 @@ function flatten(value: unknown, at: string): readonly (readonly [string, string
   if ('reason' in value && 'type' in value && 'status' in value && 'message' in value)
     return [
       [
-        `${value.type as string}`,
+        value.type as string,
         `${value.status as string}(${value.reason as string}: ${value.message as string})`,
       ],
     ];

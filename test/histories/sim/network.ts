@@ -53,8 +53,10 @@ class Connection extends Duplex {
   #accept(address: string, certPem: string): void {
     const daemon = this.#machine?.daemon;
     const member = daemon?.member;
-    if (daemon === undefined || member === undefined)
-      return this.#fail('ECONNREFUSED', `connect ECONNREFUSED ${address}`);
+    if (daemon === undefined || member === undefined) {
+      this.#fail('ECONNREFUSED', `connect ECONNREFUSED ${address}`);
+      return;
+    }
     const stream = daemon.run(() => member.connectInside(certPem));
     this.#server = { daemon, stream };
     const forget = daemon.onKill(() => this.#fail('ECONNRESET', 'read ECONNRESET'));

@@ -136,8 +136,8 @@ export class Raft {
     if (!replica.daemon.isAlive) return;
     const isSame = term?.number === replica.target?.term;
     // After a short cut, the member has lost its connection to the same leader, and with it some answers.
-    if (isSame && !replica.hasLostAnswers) return this.#feed(replica, 0);
-    replica.daemon.run(() => replica.follow(term && this.#createTarget(replica, term)));
+    if (!isSame || replica.hasLostAnswers)
+      replica.daemon.run(() => replica.follow(term && this.#createTarget(replica, term)));
     this.#feed(replica, 0);
   }
 

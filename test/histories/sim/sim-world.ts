@@ -101,62 +101,68 @@ export class SimWorld implements World {
     return await work(api);
   }
 
-  async commit(objects: readonly object[]): Promise<void> {
+  commit(objects: readonly object[]): Promise<void> {
     const files = objects.map((object, index) => ({ file: `${index}.json`, text: JSON.stringify(object) }));
     const id = createHash('sha1')
       .update(`${this.#head?.commit.id} ${JSON.stringify(files)}`)
       .digest('hex');
     this.#head = { commit: { id, author: 'test', subject: 'Change' }, files, isBuilt: false };
+    return Promise.resolve();
   }
 
-  async append(mount: Mount, line: string): Promise<string | undefined> {
-    return guests.append(this.#machines, mount, line);
+  append(mount: Mount, line: string): Promise<string | undefined> {
+    return Promise.resolve(guests.append(this.#machines, mount, line));
   }
 
-  async askForward(member: string): Promise<boolean> {
-    return guests.askForward(this.#machines, this.#find(member));
+  askForward(member: string): Promise<boolean> {
+    return Promise.resolve(guests.askForward(this.#machines, this.#find(member)));
   }
 
-  async isExposed(instance: Instance): Promise<boolean | undefined> {
-    return guests.isExposed(this.#machines, instance);
+  isExposed(instance: Instance): Promise<boolean | undefined> {
+    return Promise.resolve(guests.isExposed(this.#machines, instance));
   }
 
-  async listGuests(): Promise<readonly Guest[]> {
-    return guests.listGuests(this.#machines);
+  listGuests(): Promise<readonly Guest[]> {
+    return Promise.resolve(guests.listGuests(this.#machines));
   }
 
-  async listDefined(): Promise<readonly string[]> {
-    return guests.listDefined(this.#machines);
+  listDefined(): Promise<readonly string[]> {
+    return Promise.resolve(guests.listDefined(this.#machines));
   }
 
   findLeader(): string | undefined {
     return this.raft.leader?.name;
   }
 
-  async killDaemon(member: string): Promise<void> {
+  killDaemon(member: string): Promise<void> {
     this.#find(member).killDaemon();
+    return Promise.resolve();
   }
 
-  async powerOff(member: string): Promise<void> {
+  powerOff(member: string): Promise<void> {
     this.#find(member).powerOff();
+    return Promise.resolve();
   }
 
   start(member: string): Promise<void> {
     return this.#find(member).start();
   }
 
-  async setCutOff(member: string, isCutOff: boolean): Promise<void> {
+  setCutOff(member: string, isCutOff: boolean): Promise<void> {
     this.#find(member).isCutOff = isCutOff;
     this.raft.reconsider();
+    return Promise.resolve();
   }
 
-  async setPoolFull(member: string, isFull: boolean): Promise<void> {
+  setPoolFull(member: string, isFull: boolean): Promise<void> {
     this.#find(member).kernel.isPoolFull = isFull;
+    return Promise.resolve();
   }
 
-  async changeLeader(): Promise<void> {
+  changeLeader(): Promise<void> {
     const others = this.raft.listCandidates().filter((one) => one !== this.raft.leader);
     if (others.length > 0) this.raft.elect(this.#random.pick(others));
+    return Promise.resolve();
   }
 
   awaitWrites(member: string, count: number, signal: AbortSignal): Promise<void> {
@@ -167,11 +173,12 @@ export class SimWorld implements World {
     });
   }
 
-  async delayWatches(member: string, plural: string, forMs: number): Promise<void> {
+  delayWatches(member: string, plural: string, forMs: number): Promise<void> {
     this.#find(member).daemon?.stale.set(plural, {
       untilMs: performance.now() + forMs / 2,
       lagMs: forMs / 2,
     });
+    return Promise.resolve();
   }
 
   /** Follows `musterd cluster restore`, without the database that it writes. */

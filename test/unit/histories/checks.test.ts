@@ -33,7 +33,7 @@ class Story {
       uid,
       where: uid,
       written,
-      found: new Set([written, ...others]),
+      found: new Set([written, ...others.split(' ')]),
     });
     return this;
   }
@@ -123,7 +123,7 @@ describe('histories: the checker', () => {
     ],
     [
       'more instances than the quota allows',
-      [...'bcdefghi'].reduce((all, other) => all.set({}, other), new Story()),
+      'b c d e f g h i'.split(' ').reduce((all, other) => all.set({}, other), new Story()),
       ['quota'],
     ],
   ] as const)
