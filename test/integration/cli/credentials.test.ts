@@ -186,7 +186,8 @@ describe('cli: credentials in a kubeconfig', function () {
     const source = createExecCredentials(plugin, clock);
     const failed = assert.rejects(source.get(), /did not finish within \d+ s/);
     await waitUntil(() => assert.match(read('pid'), /\n/));
-    await clock.advance(300_000);
+    // Exactly the timeout: the pause begins when the plugin has ended, which may be before `advance` returns.
+    await clock.advance(process.stderr.isTTY ? 300_000 : 30_000);
     await failed;
     assert.ok(!existsSync(`/proc/${read('pid').trim()}`));
     writePlugin(recordingPlugin);
