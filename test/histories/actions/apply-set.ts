@@ -16,6 +16,6 @@ export const applySet = defineAction({
   },
   async perform(shape, run) {
     const { startMs, endMs } = await run.apply([buildSet(shape)]);
-    run.recording.wishes.push({ source: 'hand', ...shape, startMs, endMs });
+    run.recording.intents.push({ source: 'hand', ...shape, startMs, endMs });
   },
 });

@@ -14,14 +14,14 @@ export const commit = defineAction({
     return { shape: (model.set = { ...model.set, ...change }), isFirst };
   },
   async perform({ shape, isFirst }, run) {
-    const { wishes } = run.recording;
-    const last = wishes.findLast(({ source }) => source === 'git');
+    const { intents } = run.recording;
+    const last = intents.findLast(({ source }) => source === 'git');
     const objects = [
       buildSet(shape),
       build('StorageVolume', 'v0', { pool: 'local' }),
       build('Instance', 'g', { image: 'busybox', running: true, devices: buildVolumeDevice('v0') }),
     ];
-    wishes.push({ source: 'git', ...shape, startMs: performance.now(), endMs: Infinity });
+    intents.push({ source: 'git', ...shape, startMs: performance.now(), endMs: Infinity });
     run.say(
       `echo '${JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects })}' >all.json && git commit -am change && git push`,
     );

@@ -16,6 +16,6 @@ export const rollOut = defineAction({
     const { startMs, endMs } = await run.patch(instanceSets, 'web', { spec: { template: { spec } } }, (set) =>
       JSON.stringify(set.spec).includes(`"${release}"`),
     );
-    run.recording.wishes.push({ source: 'hand', release, startMs, endMs });
+    run.recording.intents.push({ source: 'hand', release, startMs, endMs });
   },
 });

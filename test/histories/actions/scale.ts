@@ -14,6 +14,6 @@ export const scale = defineAction({
       { spec: { replicas } },
       ({ spec }) => spec.replicas === replicas,
     );
-    run.recording.wishes.push({ source: 'hand', replicas, startMs, endMs });
+    run.recording.intents.push({ source: 'hand', replicas, startMs, endMs });
   },
 });

@@ -121,7 +121,7 @@ function excuseReplicas(recording: Recording): readonly Excuse[] {
     const isWanted = (key: 'release' | 'replicas'): boolean =>
       shapeOf(after)[key] === shapeOf(before)[key]
         ? (wanted.get(before)?.[key] ?? true)
-        : isWished(recording, key, shapeOf(after)[key], atMs);
+        : isIntended(recording, key, shapeOf(after)[key], atMs);
     wanted.set(after, { replicas: isWanted('replicas'), release: isWanted('release') });
   }
   return observer.listChanges(instances).flatMap(({ atMs, name, before, after }): readonly Excuse[] => {
@@ -164,8 +164,8 @@ function excuseRollback(
   return taken === undefined ? [] : [{ uid, startMs: taken.atMs - 1_000, endMs, fromMs: atMs }];
 }
 
-function isWished(
-  { wishes, suspensions, disasters }: Recording,
+function isIntended(
+  { intents, suspensions, disasters }: Recording,
   key: 'release' | 'replicas',
   value: unknown,
   atMs: number,
@@ -177,11 +177,11 @@ function isWished(
   );
   return (
     disasters.some(({ startMs, endMs }) => startMs <= atMs && atMs <= endMs) ||
-    wishes.some(
-      (wish) =>
-        wish[key] === value &&
-        wish.startMs <= atMs &&
-        wish.endMs >= Math.max(atMs - confirmMs, wish.source === 'git' ? resumedMs : 0),
+    intents.some(
+      (intent) =>
+        intent[key] === value &&
+        intent.startMs <= atMs &&
+        intent.endMs >= Math.max(atMs - confirmMs, intent.source === 'git' ? resumedMs : 0),
     )
   );
 }

@@ -66,7 +66,7 @@ export interface Copy {
 }
 
 /** What a user wants of the InstanceSet, by hand or in Git. */
-export interface Wish extends Span {
+export interface Intent extends Span {
   readonly source: 'git' | 'hand';
   readonly replicas?: number;
   readonly release?: string;
@@ -89,7 +89,7 @@ export class Recording {
   readonly accesses: Access[] = [];
   readonly losses: Loss[] = [];
   readonly copies: Copy[] = [];
-  readonly wishes: Wish[] = [];
+  readonly intents: Intent[] = [];
   readonly suspensions: Span[] = [];
   readonly snapshots = new Map<string, Span>();
   readonly backups: (Span & { readonly id: string })[] = [];
