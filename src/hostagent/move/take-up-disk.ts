@@ -14,10 +14,11 @@ import { hostNameOf, volumeName } from '../instance/names.ts';
 import { commitReport, type CommitReportDeps } from '../instance/status/commit-report.ts';
 import { promoteCopy } from '../standby/promote-copy.ts';
 import { claimVolume } from '../storage/shared/claim-volume.ts';
+import { recoverDisk, type RecoverDiskDeps } from '../storage/shared/recover-disk.ts';
 import { isJoinedArrival } from './joined-disks.ts';
 import { removeCopy, type RemoveCopyDeps } from './spare-disk.ts';
 
-export type TakeUpDeps = CommitReportDeps & RemoveCopyDeps;
+export type TakeUpDeps = CommitReportDeps & RecoverDiskDeps & RemoveCopyDeps;
 
 const soon: WorkResult = { recheckMs: 500 };
 
@@ -59,8 +60,12 @@ async function takeUp(deps: TakeUpDeps, given: Given, signal: AbortSignal): Prom
   const found = await deps.records.get(volume);
   const record = found === 'unreadable' ? undefined : found;
   if (record !== undefined && isJoinedArrival(record, stored)) return undefined;
-  if (record !== undefined && isOfThisStay(record, stored))
+  if (record !== undefined && isOfThisStay(record, stored)) {
+    const mayBreak = (): Promise<boolean> => isStillOwn(deps, stored, signal);
+    if (isBeingRecovered(stored) && !(await recoverDisk(deps, stored, { pool, volume, mayBreak }, signal)))
+      return soon;
     return isErasureDue(record, stored) && !(await isStillOwn(deps, stored, signal)) ? soon : undefined;
+  }
   if (!(await isStillOwn(deps, stored, signal))) return soon;
   if (record !== undefined) return dropEarlierStay(deps, given, record, signal);
   const outcome = await obtain(deps, given, volume, signal);
@@ -68,7 +73,11 @@ async function takeUp(deps: TakeUpDeps, given: Given, signal: AbortSignal): Prom
   const { imageDigest, restored, rebuilt } = stored.status ?? {};
   const disk = { pool, isMade: true, imageDigest, restored, rebuilt };
   await deps.records.put({ uid: uidOf(stored), object: rememberObject(stored), disk }, hostName);
-  return undefined;
+  return isBeingRecovered(stored) ? takeUp(deps, given, signal) : undefined;
+}
+
+function isBeingRecovered({ status }: Instance): boolean {
+  return status?.recovery !== undefined && status.sharedPool !== undefined && status.move === undefined;
 }
 
 async function obtain(
@@ -79,7 +88,7 @@ async function obtain(
 ): ReturnType<typeof promoteCopy> {
   const copy = findPromoted(stored);
   if (copy !== undefined) return promoteCopy(deps.disks, { hostName, pool, volume }, copy.serial, signal);
-  // Only a healing breaks a lock: the source of a move has released it, and any other holder may still run the instance.
+  // Only a healing or a recovery breaks a lock: the source of a move has released it, and any other holder may still run the instance.
   if (findHealing(stored) === undefined) return 'Done';
   const mayBreak = (): Promise<boolean> => isStillOwn(deps, stored, signal);
   return (await claimVolume(deps.disks, { pool, volume, mayBreak }, signal)) ? 'Done' : 'UnderWay';

@@ -9,11 +9,12 @@ import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { isReleaseOverdue } from '../move/joined-disks.ts';
 import type { RecordStore } from '../record-store.ts';
 import { claimVolume } from '../storage/shared/claim-volume.ts';
+import { recoverDisk, type RecoverDiskDeps } from '../storage/shared/recover-disk.ts';
 import { volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
 
-interface TakeUpDeps extends Pick<AgentTools, 'clock' | 'clusterApi'> {
-  readonly disks: Pick<InstanceDisks, 'detach' | 'find' | 'isShared' | 'takeOver'>;
+interface TakeUpDeps extends Pick<AgentTools, 'clock'>, RecoverDiskDeps {
+  readonly disks: Pick<InstanceDisks, 'detach'> & RecoverDiskDeps['disks'];
   readonly records: RecordStore<VolumeRecord>;
 }
 
@@ -25,9 +26,14 @@ export async function takeUpVolume(
 ): Promise<ConditionText | undefined> {
   const { disks, records } = deps;
   const { epoch, formerMembers, restored } = stored.status ?? {};
-  if (formerMembers === undefined) return undefined;
   const { pool } = stored.spec;
   const volume = volumeIdOf(stored);
+  if (stored.status?.recovery !== undefined && (await isRecoverable(deps, stored))) {
+    const claim = { pool, volume, mayBreak: () => isVolumeStillOwn(deps, stored, signal) };
+    if (!(await recoverDisk(deps, stored, claim, signal)))
+      return { status: 'False', reason: 'Making', message: `taking it over in pool ${pool}` };
+  }
+  if (formerMembers === undefined) return undefined;
   const record = await records.get(volume);
   if (record?.epoch === epoch) return describeArrived(stored);
   // A mount from an earlier placement may have been taken over since. If it is still in use, the volume never left.
@@ -52,6 +58,15 @@ export async function takeUpVolume(
     };
   await records.put(volume, { pool, isMade: true, epoch, restored });
   return describeArrived(stored);
+}
+
+/** False for a volume that is on its way from another member, which still has time to flush and release it. */
+async function isRecoverable({ clock, disks, records }: TakeUpDeps, stored: StorageVolume): Promise<boolean> {
+  const { spec, status } = stored;
+  if (status?.scope === 'Cluster' || !(await disks.isShared(spec.pool))) return false;
+  const { reason, lastTransitionTime = '' } = findCondition(status, readyCondition) ?? {};
+  if (reason === 'Moving' && !isReleaseOverdue(Date.parse(lastTransitionTime), clock.now())) return false;
+  return (await records.get(volumeIdOf(stored)))?.isJoined !== true;
 }
 
 /** Whether a live-migrated VM has used the volume here for longer than the source should need to release it. */

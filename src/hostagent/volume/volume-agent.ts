@@ -53,6 +53,7 @@ export interface VolumeAgentDeps
     | 'isPoolMade'
     | 'isShared'
     | 'limit'
+    | 'listSnapshots'
     | 'remove'
     | 'takeOver'
   >;

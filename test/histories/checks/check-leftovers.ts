@@ -6,6 +6,7 @@ import type { Violation } from '../record/recording.ts';
 interface Hosts {
   readonly entries: readonly PoolEntry[];
   readonly defined: readonly string[];
+  readonly hasLostCluster: boolean;
 }
 
 type Problem = Omit<Violation, 'guarantee'>;
@@ -15,6 +16,9 @@ export function checkLeftovers(observer: Observer, hosts: Hosts): readonly Probl
   const instances = observer.list(kinds.instances);
   const strays = observer.list(kinds.members).flatMap(({ status }) => status?.strays ?? []);
   const isStray = (name: string): boolean => strays.some((stray) => name.includes(`_${stray.name}`));
+  // back-up.md: a shared pool keeps the snapshots that users took after the backup.
+  const isKept = (name: string): boolean =>
+    hosts.hasLostCluster && /^shared: .*@(?!.*\.backup-tmp-)/.test(name);
   const isOn = (member: string, name: string): boolean =>
     observer.get(kinds.instances, name)?.status?.member === member;
   const report = (rule: string, names: readonly string[]): Problem[] =>
@@ -24,7 +28,7 @@ export function checkLeftovers(observer: Observer, hosts: Hosts): readonly Probl
   return [
     ...report(
       'disk',
-      listUnowned(observer, hosts.entries).filter((name) => !isStray(name)),
+      listUnowned(observer, hosts.entries).filter((name) => !isStray(name) && !isKept(name)),
     ),
     ...report(
       'definition',

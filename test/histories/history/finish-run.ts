@@ -26,7 +26,11 @@ export async function finishRun(run: Run, steps: Promise<unknown>): Promise<void
   const isCopying = (): boolean =>
     observer.list(kinds.snapshots).some(({ metadata }) => metadata.name.includes('.standby-'));
   for (let left = 600; left > 0 && isCopying(); left -= 1) await sleep(100);
-  const hosts = { entries: listPoolEntries(world), defined: await world.listDefined() };
+  const hosts = {
+    entries: listPoolEntries(world),
+    defined: await world.listDefined(),
+    hasLostCluster: recording.disasters.length > 0,
+  };
   for (const { rule, message } of checkLeftovers(observer, hosts)) run.report(7, rule, message);
 }
 

@@ -156,6 +156,15 @@ export function createInstanceDisks({
     for (const step of planVolumeRemoval(volume, await look(place, signal))) await apply(pool, step, signal);
   }
 
+  async function listSnapshots(
+    pool: string,
+    volume: string,
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
+    const { snapshots } = await look(await requirePlace(pool), signal);
+    return snapshots.flatMap((known) => (known.volume === volume ? known.snapshot : []));
+  }
+
   async function listVolumes(signal: AbortSignal): Promise<readonly string[]> {
     const { reached } = await lookAround(await records.list(), signal);
     return reached.flatMap(({ driver, pool, observed }) =>
@@ -258,11 +267,9 @@ export function createInstanceDisks({
 
     grow: (pool, name, sizeBytes, signal) => apply(pool, { action: 'growDisk', name, sizeBytes }, signal),
 
-    async hasSnapshot(pool, { volume, snapshot }, signal) {
-      const place = await requirePlace(pool);
-      const { snapshots } = await look(place, signal);
-      return snapshots.some((known) => known.volume === volume && known.snapshot === snapshot);
-    },
+    listSnapshots,
+    hasSnapshot: async (pool, { volume, snapshot }, signal) =>
+      (await listSnapshots(pool, volume, signal)).includes(snapshot),
 
     changeSnapshot(pool, step, { after, around = (work) => work(), ...request }) {
       const isReplacement = step.action === 'restoreSnapshot' || step.action === 'rebuildVolume';

@@ -58,6 +58,7 @@ export interface InstanceDisks {
   isShared(pool: string): Promise<boolean>;
   /** Whether this host has created the pool, even if it is now missing. */
   isPoolMade(pool: string): Promise<boolean>;
+  listSnapshots(pool: string, volume: string, signal: AbortSignal): Promise<readonly string[]>;
   hasSnapshot(pool: string, snapshot: SnapshotRef, signal: AbortSignal): Promise<boolean>;
   /** Takes, restores or deletes a snapshot, or rebuilds or renames the volume, in a job. Returns the progress. */
   changeSnapshot(pool: string, step: SnapshotStep, request: SnapshotRequest): string;

@@ -1,7 +1,7 @@
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { InstanceDisks } from '../../instance/disk/instance-disks.ts';
 
-interface Claim {
+export interface Claim {
   readonly pool: string;
   readonly volume: string;
   /** Asks the API, at the last moment, whether the member that holds the volume may be fenced. */
