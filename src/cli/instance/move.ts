@@ -63,7 +63,7 @@ async function moveToMember(
   const spec = { ...rest, moveToPool: null, placement: { member: null, ...placement } };
   await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
   if (flags.wait === false) return;
-  const member = await waitForHandOver(connection, name, target);
+  const member = await waitForHandOver(connection, instance, target);
   await waitForInstance(connection, instance, { evaluate: classifyProgress, done: 'has moved' });
   console.error(`${name} is on member ${member}`);
 }
@@ -134,10 +134,15 @@ async function cancelMove(connection: ClusterConnection, instance: Instance): Pr
 }
 
 /** Has no timeout, because the members themselves abort a move that makes no progress. */
-async function waitForHandOver(connection: ClusterConnection, name: string, target: string): Promise<string> {
+async function waitForHandOver(
+  connection: ClusterConnection,
+  { metadata: { name, uid } }: Instance,
+  target: string,
+): Promise<string> {
   using line = openProgressLine();
-  return await watchUntil(connection, instances, { namespace: connection.namespace, name }, async (seen) => {
-    const instance = seen ?? (await getInstance(connection, name));
+  return await watchUntil(connection, instances, { namespace: connection.namespace, name }, (instance) => {
+    if (instance === undefined || instance.metadata.uid !== uid)
+      throw new Error(`${name} was deleted or renamed during its move`);
     const { member = '' } = instance.status ?? {};
     if (readDesiredTarget(instance) !== target) throw new Error(`the move of ${name} was cancelled`);
     if (isAtTarget(instance, target)) return member;
