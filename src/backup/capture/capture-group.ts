@@ -6,9 +6,12 @@ import { clusters, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { clusterName } from '../../api/names.ts';
 import { readyCondition } from '../../api/report-condition.ts';
+import { formatKey, keyOf } from '../../api/resource.ts';
 import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
 import { findSource, waitingForGroupReason } from '../../api/storage/snapshot-source.ts';
+import { atMostEvery } from '../../base/at-most-every.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { watchListUntil } from '../../runtime/watch-until.ts';
 import type { Wanted } from '../list-wanted.ts';
 import { reach, type ContentDeps } from '../open-content.ts';
 import { getSubject } from '../subject-access.ts';
@@ -26,9 +29,7 @@ interface Capture {
 const groupsFeatureLevel = 4;
 // The limit of `spec.group`.
 const maxSnapshots = 256;
-// The pause between polls is a tenth of the time waited so far, within these bounds.
-const shortestPauseMs = 10;
-const longestPauseMs = 300;
+const memberCheckMs = 2_000;
 // How long a member may take to begin a snapshot, for example after a move.
 const patienceMs = 60_000;
 // A pool that has no snapshots of its own copies the disk.
@@ -85,11 +86,12 @@ async function captureTogether(
   capture: Capture,
   signal: AbortSignal,
 ): Promise<void> {
-  const word = `backup-${randomBytes(3).toString('hex')}`;
+  // `recoverDisk` recognizes a snapshot without an object by this name.
+  const word = `backup-tmp-${randomBytes(3).toString('hex')}`;
   const names = new Map(subjects.map((subject) => [subject, nameSnapshotOf(describeSource(subject), word)]));
   const blocker =
     (await createSnapshots(deps, names, capture, signal)) ??
-    (await waitForSnapshots(deps, names, capture.results, signal));
+    (await waitForSnapshots(deps, names, capture, signal));
   if (blocker === undefined) return;
   capture.results.set(blocker.subject.uid, blocker.error);
   const others = subjects.filter((subject) => subject !== blocker.subject);
@@ -131,29 +133,33 @@ async function createSnapshots(
 async function waitForSnapshots(
   deps: ContentDeps,
   names: ReadonlyMap<Wanted, string>,
-  results: Results,
+  { schedule, results }: Capture,
   signal: AbortSignal,
 ): Promise<Blocker | undefined> {
   const { clusterApi, clock } = deps;
   const startMs = clock.monotonicMs();
   const open = new Map(names);
-  while (open.size > 0) {
-    const waitedMs = clock.monotonicMs() - startMs;
-    await clock.sleep(Math.min(longestPauseMs, Math.max(shortestPauseMs, waitedMs / 10)), signal);
-    const members = new Set<string | undefined>();
+  const requireOnline = atMostEvery(clock, memberCheckMs, async (members: ReadonlySet<string>) => {
+    for (const member of members) await reach(deps, member, signal);
+  });
+  const scope = { labelSelector: `${backupLabel}=${schedule}` };
+  const { blocker } = await watchListUntil({ clusterApi, clock, signal }, snapshots, scope, async (all) => {
+    const byKey = new Map(all.map((one) => [keyOf(one), one]));
+    const members = new Set<string>();
     for (const [subject, name] of open) {
-      const seen = await clusterApi.get(snapshots, { namespace: subject.namespace, name }, signal);
-      const state = evaluateTaking(seen, subject, waitedMs);
-      members.add(seen?.status?.member);
+      const seen = byKey.get(formatKey({ namespace: subject.namespace, name }));
+      const state = evaluateTaking(seen, subject, clock.monotonicMs() - startMs);
+      if (seen?.status?.member !== undefined) members.add(seen.status.member);
       if (state === undefined) continue;
-      if ('blocks' in state) return { subject, error: new Error(state.blocks) };
+      if ('blocks' in state) return { blocker: { subject, error: new Error(state.blocks) } };
       results.set(subject.uid, state.result);
       open.delete(subject);
     }
-    for (const member of members)
-      if (member !== undefined && open.size > 0) await reach(deps, member, signal);
-  }
-  return undefined;
+    if (open.size === 0) return { blocker: undefined };
+    await requireOnline(members);
+    return undefined;
+  });
+  return blocker;
 }
 
 /** Returns undefined while the snapshot is in progress. */

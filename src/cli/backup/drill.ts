@@ -6,7 +6,7 @@ import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
-import { getSchedule, requireMemberOnline } from './schedules.ts';
+import { getSchedule, createOnlineCheck } from './schedules.ts';
 
 type LastDrill = NonNullable<NonNullable<NonNullable<BackupSchedule['status']>['drill']>['lastRun']>;
 
@@ -25,12 +25,13 @@ export async function runDrill(
     throw new Error('this cluster does not support drills; upgrade all members first');
   if (wait === false) return;
   using line = openProgressLine();
+  const requireOnline = createOnlineCheck(connection, 'drill');
   const finished = await watchUntil(connection, backupSchedules, { name }, async (seen) => {
     const { spec, status } = seen ?? (await getSchedule(connection, name));
     const { request, running, lastRun } = status?.drill ?? {};
     if (spec.drill?.run === undefined) throw new Error(`the request was removed from schedule ${name}`);
     if (request === spec.drill.run && running === undefined && lastRun !== undefined) return lastRun;
-    await requireMemberOnline(connection, spec.member, 'drill');
+    await requireOnline(spec.member);
     line.show(
       running?.message ??
         (status?.running === undefined ? 'starting' : `waiting for backup ${status.running.id}`),

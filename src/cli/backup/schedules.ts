@@ -10,6 +10,8 @@ import { systemNamespace } from '../../api/names.ts';
 import { createKeyText, parseKey } from '../../backup/encryption.ts';
 import { readBucketAccess } from '../../backup/open-backup-store.ts';
 import { isBucket } from '../../backup/backup-store.ts';
+import { atMostEvery } from '../../base/at-most-every.ts';
+import { systemClock } from '../../base/clock.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
 import { readTextFile } from '../../documents/read-text.ts';
 import { parseSelector } from '../../lxd/acl-rule.ts';
@@ -151,12 +153,13 @@ export async function runSchedule(
   await change(connection, name, { run });
   if (wait === false) return;
   using line = openProgressLine();
+  const requireOnline = createOnlineCheck(connection, 'backup');
   const finished = await watchUntil(connection, backupSchedules, { name }, async (seen) => {
     const { spec, status: { request, running, lastRun } = {} } =
       seen ?? (await getSchedule(connection, name));
     // Compare with the current `spec.run`, so that a run that another user has requested since also ends the wait.
     if (request === spec.run && running === undefined && lastRun !== undefined) return lastRun;
-    await requireMemberOnline(connection, spec.member, 'backup');
+    await requireOnline(spec.member);
     if (running !== undefined) line.show(`${running.id}: ${running.message ?? ''}`);
     return undefined;
   });
@@ -164,14 +167,15 @@ export async function runSchedule(
   reportRun(finished);
 }
 
-/** Ends a wait that cannot succeed, because the member that runs the schedule is offline. */
-export async function requireMemberOnline(
+/** Returns a check that ends a wait which cannot succeed, because the member that runs the schedule is offline. */
+export function createOnlineCheck(
   { clusterApi, signal }: ClusterConnection,
-  member: string | undefined,
   work: 'backup' | 'drill',
-): Promise<void> {
-  if (member !== undefined && isUnheard(await outlastElection(() => getMember(clusterApi, member, signal))))
-    throw new Error(`member ${member} is offline; the ${work} runs when it is back`);
+): (member: string | undefined) => Promise<void> {
+  return atMostEvery(systemClock, 3_000, async (member: string | undefined) => {
+    if (member !== undefined && isUnheard(await outlastElection(() => getMember(clusterApi, member, signal))))
+      throw new Error(`member ${member} is offline; the ${work} runs when it is back`);
+  });
 }
 
 function reportRun({

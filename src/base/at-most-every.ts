@@ -1,0 +1,15 @@
+import type { Clock } from './clock.ts';
+
+/** Returns a function that does the work, unless it has begun it within the interval. */
+export function atMostEvery<Args extends readonly unknown[]>(
+  clock: Pick<Clock, 'monotonicMs'>,
+  intervalMs: number,
+  work: (...args: Args) => Promise<unknown>,
+): (...args: Args) => Promise<void> {
+  let dueMs = -Infinity;
+  return async (...args) => {
+    if (clock.monotonicMs() < dueMs) return;
+    dueMs = clock.monotonicMs() + intervalMs;
+    await work(...args);
+  };
+}
