@@ -3,7 +3,7 @@ import { buildSet } from '../scene.ts';
 
 export const applySet = defineAction({
   weight: 1,
-  opening: 2,
+  opening: 4,
   choose(random, model) {
     if (model.set !== undefined) return undefined;
     const strategy = random.pick(['InPlace', 'Replace', 'Replace'] as const);

@@ -5,6 +5,7 @@ import { defineAction } from '../history/action.ts';
 
 export const backUp = defineAction({
   weight: 2,
+  opening: 1,
   choose(_random, model) {
     model.backedUp = model.listAll();
     return {};

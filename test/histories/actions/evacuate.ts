@@ -5,6 +5,7 @@ import { members } from '../world.ts';
 
 export const evacuate = defineAction({
   weight: 3,
+  isAlways: true,
   choose(random, { evacuated, hasOutage }) {
     // The member gives up its vote, so the quorum would be lost.
     if (hasOutage && evacuated.size === 0 && random.next() < 0.9) return undefined;

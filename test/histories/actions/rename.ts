@@ -1,15 +1,17 @@
 import { isTrue } from '../../../src/api/conditions.ts';
 import { instances } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
-import { pickAny } from '../history/model.ts';
 
 export const rename = defineAction({
   weight: 3,
   choose(random, model) {
-    const [instance, to] = [pickAny(random, model.instances), model.pickFreeName(random)];
+    const [instance, to] = [
+      model.pickInstance(random, [...model.instances])?.instance,
+      model.pickFreeName(random),
+    ];
     if (instance === undefined || to === undefined) return undefined;
     model.instances.delete(instance);
-    model.instances.add(to);
+    model.instances.add((model.focus = to));
     if (model.healable.delete(instance)) model.healable.add(to);
     for (const [volume, user] of model.volumes) if (user === instance) model.volumes.set(volume, to);
     return { instance, to };

@@ -3,17 +3,18 @@ import path from 'node:path';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances, storageVolumes } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
-import { pickAny } from '../history/model.ts';
 import { readAllRecords } from '../record/read-pools.ts';
 import { overlap } from '../record/recording.ts';
 import { backUp } from './back-up.ts';
 
 /** Restores an instance from the latest complete backup: over itself, or beside it, or in its place if it was deleted. */
 export const restoreBackup = defineAction({
-  weight: 4,
+  weight: 3,
+  isAlways: true,
   choose(random, model) {
     if (model.backedUp.length === 0) model.backedUp = model.listAll();
-    const instance = pickAny(random, model.backedUp);
+    const lost = model.backedUp.filter((name) => !model.listAll().includes(name));
+    const { instance } = model.pickInstance(random, lost.length > 0 ? lost : model.backedUp) ?? {};
     if (instance === undefined) return undefined;
     const exists = model.listAll().includes(instance);
     const as = exists && random.next() < 0.3 ? model.pickFreeName(random) : undefined;

@@ -11,11 +11,12 @@ const blocking = /^(NotAllowed|StorageVolumeNotFound|VolumeNotReady)$/;
 
 /** Loses all hosts, and restores the latest complete backup on new ones, as `back-up.md` describes. Nothing else happens meanwhile. */
 export const loseCluster = defineAction({
-  weight: 1,
+  weight: 0.4,
+  // Only a restore shows whether all that the history has left can be restored.
+  closing: 0.5,
   isExclusive: true,
   choose(random, model) {
-    if (random.next() < 0.6) return undefined;
-    const isFresh = model.backedUp.length === 0 || random.next() < 0.5;
+    const isFresh = model.backedUp.length === 0 || random.next() < 0.7;
     if (isFresh) model.backedUp = model.listAll();
     model.instances.clear();
     for (const name of model.backedUp) if (!name.startsWith('web-')) model.instances.add(name);

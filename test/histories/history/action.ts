@@ -7,7 +7,7 @@ import type { Run } from './run.ts';
 
 /** What a user does, or what goes wrong. Each is the only export of a file in `actions/` or `faults/`, and has that file's name. */
 export interface Action<Args = never> {
-  /** How often it is chosen, relative to the others. */
+  /** How often it is chosen, relative to the others, in steps of 0.2. */
   readonly weight: number;
   /** It goes on in the background of every history, at about this rate. */
   readonly perSecond?: number;
@@ -15,6 +15,8 @@ export interface Action<Args = never> {
   readonly opening?: number;
   /** It is in every history, and not only in those whose seed enables it. */
   readonly isAlways?: true;
+  /** The share of the histories that end with it. */
+  readonly closing?: number;
   /** The next step waits for it. */
   readonly isExclusive?: true;
   /** Returns arguments as plain data, and updates the model. Undefined if the action makes no sense now. */

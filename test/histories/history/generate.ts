@@ -5,6 +5,7 @@ import { Model } from './model.ts';
 /** Mostly shorter than an action takes. */
 const pausesMs = [0, 0, 10, 10, 50, 50, 200, 200, 500, 500, 1_000, 1_000, 2_000, 2_000, 4_000, 8_000, 20_000];
 const openingMs = 10_000;
+const closingMs = 20_000;
 const maxInPause = 8;
 
 /** The seed also decides which actions exist at all: a few that meet often find more than all of them together. */
@@ -19,7 +20,7 @@ export function generateHistory(actions: Actions, seed: number, length = 60): Hi
     }
   const share = random.pick([0.25, 0.4, 0.7]);
   const enabled = [...actions].filter(([, { isAlways }]) => isAlways === true || random.next() < share);
-  const tickets = enabled.flatMap((entry) => Array.from({ length: entry[1].weight }, () => entry));
+  const tickets = enabled.flatMap((entry) => Array.from({ length: entry[1].weight * 5 }, () => entry));
   let pauseMs = openingMs;
   for (let count = 0; count < length;) {
     const [name, action] = random.pick(tickets);
@@ -30,6 +31,10 @@ export function generateHistory(actions: Actions, seed: number, length = 60): Hi
     model.nowMs += pauseMs;
     model.waitMs = 0;
     count += 1;
+  }
+  for (const [name, action] of actions) {
+    const args = random.next() < (action.closing ?? 0) ? action.choose(random, model) : undefined;
+    if (args !== undefined) steps.push({ afterMs: closingMs, action: name, args, isAwaited: true });
   }
   return { seed, steps };
 }

@@ -13,6 +13,8 @@ export class Model {
   readonly evacuated = new Set<string>();
   /** The instances in the latest backup. */
   backedUp: readonly string[] = [];
+  /** The instance that an action has named last. */
+  focus = '';
   set: SetShape | undefined;
   git: 'active' | 'suspended' | undefined;
   /** The time of the step, and the end of the last outage of a member. */
@@ -34,9 +36,11 @@ export class Model {
     ];
   }
 
-  /** Returns an instance or a replica, or undefined if there is none. */
-  pickInstance(random: Random): { readonly instance: string } | undefined {
-    const instance = pickAny(random, this.listAll());
+  /** Returns an instance or a replica, or undefined if there is none. It is often the last one, so that actions meet. */
+  pickInstance(random: Random, among = this.listAll()): { readonly instance: string } | undefined {
+    const stays = among.includes(this.focus) && random.next() < 0.5;
+    const instance = stays ? this.focus : pickAny(random, among);
+    this.focus = instance ?? this.focus;
     return instance === undefined ? undefined : { instance };
   }
 
