@@ -1,6 +1,7 @@
 import { clusterName } from '../../api/names.ts';
 import { join } from 'node:path';
 import { cephName, isCephReady } from '../../api/storage/ceph.ts';
+import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { configFileOf } from '../ceph/format-config.ts';
 import { mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
 import { followNics, followReferences } from '../follow-references.ts';
@@ -18,6 +19,7 @@ import { followPolicies } from '../network/follow-policies.ts';
 import { createRecordStore } from '../record-store.ts';
 import { createSmartCheck } from '../storage/health/smart-check.ts';
 import { createPoolAgent, type PoolRecord } from '../storage/pool-agent.ts';
+import { createStaleLockCheck } from '../storage/shared/stale-locks.ts';
 import { createVirtualAddressAgent } from '../virtual-address/virtual-address-agent.ts';
 import { createBgpLoop } from './bgp-loop.ts';
 import { createCephLoop, followCeph } from './ceph-loop.ts';
@@ -33,7 +35,7 @@ import { createStandbyLoop } from './standby-loop.ts';
 import { createStopOrderLoop } from './stop-order-loop.ts';
 import { createUpdateLoop } from './update-loop.ts';
 import { createVolumeLoop } from './volume-loop.ts';
-import { keyOfVolumeId } from '../volume/volume-id.ts';
+import { keyOfVolumeId, isVolumeId } from '../volume/volume-id.ts';
 import { createZoneLoop } from './zone-loop.ts';
 import { rawDisksLevel } from '../storage/raw/raw-device.ts';
 
@@ -45,6 +47,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
   const toldVolumes = new Map<string, readonly string[]>();
   const disks = createInstanceDisks({
     isOrphan: (pool, volume) => toldVolumes.get(pool)?.includes(volume) === true,
+    isLockStale: createStaleLockCheck(deps),
     allowsRawDisks: () => (informers.clusters.get(clusterName)?.status?.featureLevel ?? 0) >= rawDisksLevel,
     drivers: host.storage,
     ids: host.ids,
@@ -57,7 +60,18 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     onTrouble: (pool) => poolQueue.add(pool),
     endUsers: (path, signal) => endDiskUsers({ ...deps, ...informers, driver: host.instances }, path, signal),
   });
-  const ofVolumes = createVolumeLoop(deps, informers, disks, (): InstanceRecords => ofInstances.records);
+  const ofVolumes = createVolumeLoop(
+    deps,
+    informers,
+    disks,
+    (): InstanceRecords => ofInstances.records,
+    () =>
+      [...toldVolumes].flatMap(([pool, ids]) =>
+        isSharedDriver(informers.pools.get(pool)?.spec.driver ?? 'dir')
+          ? ids.filter(isVolumeId).map((id) => ({ pool, id }))
+          : [],
+      ),
+  );
   const ofInstances = createInstanceLoop(deps, informers, disks, ofVolumes.copies);
   const { queue: instanceQueue, strays } = ofInstances;
   const reconcilePool = createPoolAgent({
@@ -81,6 +95,8 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
     },
     onVolumes(pool, names) {
       toldVolumes.set(pool, names);
+      for (const id of names.filter(isVolumeId))
+        if (informers.volumes.get(keyOfVolumeId(id)) === undefined) ofVolumes.queue.add(keyOfVolumeId(id));
       const owners = new Set(names.map(ownerOfVolume));
       addUnknown(instanceQueue, informers.instances, [...owners]);
     },

@@ -6,6 +6,7 @@ import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
 import { createRecordStore } from '../record-store.ts';
+import type { Orphan } from '../volume/settle-orphan.ts';
 import { StrayVolumes } from '../volume/stray-volumes.ts';
 import { createVolumeAgent } from '../volume/volume-agent.ts';
 import { VolumeCopies } from '../volume/volume-copies.ts';
@@ -18,6 +19,7 @@ export function createVolumeLoop(
   informers: AgentInformers,
   disks: InstanceDisks,
   getInstanceRecords: () => InstanceRecords,
+  listOrphans: () => readonly Orphan[],
 ) {
   const { host, memberName } = deps;
   const { arrivingVolumes, images, instances: placed, leaving, members, snapshots, volumes } = informers;
@@ -27,6 +29,7 @@ export function createVolumeLoop(
   const copies = new VolumeCopies({
     ...shared,
     strays,
+    listOrphans,
     isDiscarded: (id) => listDiscards(members.get(memberName)).includes(id),
     async isMounted(pool, id, signal) {
       const path = await disks.find(pool, id, signal);

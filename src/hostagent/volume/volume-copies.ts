@@ -15,23 +15,23 @@ import type { OpenRemoteSource } from '../transfer/remote-source.ts';
 import { endTransfer, readOffer, tagReceiver } from '../transfer/volume-transfer.ts';
 import { describeJoined } from '../move/joined-disks.ts';
 import { evaluateVolumeCopy } from './evaluate-volume-copy.ts';
+import { settleOrphan, type Orphan, type OrphanDeps } from './settle-orphan.ts';
 import type { StrayVolumes } from './stray-volumes.ts';
 import { keyOfVolumeId, volumeIdOf } from './volume-id.ts';
 import type { VolumeRecord } from './volume-record.ts';
 import { sizeVolume, volumeShapeOf } from './size-volume.ts';
 
-interface VolumeCopiesDeps extends AgentTools {
+interface VolumeCopiesDeps extends AgentTools, OrphanDeps {
   readonly disks: Pick<
     InstanceDisks,
-    'detach' | 'grow' | 'isShared' | 'join' | 'limit' | 'receive' | 'remove'
+    'detach' | 'grow' | 'isShared' | 'join' | 'limit' | 'listOf' | 'receive' | 'remove'
   >;
   readonly records: RecordStore<VolumeRecord>;
   readonly openRemoteSource: OpenRemoteSource;
   /** Whether this host has a record of an instance of that name. */
   readonly knowsInstance: (hostName: string) => Promise<boolean>;
   readonly strays: Pick<StrayVolumes, 'list' | 'set'>;
-  /** Whether a user has asked to discard that stray. */
-  readonly isDiscarded: (id: string) => boolean;
+  readonly listOrphans: () => readonly Orphan[];
   readonly isMounted: (pool: string, id: string, signal: AbortSignal) => Promise<boolean>;
   /** Schedules a call of `tidy`. */
   readonly wake: (key: string) => void;
@@ -106,9 +106,13 @@ export class VolumeCopies {
   async tidy(key: string, ownId: string | undefined, signal: AbortSignal): Promise<WorkResult | undefined> {
     const { records, strays } = this.#deps;
     const ids = (await records.list()).filter((id) => keyOfVolumeId(id) === key && id !== ownId);
+    const orphans = this.#deps.listOrphans().filter(({ id }) => keyOfVolumeId(id) === key);
+    const known = [...ids, ...orphans.map(({ id }) => id)];
     for (const { id } of strays.list())
-      if (keyOfVolumeId(id) === key && !ids.includes(id)) strays.set(id, undefined);
+      if (keyOfVolumeId(id) === key && !known.includes(id)) strays.set(id, undefined);
     let result: WorkResult | undefined;
+    for (const orphan of orphans)
+      if (!(await settleOrphan(this.#deps, orphan, signal))) result = { recheckMs };
     for (const id of ids) {
       if (this.#busy.has(id)) continue;
       this.#busy.add(id);

@@ -9,6 +9,11 @@ export function volumeIdOf(volume: StorageVolume): string {
   return volumeName(storageVolumeName(namespace, name), uidOf(volume));
 }
 
+/** False for a root disk, also in a namespace that is named `volume`, and for a standby copy. */
+export function isVolumeId(id: string): boolean {
+  return id.startsWith('volume_') && id.split('_').length === 4;
+}
+
 export function keyOfVolumeId(id: string): string {
   const [, namespace = '', name = ''] = id.split('_');
   return formatKey({ namespace, name });

@@ -6,7 +6,7 @@ export const discardStrays = defineAction({
   choose: () => ({}),
   async perform(_args, run) {
     for (const { metadata, status } of run.observer.list(kinds.members))
-      for (const { id } of status?.strays ?? [])
+      for (const { id } of [...(status?.strays ?? []), ...(status?.strayVolumes ?? [])])
         await run.muster(`stray discard ${id} --member ${metadata.name} --yes`);
   },
 });

@@ -14,7 +14,9 @@ type Problem = Omit<Violation, 'guarantee'>;
 /** Guarantee 7, for a cluster at rest: no disk, address, finalizer or claim is left without its owner. */
 export function checkLeftovers(observer: Observer, hosts: Hosts): readonly Problem[] {
   const instances = observer.list(kinds.instances);
-  const strays = observer.list(kinds.members).flatMap(({ status }) => status?.strays ?? []);
+  const strays = observer
+    .list(kinds.members)
+    .flatMap(({ status }) => [...(status?.strays ?? []), ...(status?.strayVolumes ?? [])]);
   const isStray = (name: string): boolean => strays.some((stray) => name.includes(`_${stray.name}`));
   // back-up.md: a shared pool keeps the snapshots that users took after the backup.
   const isKept = (name: string): boolean =>

@@ -66,7 +66,7 @@ async function repair(run: Run): Promise<void> {
   for (const { metadata, spec } of observer.list(kinds.instances))
     if (spec.running === false) await run.muster(`start ${metadata.name} --no-wait`);
   for (const { metadata, status } of observer.list(kinds.members))
-    for (const { id } of status?.strays ?? [])
+    for (const { id } of [...(status?.strays ?? []), ...(status?.strayVolumes ?? [])])
       await run.muster(`stray discard ${id} --member ${metadata.name} --yes`);
   if (run.recording.unfinishedRestore !== undefined) await run.muster(run.recording.unfinishedRestore);
 }

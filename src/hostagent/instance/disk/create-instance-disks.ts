@@ -29,6 +29,8 @@ export interface InstanceDisksDeps {
   readonly ids?: Pick<IdBook, 'hold' | 'release'> | undefined;
   /** Whether a shared pool's volume has no owner. Other shared volumes are not listed, because most belong to other members. */
   readonly isOrphan?: (pool: string, volume: string) => boolean;
+  /** Whether this member may break another's lock on the volume. */
+  readonly isLockStale?: (volume: string, signal: AbortSignal) => Promise<boolean>;
   /** False while the cluster has members of a release that does not know raw disks. */
   readonly allowsRawDisks?: () => boolean;
   /** Called when a job of this volume has ended. */
@@ -50,6 +52,7 @@ export function createInstanceDisks({
   jobs,
   ids,
   isOrphan,
+  isLockStale,
   allowsRawDisks = () => true,
   onEnd,
   onTrouble,
@@ -135,9 +138,11 @@ export function createInstanceDisks({
     if (found?.isDetached !== true) return found?.rootfs;
     const attach = () => apply(pool, { action: 'attachVolume', name: volume }, signal);
     await attach().catch(async (error: unknown) => {
+      if (isHostError(error, 'InUse') && (await isLockStale?.(volume, signal)) === true)
+        return apply(pool, { action: 'attachVolume', name: volume, isTakeover: true }, signal);
       if (found.isSevered !== true || !isHostError(error, 'Busy')) throw error;
       await endUsers?.(found.rootfs, signal);
-      await attach();
+      return attach();
     });
     return found.rootfs;
   }

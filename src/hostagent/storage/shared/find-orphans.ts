@@ -1,23 +1,36 @@
-import { instances, members } from '../../../api/generated/resources.ts';
+import type { MemberStatusStray } from '../../../api/generated/member.ts';
+import { instances, members, storageVolumes } from '../../../api/generated/resources.ts';
 import { isUnheard } from '../../../api/healing/is-unheard.ts';
 import { uidOf, type AgentTools } from '../../agent-tools.ts';
-import { hostNameOf, ownerOfVolume, parseInstanceHostName, volumeName } from '../../instance/names.ts';
+import {
+  hostNameOf,
+  ownerOfVolume,
+  parseInstanceHostName,
+  volumeName,
+  namespaceOfVolume,
+} from '../../instance/names.ts';
 import { maxStrays } from '../../member/describe-strays.ts';
+import { isVolumeId, volumeIdOf } from '../../volume/volume-id.ts';
 
 /**
- * Returns the root disks of a shared pool that no instance and no other member accounts for, as after a member's
- * forced removal. List the pool before calling this, because an object always exists before its disk.
+ * Returns the disks of a shared pool that no object and no other member accounts for, as after a member's forced
+ * removal or a restore. List the pool before calling this, because an object always exists before its disk.
  */
 export async function findOrphans(
   { clusterApi, memberName }: Pick<AgentTools, 'clusterApi' | 'memberName'>,
   volumes: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const left = new Set(volumes.filter((name) => parseInstanceHostName(ownerOfVolume(name)) !== undefined));
+  const left = new Set(
+    volumes.filter((name) => isVolumeId(name) || parseInstanceHostName(ownerOfVolume(name)) !== undefined),
+  );
   if (left.size === 0) return [];
   for (const instance of (await clusterApi.list(instances, {}, signal)).items) {
     left.delete(volumeName(hostNameOf(instance), uidOf(instance)));
   }
+  if (left.values().some(isVolumeId))
+    for (const volume of (await clusterApi.list(storageVolumes, {}, signal)).items)
+      left.delete(volumeIdOf(volume));
   if (left.size === 0) return [];
   const others = (await clusterApi.list(members, {}, signal)).items.filter(
     ({ metadata }) => metadata.name !== memberName,
@@ -27,8 +40,8 @@ export async function findOrphans(
 }
 
 /**
- * Whether no other member can be using this orphaned disk: all are online, and have listed all their strays,
- * without this one.
+ * Whether no other member can be using this disk: all are online, and have listed all their strays, without this one. A
+ * volume may also be in use by any running stray of its namespace.
  */
 export async function isForsaken(
   { clusterApi, memberName }: Pick<AgentTools, 'clusterApi' | 'memberName'>,
@@ -36,11 +49,13 @@ export async function isForsaken(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { items } = await clusterApi.list(members, {}, signal);
+  const mayUse = ({ id, namespace, state }: MemberStatusStray): boolean =>
+    id === volume || (isVolumeId(volume) && state === 'Running' && namespace === namespaceOfVolume(volume));
   return items.every((member) => {
     const { strays = [] } = member.status ?? {};
     return (
       member.metadata.name === memberName ||
-      (!isUnheard(member) && strays.length < maxStrays && strays.every(({ id }) => id !== volume))
+      (!isUnheard(member) && strays.length < maxStrays && !strays.some(mayUse))
     );
   });
 }

@@ -1,0 +1,47 @@
+import type { Instance } from '../../../api/generated/instance.ts';
+import { instances, storageVolumes } from '../../../api/generated/resources.ts';
+import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
+import { parseKey } from '../../../api/resource.ts';
+import { uidOf, type AgentTools } from '../../agent-tools.ts';
+import { hostNameOf, ownerOfVolume, parseInstanceHostName, volumeName } from '../../instance/names.ts';
+import { isVolumeId, keyOfVolumeId, volumeIdOf } from '../../volume/volume-id.ts';
+import { isForsaken } from './find-orphans.ts';
+
+type Deps = Pick<AgentTools, 'clock' | 'clusterApi' | 'memberName'>;
+
+/** Longer than the source of a move needs to release a disk. */
+const patienceMs = 60_000;
+/** Longer than the pause between two retries, so that an earlier refusal does not count for a later lock. */
+const forgetMs = 10 * 60_000;
+
+/**
+ * Returns a function to call when another member has a disk locked. It tells whether that lock may be broken, because its
+ * holder knows nothing of it. That happens if a shared pool outlives the hosts, and the cluster is restored on new ones.
+ */
+export function createStaleLockCheck(deps: Deps): (volume: string, signal: AbortSignal) => Promise<boolean> {
+  const refusals = new Map<string, { readonly firstMs: number; readonly lastMs: number }>();
+  return async (volume, signal) => {
+    const nowMs = deps.clock.monotonicMs();
+    for (const [other, { lastMs }] of refusals) if (nowMs - lastMs > forgetMs) refusals.delete(other);
+    const { firstMs = nowMs } = refusals.get(volume) ?? {};
+    refusals.set(volume, { firstMs, lastMs: nowMs });
+    if (nowMs - firstMs < patienceMs || !(await isForsaken(deps, volume, signal))) return false;
+    const { member, move } = (await findOwner(deps, volume, signal))?.status ?? {};
+    return member === deps.memberName && move === undefined;
+  };
+}
+
+/** Returns the instance or volume whose disk has this name in its pool. */
+export async function findOwner(
+  { clusterApi }: Pick<Deps, 'clusterApi'>,
+  volume: string,
+  signal: AbortSignal,
+): Promise<Instance | StorageVolume | undefined> {
+  if (isVolumeId(volume)) {
+    const found = await clusterApi.get(storageVolumes, parseKey(keyOfVolumeId(volume)), signal);
+    return found && volumeIdOf(found) === volume ? found : undefined;
+  }
+  const name = parseInstanceHostName(ownerOfVolume(volume));
+  const found = name && (await clusterApi.get(instances, name, signal));
+  return found && volumeName(hostNameOf(found), uidOf(found)) === volume ? found : undefined;
+}
