@@ -1,6 +1,6 @@
 // `npm run test:explore`: runs new histories until the time is up. docs/explanation/guarantees.md says what they check.
 import { randomInt } from 'node:crypto';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { describeError } from '../src/base/describe-error.ts';
@@ -38,6 +38,7 @@ if (flags.replay !== undefined && flags.seed !== undefined) refuse('--replay has
 const historiesPerProcess = 40;
 /** Fewer histories may miss a phase by chance. */
 const historiesForCoverage = 50;
+const maxFileBytes = 1_000_000;
 const actions = await loadActions();
 const saved = flags.replay === undefined ? undefined : await readHistory(flags.replay);
 const coverage = new Coverage();
@@ -56,9 +57,10 @@ do {
 
 const missing = coverage.listMissing();
 const isTooNarrow = missing.length > 0 && tally.count >= historiesForCoverage && !flags.real;
-console.log(
-  `${coverage.describe()}\nNever reached: ${missing.join(', ') || 'nothing'}\n${tally.count} histories, ${tally.failures} failed`,
-);
+if (saved === undefined)
+  console.log(`${coverage.describe()}
+Never reached: ${missing.join(', ') || 'nothing'}`);
+console.log(`${tally.count} histories, ${tally.failures} failed`);
 process.exitCode = tally.failures > 0 || isTooNarrow ? 1 : 0;
 
 async function* explore(histories: readonly (History | number)[]): AsyncGenerator<Verdict> {
@@ -90,11 +92,12 @@ async function report(verdict: Verdict): Promise<void> {
   );
   if (violations.length === 0) return;
   tally.failures += 1;
-  const file =
-    flags.replay ?? path.join(root, 'test', 'histories', 'regressions', `seed-${history.seed}.json`);
+  const isNew = saved === undefined || history.steps.length < saved.steps.length;
+  const file = isNew
+    ? path.join(root, 'test', 'histories', 'regressions', `seed-${history.seed}.json`)
+    : (flags.replay ?? '');
   const steps = history.steps.map((step) => JSON.stringify(step)).join(',\n');
-  if (saved === undefined || history.steps.length < saved.steps.length)
-    await writeFile(file, `{"seed":${history.seed},"steps":[\n${steps}\n]}\n`);
+  if (isNew) await writeFile(file, `{"seed":${history.seed},"steps":[\n${steps}\n]}\n`);
   console.log(
     `${describeFailure(verdict)}\nRun it again with: npm run test:explore -- --replay ${path.relative('.', file)}\n`,
   );
@@ -102,6 +105,7 @@ async function report(verdict: Verdict): Promise<void> {
 
 async function readHistory(file: string): Promise<History> {
   try {
+    if ((await stat(file)).size > maxFileBytes) throw new Error(`it is larger than ${maxFileBytes} bytes`);
     return parseHistory(await readFile(file, 'utf8'), actions);
   } catch (error) {
     return refuse(`cannot replay ${file}: ${describeError(error)}`);

@@ -1,8 +1,8 @@
 import type { Command } from '../record/recording.ts';
 import type { Run } from './run.ts';
 
-const preamble = `# On three members with the objects of test/histories/scene.ts.
-write() { # appends a record to the log on each disk
+const heading = '# On three members with the objects of test/histories/scene.ts.';
+const writeFunction = `write() { # appends a record to the log on each disk
   for name in $(kubectl get instances -o name); do
     muster exec "\${name#*/}" -- sh -c "for at in / /v? /data; do [ ! -d \\$at ] || echo $1 >>\\$at/log; done; sync"
   done
@@ -21,13 +21,17 @@ export function formatScript({ script }: Run): string {
         : []),
     ];
   });
-  return [preamble, ...lines].join('\n');
+  return [
+    heading,
+    ...(lines.some((line) => line.startsWith('write ')) ? [writeFunction] : []),
+    ...lines,
+  ].join('\n');
 }
 
 function describeEnd({ outcome, output, endMs }: Command): string {
   const lastLine = output.trim().split('\n').at(-1)?.slice(0, 300);
   return outcome === 'succeeded'
-    ? ` # done at ${formatTime(endMs)}`
+    ? ` # succeeded at ${formatTime(endMs)}`
     : ` # ${outcome} at ${formatTime(endMs)}: ${lastLine}`;
 }
 

@@ -12,7 +12,7 @@ import type { Mount, World } from '../world.ts';
 import { applyObject } from './apply-object.ts';
 
 /** What `muster` prints when the API or the command itself has turned a request down, as opposed to a failure of the work. */
-const refusal = /^muster: .*(is forbidden|is invalid|not found|already exists|is running)/m;
+const refusal = /^muster: .*(is forbidden|is invalid|not found|already exists|is running|does not contain)/m;
 
 /** One execution of a history: what its actions can do, and what they have recorded. */
 export class Run {
