@@ -34,7 +34,7 @@ if (flags.real && flags.verbose)
 if (flags.real && process.getuid?.() !== 0) refuse('--real needs root');
 if (flags.replay !== undefined && flags.seed !== undefined) refuse('--replay has its own seed');
 
-/** A killed member leaves some memory behind, so a process runs only so many histories. */
+/** The seeds that one process is given. */
 const historiesPerProcess = 40;
 /** Fewer histories may miss a phase by chance. */
 const historiesForCoverage = 50;

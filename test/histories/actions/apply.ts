@@ -8,7 +8,8 @@ export const apply = defineAction({
   isAlways: true,
   choose(random, model) {
     const instance = model.pickFreeName(random);
-    if (instance === undefined) return undefined;
+    // One name stays free for a rename or a restore.
+    if (instance === undefined || model.instances.size >= 4) return undefined;
     const volume = pickAny(
       random,
       ['v1', 'v2', 'v3', undefined].filter((one) => model.volumes.get(one ?? '') === undefined),

@@ -5,7 +5,7 @@ import { defineAction } from '../history/action.ts';
 
 export const backUp = defineAction({
   weight: 2,
-  opening: 1,
+  isAlways: true,
   choose(_random, model) {
     model.backedUp = model.listAll();
     return {};

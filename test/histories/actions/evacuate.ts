@@ -9,6 +9,8 @@ export const evacuate = defineAction({
   choose(random, { evacuated, hasOutage }) {
     // The member gives up its vote, so the quorum would be lost.
     if (hasOutage && evacuated.size === 0 && random.next() < 0.9) return undefined;
+    // Otherwise most evacuations would be reversed before they end.
+    if (evacuated.size > 0 && random.next() < 0.6) return undefined;
     const [member = random.pick(members)] = evacuated;
     const isReturning = evacuated.delete(member);
     if (!isReturning) evacuated.add(member);

@@ -5,7 +5,7 @@ export const launch = defineAction({
   weight: 2,
   choose(random, model) {
     const instance = model.pickFreeName(random);
-    if (instance === undefined) return undefined;
+    if (instance === undefined || model.instances.size >= 4) return undefined;
     model.instances.add(instance);
     return { instance };
   },

@@ -8,7 +8,9 @@ export const move = defineAction({
     const chosen = model.pickInstance(random);
     return chosen && { ...chosen, member: random.pick(members), staysPinned: random.next() < 0.5 };
   },
-  async perform({ instance, member, staysPinned }, run) {
+  async perform({ instance, member: chosen, staysPinned }, run) {
+    const isThere = run.observer.get(instances, instance)?.status?.member === chosen;
+    const member = isThere ? (members.find((other) => other !== chosen) ?? chosen) : chosen;
     await run.muster(`move ${instance} --target ${member}`, {
       resource: instances,
       name: instance,

@@ -23,7 +23,11 @@ export const restoreBackup = defineAction({
   },
   async perform({ instance, as, isOverwriting }, run) {
     const { observer, recording, world } = run;
-    if (recording.backups.length === 0) await backUp.perform({}, run);
+    const { startMs = 0 } = recording.backups.at(-1) ?? {};
+    const [wasSaved, exists] = [startMs, performance.now()].map(
+      (atMs) => observer.during(instances, instance, atMs, atMs)[0]?.status?.imageDigest !== undefined,
+    );
+    if (wasSaved === false && exists === true) await backUp.perform({}, run);
     const backup = recording.backups.at(-1);
     if (backup === undefined) return;
     const saved = observer.during(instances, instance, backup.startMs, backup.endMs);

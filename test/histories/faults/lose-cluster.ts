@@ -11,7 +11,7 @@ const blocking = /^(NotAllowed|StorageVolumeNotFound|VolumeNotReady)$/;
 
 /** Loses all hosts, and restores the latest complete backup on new ones, as `back-up.md` describes. Nothing else happens meanwhile. */
 export const loseCluster = defineAction({
-  weight: 0.4,
+  weight: 0.2,
   // Only a restore shows whether all that the history has left can be restored.
   closing: 0.5,
   isExclusive: true,

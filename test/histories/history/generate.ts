@@ -16,7 +16,7 @@ export function generateHistory(actions: Actions, seed: number, length = 60): Hi
   for (const [name, action] of actions)
     for (let left = random.between(0, action.opening ?? 0); left > 0; left -= 1) {
       const args = action.choose(random, model);
-      if (args !== undefined) steps.push({ afterMs: 0, action: name, args, isAwaited: true });
+      if (args !== undefined) steps.push({ afterMs: 500, action: name, args, isAwaited: true });
     }
   const share = random.pick([0.25, 0.4, 0.7]);
   const enabled = [...actions].filter(([, { isAlways }]) => isAlways === true || random.next() < share);

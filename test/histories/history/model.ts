@@ -65,7 +65,7 @@ export class Model {
   pickFreeName(random: Random): string | undefined {
     return pickAny(
       random,
-      ['a', 'b', 'c', 'd'].filter((name) => !this.instances.has(name)),
+      ['a', 'b', 'c', 'd', 'e'].filter((name) => !this.instances.has(name)),
     );
   }
 }
