@@ -4,8 +4,8 @@ import { backupSchedules } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 
 export const backUp = defineAction({
-  weight: 2,
-  isAlways: true,
+  // It costs as much as twenty other commands.
+  weight: 0.6,
   choose(_random, model) {
     model.backedUp = model.listAll();
     return {};

@@ -10,15 +10,15 @@ import { backUp } from './back-up.ts';
 /** Restores an instance from the latest complete backup: over itself, or beside it, or in its place if it was deleted. */
 export const restoreBackup = defineAction({
   weight: 3,
-  isAlways: true,
   choose(random, model) {
     if (model.backedUp.length === 0) model.backedUp = model.listAll();
     const lost = model.backedUp.filter((name) => !model.listAll().includes(name));
     const { instance } = model.pickInstance(random, lost.length > 0 ? lost : model.backedUp) ?? {};
     if (instance === undefined) return undefined;
     const exists = model.listAll().includes(instance);
-    const as = exists && random.next() < 0.3 ? model.pickFreeName(random) : undefined;
-    if (!instance.startsWith('web-') || as !== undefined) model.instances.add(as ?? instance);
+    const as = exists && random.next() < 0.3 ? random.pick(['x', 'y']) : undefined;
+    // A copy exists only much later, so the next steps do not name it.
+    if (!instance.startsWith('web-') && as === undefined) model.instances.add(instance);
     return { instance, as, isOverwriting: exists && as === undefined };
   },
   async perform({ instance, as, isOverwriting }, run) {

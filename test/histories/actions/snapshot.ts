@@ -3,7 +3,7 @@ import { snapshots } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
 
 export const takeSnapshot = defineAction({
-  weight: 3,
+  weight: 2,
   isAlways: true,
   choose(random, model) {
     const chosen = model.pickInstance(random);

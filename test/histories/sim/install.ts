@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 
-import { trackParsers } from './http-parsers.ts';
+import { trackMemory } from './release-memory.ts';
 import { installNetwork } from './network.ts';
 import { installSeededRandomness } from './seeded-randomness.ts';
 import { installShortcuts } from './shortcuts.ts';
@@ -13,7 +13,7 @@ installVirtualTime();
 installSeededRandomness();
 installNetwork();
 installShortcuts();
-trackParsers();
+trackMemory();
 // The manifests do not change, and a real watch would keep a killed member in memory.
 Object.assign(fs, { watch: () => Object.assign(new EventEmitter(), { close: () => undefined }) });
 syncBuiltinESMExports();

@@ -13,7 +13,7 @@ import { Run } from '../history/run.ts';
 import { build } from '../scene.ts';
 import { setScene } from '../set-scene.ts';
 import { createClusterAuthority, createMembers } from './create-members.ts';
-import { closeParsers } from './http-parsers.ts';
+import { releaseMemory } from './release-memory.ts';
 import { seedRandomness } from './seeded-randomness.ts';
 import { putPeer, SimWorld } from './sim-world.ts';
 import { resetTime } from './virtual-time.ts';
@@ -81,7 +81,7 @@ export class Simulation {
     // Lets the last history's pending I/O end.
     await sleep(1);
     resetTime(sceneMs);
-    closeParsers();
+    releaseMemory();
     rmSync(this.#site, { recursive: true });
     cpSync(this.#template, this.#site, { recursive: true });
     const world = (this.#world = this.#createWorld(history.seed, logger));
