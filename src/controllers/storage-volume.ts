@@ -19,7 +19,7 @@ import { held, placement, type VolumeDeps } from '../reconcilers/storagevolume/p
 import { rescued } from '../reconcilers/storagevolume/rescued.ts';
 import { scope } from '../reconcilers/storagevolume/scope.ts';
 import { sharing, type SharingDeps } from '../reconcilers/storagevolume/sharing.ts';
-import { relatedKeys } from '../runtime/key-stream.ts';
+import { relatedKeys, periodicKeys } from '../runtime/key-stream.ts';
 import { isNewsToUsers, isOtherSpec } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listNamesakes } from './views/carried-volumes.ts';
@@ -33,11 +33,19 @@ import type { MovingDeps } from '../reconcilers/storagevolume/moving.ts';
 
 type StorageVolumeDeps = FollowingDeps & InUseDeps & MovingDeps & SharingDeps & VolumeDeps;
 
+const strandedRecheckMs = 5_000;
+
 export function createStorageVolumeController(world: World, tools: ControllerTools): Controller {
   const { informers, references, hasMember } = world;
   const { instances, profiles, snapshots, storageVolumes } = informers;
   const { clock } = tools;
   const maintenance = viewMaintenance(world, clock);
+  const listStrandedKeys = (): readonly string[] =>
+    informers.members
+      .list()
+      .filter(({ spec }) => spec.evacuated === true)
+      .flatMap(({ metadata }) => maintenance.listStranded(metadata.name))
+      .map(({ volume }) => keyOf(volume));
   const depsFor = ({ metadata, spec }: StorageVolume): StorageVolumeDeps => ({
     hasMember,
     getMember: (name) => informers.members.get(name),
@@ -83,6 +91,8 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
           waits: (volume) =>
             volume.status?.member === undefined || cannotMove(volume) || isEvacuated(world, volume),
         }),
+        // Where a stranded volume can go depends on all that its user's placement depends on.
+        periodicKeys(listStrandedKeys, strandedRecheckMs, clock),
         relatedKeys(instances, ({ before, after }) => [before, after].flatMap(listCarriedKeys)),
         onChange(informers.members, storageVolumes, clock, {
           when: ({ before, after }) => isWrittenOff(after) && !isWrittenOff(before),

@@ -81,7 +81,9 @@ export const causes: readonly Cause[] = [
   {
     says: /^InstanceSet (RolledBack|RollbackFailed)/,
     isTrue: ({ observer }) =>
-      observer.listChanges(kinds.instances).some(({ after }) => after?.spec.restore !== undefined),
+      observer
+        .listChanges(kinds.instances)
+        .some(({ after }) => (after?.spec.restore ?? after?.spec.readiness) !== undefined),
   },
   {
     says: /^InstanceSet NameTaken/,
