@@ -133,7 +133,11 @@ function excuseReplicas(recording: Recording): readonly Excuse[] {
       return excuseRollback(recording, before, after, atMs);
     const isAsked = observer.during(instanceSets, 'web', atMs - confirmMs, atMs + 1_000).some((set) => {
       const { replicas, release } = shapeOf(set);
-      const isReplaced = set?.spec.updateStrategy?.type === 'Replace' && release !== releaseOf(before.spec);
+      // Git reverts only the fields that it manages, so a probe can change without the release.
+      const hasOtherProbe =
+        (set?.spec.template.spec.readiness === undefined) !== (before.spec.readiness === undefined);
+      const isReplaced =
+        set?.spec.updateStrategy?.type === 'Replace' && (release !== releaseOf(before.spec) || hasOtherProbe);
       return (
         (index >= replicas && wanted.get(set)?.replicas === true) ||
         (isReplaced && wanted.get(set)?.release === true)

@@ -44,13 +44,16 @@ export const loseCluster = defineAction({
     disaster.endMs = performance.now();
     const { outcome, output } = await run.muster(`backup restore ${place} --id ${backup.id}`);
     // An instance whose spec cannot be applied gets its disk once that is fixed, and the command is repeated.
-    const left = [...output.matchAll(/^(\w+) default\/(\S+) was not restored/gm)];
+    const left = [...output.matchAll(/^(\w+) default\/(\S+) was not restored(.*)/gm)];
     const wasBlocked = ([, kind, name = '']: RegExpExecArray): boolean =>
       kind === 'instance' &&
       run.observer
         .during(kinds.instances, name, backup.startMs, backup.endMs)
         .some((one) => blocking.test(findCondition(one?.status, 'Ready')?.reason ?? ''));
-    if (left.length > 0 && left.every(wasBlocked))
+    const lacksGrant = ([, , , cause = '']: RegExpExecArray): boolean =>
+      cause.includes('does not allow') &&
+      run.observer.get(kinds.clusters, 'cluster')?.spec?.hostAccess === undefined;
+    if (left.length > 0 && left.every((one) => wasBlocked(one) || lacksGrant(one)))
       recording.unfinishedRestore = `backup restore ${place} --id ${backup.id}`;
     else if (outcome !== 'succeeded')
       run.report(5, 'restore', `the complete backup ${backup.id} does not restore: ${output.trim()}`);
