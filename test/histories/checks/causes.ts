@@ -1,4 +1,4 @@
-import { isTrue } from '../../../src/api/conditions.ts';
+import { isTrue, findCondition } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import type { Observer } from '../record/observer.ts';
@@ -24,6 +24,17 @@ export const causes: readonly Cause[] = [
   {
     says: /^Instance NotAllowed: .* the path /,
     isTrue: ({ observer }) => observer.get(kinds.clusters, 'cluster')?.spec?.hostAccess === undefined,
+  },
+  // disruptions.md: a rename that has begun keeps the instance and its snapshots as they are, until it is finished or cancelled.
+  {
+    says: /^(Instance Renaming|Snapshot )/,
+    isTrue: ({ observer, object: { metadata } }) => {
+      const { renamedTo } = observer.get(kinds.instances, metadata.name.split('.')[0] ?? '')?.status ?? {};
+      return (
+        findCondition(observer.get(kinds.instances, renamedTo?.name ?? '')?.status, 'Ready')?.reason ===
+        'NotAllowed'
+      );
+    },
   },
   // maintenance.md: what cannot move is stopped in place, and only a budget blocks an evacuation.
   {

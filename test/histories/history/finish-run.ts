@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import * as kinds from '../../../src/api/generated/resources.ts';
+import { grant } from '../actions/grant.ts';
 import { checkCauses } from '../checks/check-causes.ts';
 import { checkLeftovers } from '../checks/check-leftovers.ts';
 import { listPoolEntries, readRecords } from '../record/read-pools.ts';
@@ -60,6 +61,8 @@ function readInPools({ world, observer, recording }: Run): void {
 
 async function repair(run: Run): Promise<void> {
   const { observer } = run;
+  if (observer.list(kinds.instances).some(({ spec }) => spec.devices?.['granted'] !== undefined))
+    await grant.perform({ instance: undefined, isGranted: true }, run);
   for (const { metadata, spec } of observer.list(kinds.members))
     if (spec.evacuated === true)
       await run.muster(`cluster restore ${metadata.name} --yes --no-wait --ignore-budgets`);
