@@ -50,10 +50,24 @@ function beginRebuild(facts: Facts): Step {
   if (image === undefined)
     return fail('NoImage', 'it was created without an image; set spec.image of the Operation');
   if (hasDisk(target)) return handOver(facts, { action: 'Rebuild', diskID: spec.diskID, image, formerImage });
+  if (awaitsOtherDisk(target)) {
+    const progress = classifyProgress(target);
+    return progress.kind === 'waiting' && progress.isStalled
+      ? follow(progress)
+      : waitForMember(target, progress);
+  }
   // The instance has no disk to erase. Its first disk will be created from the requested image.
   return image === formerImage
     ? { kind: 'applied' }
     : { kind: 'patch', object: target, patch: { spec: { image } } };
+}
+
+/** Whether its first disk will have data: from a rename, a copy or a backup. */
+function awaitsOtherDisk({ spec, status }: Facts['target']): boolean {
+  return (
+    ('renamedFrom' in spec ? spec.renamedFrom : undefined) !== undefined ||
+    (spec.from ?? status?.recovery) !== undefined
+  );
 }
 
 function followMember({ operation, target }: Facts, { image, phase }: InstanceStatusOperation): Step {
