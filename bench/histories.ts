@@ -33,7 +33,8 @@ const page = `# Simulation
 Written by \`npm run bench:histories\`; ${cpus()[0]?.model ?? ''}, load average ${loadAverage} at the start.
 
 One process runs ${flags.histories} [generated histories](../explanation/guarantees.md) on three simulated members, after ${warmUp} that warm it up. That took ${formatFigure(seconds)} CPU seconds on all its threads,
-including each start of the cluster and the checks. A write costs almost nothing. Commands take the time, because each causes dozens of requests to the real API server.
+including each start of the cluster and the checks. A write costs almost nothing. Commands take the time, because each causes about a hundred requests to the real API server.
+A CPU profile is flat: JSON takes a tenth, garbage collection 6 %, and no other function more than 3 %.
 
 ${formatMarkdownTable(['', 'count', 'per CPU second'], rows)}
 
