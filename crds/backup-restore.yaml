@@ -72,6 +72,8 @@ spec:
                   message: to, schedule, overwrite, keepVolumes, isolated and user need "of"
                 - rule: has(self.items) || !(has(self.replace) || has(self.newPools))
                   message: replace and newPools need "items"
+                - rule: '!has(self.trashItem) || (has(self.of) && !has(self.schedule) && !has(self.isolated))'
+                  message: trashItem needs "of", and excludes schedule and isolated
               properties:
                 backup:
                   description: The ID of the backup, as shown by "muster backup list".
@@ -131,6 +133,23 @@ spec:
                       type: string
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                trashItem:
+                  description: 'The TrashItem to restore from, instead of a backup. An Operation with the action RestoreTrash sets it.'
+                  type: object
+                  required: [name]
+                  properties:
+                    name:
+                      description: >-
+                        Its name.
+                      type: string
+                      maxLength: 253
+                      pattern: ^[a-z0-9][a-z0-9.-]*$
+                    namespace:
+                      description: >-
+                        muster-system for an item of a deleted namespace. Default: the namespace that is restored to.
+                      type: string
+                      maxLength: 63
+                      enum: [muster-system]
                 overwrite:
                   description: >-
                     Replaces the disk and the spec of an instance that exists, and the content of its volumes. Each former disk is

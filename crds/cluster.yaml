@@ -99,6 +99,18 @@ spec:
                   format: int32
                   minimum: 11
                   maximum: 86400
+                trash:
+                  description: Keeps erased disks, so that they can be restored. Requires feature level 5.
+                  type: object
+                  properties:
+                    retentionHours:
+                      description: >-
+                        How long a disk is kept. A change applies to disks that are erased afterwards. 0 or absent turns the trash
+                        off. A new cluster is created with 24.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 8760
                 healingThresholdSeconds:
                   description: >-
                     Seconds without a heartbeat after which a member counts as failed and its healable instances are healed; never

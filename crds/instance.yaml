@@ -2854,6 +2854,16 @@ spec:
                     True if the VM's root disk is a raw volume of its pool, and not a file. In a shared pool, only such a VM
                     can move live.
                   type: boolean
+                deletion:
+                  description: Set by the API server when it is deleted while the cluster has a trash.
+                  type: object
+                  properties:
+                    by:
+                      description: The user who deleted it.
+                      type: string
+                    purge:
+                      description: True if its disk skips the trash.
+                      type: boolean
                 recovery:
                   description: >-
                     Internal. Set by "muster backup restore": if the root disk is missing, it is recreated from this backup. An

@@ -74,11 +74,12 @@ spec:
                     Restart: shut the instance down and start it again. ForceStop: kill it, and set its spec.running to false.
                     Restore: replace the disk with a snapshot. Rebuild: recreate the root disk from an image. Copy: create a
                     stopped instance or a volume from it. Publish: create an Image from it. RestoreBackup: recreate it from a
-                    RestorePoint. Volumes support Restore, Copy and RestoreBackup.
+                    RestorePoint. RestoreTrash: bring it back from a TrashItem. Volumes support Restore, Copy, RestoreBackup and
+                    RestoreTrash.
                   type: string
-                  enum: [Restart, ForceStop, Restore, Rebuild, Copy, Publish, RestoreBackup]
+                  enum: [Restart, ForceStop, Restore, Rebuild, Copy, Publish, RestoreBackup, RestoreTrash]
                 of:
-                  description: The instance or volume. It must exist; for RestoreBackup, it must be in the RestorePoint.
+                  description: The instance or volume. It must exist, or be in the RestorePoint or TrashItem.
                   type: object
                   required: [kind, name]
                   properties:
@@ -99,7 +100,7 @@ spec:
                 diskID:
                   description: >-
                     Required for Restore and Rebuild: the status.diskID of the instance or volume. The ID changes whenever the
-                    disk is replaced, so the same manifest cannot erase a disk twice. RestoreBackup needs it to overwrite an
+                    disk is replaced, so the same manifest cannot erase a disk twice. RestoreBackup and RestoreTrash need it to overwrite an
                     instance or volume that exists.
                   type: string
                   minLength: 1
@@ -122,9 +123,26 @@ spec:
                   type: string
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
+                trashItem:
+                  description: 'Required for RestoreTrash: the TrashItem to restore.'
+                  type: object
+                  required: [name]
+                  properties:
+                    name:
+                      description: >-
+                        Its name.
+                      type: string
+                      maxLength: 253
+                      pattern: ^[a-z0-9][a-z0-9.-]*$
+                    namespace:
+                      description: >-
+                        muster-system for an item of a deleted namespace. Default: the namespace that is restored to.
+                      type: string
+                      maxLength: 63
+                      enum: [muster-system]
                 overwrite:
                   description: >-
-                    For RestoreBackup: replace the instance or volume if it exists, and the content of an instance's volumes. Each
+                    For RestoreBackup and RestoreTrash: replace the instance or volume if it exists, and the content of an instance's volumes. Each
                     former disk is kept as a Snapshot. Default false.
                   type: boolean
                 keepVolumes:
@@ -135,7 +153,7 @@ spec:
                 to:
                   description: >-
                     Required for Copy and Publish: the object to create in the same namespace. It is deleted if the operation
-                    fails or is cancelled. For RestoreBackup: another name to restore to.
+                    fails or is cancelled. For RestoreBackup and RestoreTrash: another name to restore to.
                   type: object
                   required: [name]
                   properties:

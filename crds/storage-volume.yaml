@@ -343,6 +343,16 @@ spec:
                     request:
                       description: The value of spec.restore.request at that time.
                       type: string
+                deletion:
+                  description: Set by the API server when it is deleted while the cluster has a trash.
+                  type: object
+                  properties:
+                    by:
+                      description: The user who deleted it.
+                      type: string
+                    purge:
+                      description: True if its disk skips the trash.
+                      type: boolean
                 recovery:
                   description: >-
                     Internal. Set by "muster backup restore": if the volume's content is missing, it is recreated from this

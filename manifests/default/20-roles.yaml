@@ -113,6 +113,9 @@ rules:
     resources: [snapshots/content]
     verbs: [get]
   - apiGroups: [muster.dev]
+    resources: [trashitems]
+    verbs: [delete, deletecollection]
+  - apiGroups: [muster.dev]
     resources: [instances/console, instances/exec, instances/portforward]
     verbs: [create]
   - apiGroups: [muster.dev]
@@ -194,4 +197,5 @@ rules:
       - storagepools
       - storagevolumes
       - transfers
+      - trashitems
     verbs: [get, list, watch]

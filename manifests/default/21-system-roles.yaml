@@ -29,11 +29,15 @@ rules:
       - networks/status
       - networkzones/status
       - cephclusters/status
+      - trashitems/status
     verbs: [get, update, patch]
   - apiGroups: ['']
     resources: [secrets]
     resourceNames: [zone-keys, ovn-client, bgp-passwords, ceph-keys, registry-credentials]
     verbs: [get]
+  - apiGroups: [muster.dev]
+    resources: [trashitems, trashitems/finalizers]
+    verbs: [create, update, patch, delete]
   # Taking a finalizer away is a change of metadata, so it needs the object itself.
   - apiGroups: [muster.dev]
     resources:

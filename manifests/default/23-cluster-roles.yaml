@@ -91,6 +91,7 @@ rules:
       - snapshots
       - storagevolumes
       - transfers
+      - trashitems
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [muster.dev]
     resources: [instancesets/scale]

@@ -19,6 +19,7 @@ type PlainSettings = Omit<
   | 'rebalancing'
   | 'lxdAPI'
   | 'placement'
+  | 'trash'
   | 'upgrade'
   | 'virtualAddress'
 >;

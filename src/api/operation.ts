@@ -27,21 +27,27 @@ export function buildOperation(
 }
 
 /** The name of the instance or volume that the operation reads or changes. A restore from a backup may write to another name. */
-export function nameTarget({ action, of, to }: OperationSpec): string {
-  return action === 'RestoreBackup' ? (to?.name ?? of.name) : of.name;
+export function nameTarget(spec: OperationSpec): string {
+  return bringsBack(spec) ? (spec.to?.name ?? spec.of.name) : spec.of.name;
 }
 
-/** The restore of a backup. `existing` is the object that it overwrites, as the client has seen it. */
+/** Whether a BackupRestore carries the operation out. Its instance or volume need not exist. */
+export function bringsBack({ action }: Pick<OperationSpec, 'action'>): boolean {
+  return action === 'RestoreBackup' || action === 'RestoreTrash';
+}
+
+/** The restore of a backup or a trash item. `existing` is the object that it overwrites, as the client has seen it. */
 export function buildBackupOperation(
   namespace: string,
-  request: Pick<OperationSpec, 'keepVolumes' | 'of' | 'overwrite' | 'restorePoint' | 'to'>,
+  request: Pick<OperationSpec, 'keepVolumes' | 'of' | 'overwrite' | 'restorePoint' | 'to' | 'trashItem'>,
   existing: Instance | StorageVolume | undefined,
 ): ReturnType<typeof buildOperation> {
   const diskID = request.overwrite === true && existing !== undefined ? readDiskID(existing) : undefined;
+  const action = request.trashItem === undefined ? 'RestoreBackup' : 'RestoreTrash';
   return {
     apiVersion: operations.apiVersion,
     kind: operations.kind,
-    metadata: { namespace, generateName: `${request.of.name.slice(0, 40)}-restorebackup-` },
-    spec: { ...request, action: 'RestoreBackup', diskID },
+    metadata: { namespace, generateName: `${request.of.name.slice(0, 40)}-${action.toLowerCase()}-` },
+    spec: { ...request, action, diskID },
   };
 }

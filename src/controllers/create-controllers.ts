@@ -46,6 +46,7 @@ import { createStorageVolumeController } from './storage-volume.ts';
 import { createReplicatorController } from './transfer/replicator.ts';
 import type { Clusters } from './transfer/side.ts';
 import { createTransferController } from './transfer/transfer.ts';
+import { createTrashController } from './trash.ts';
 import { createUnknownInstancesController } from './unknown-instances.ts';
 import { createUpgradeController } from './upgrade.ts';
 import { createDatabaseView, type DatabaseControl } from './views/database-view.ts';
@@ -157,6 +158,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createStoragePoolController(world, tools),
     createStorageVolumeController(world, tools),
     createBackupRestoreController(informers, clusterApi, tools),
+    createTrashController(informers, clusterApi, tools),
     createCephClusterController(informers, clusterApi, tools),
     createCephDiskController(informers, tools),
     createNetworkController(world, tools),

@@ -38,6 +38,7 @@ export function buildControllerInformers(
     snapshots: open(kinds.snapshots),
     storagePools: open(kinds.storagePools),
     storageVolumes: open(kinds.storageVolumes),
+    trashItems: open(kinds.trashItems),
     networks: open(kinds.networks),
     networkZones: open(kinds.networkZones),
     networkPorts: open(kinds.networkPorts),

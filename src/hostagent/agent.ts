@@ -1,4 +1,6 @@
 import type { Instance } from '../api/generated/instance.ts';
+import { clusterName } from '../api/names.ts';
+import { trashLevel } from '../api/storage/trash.ts';
 import { orAborted } from '../base/or-aborted.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { formatKey, keyOf } from '../api/resource.ts';
@@ -31,6 +33,9 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   const { clusters, images, instances, members, networks, pools, profiles } = informers;
   const needed = [clusters, images, instances, members, networks, pools, profiles];
   await orAborted(Promise.all(needed.map(({ synced }) => synced)), signal).catch(() => undefined);
+  // Without the items, their disks would be taken for strays, or be erased with the rest of a deleted instance.
+  if ((clusters.get(clusterName)?.status?.featureLevel ?? 0) >= trashLevel)
+    await orAborted(informers.trash.synced, signal).catch(() => undefined);
   if (signal.aborted) return;
   const jobs = createJobs({
     maxAtOnce: longJobs,

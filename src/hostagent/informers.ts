@@ -17,6 +17,7 @@ import {
   snapshots,
   storagePools,
   storageVolumes,
+  trashItems,
 } from '../api/generated/resources.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { KubernetesObject } from '../api/meta.ts';
@@ -57,6 +58,7 @@ export function createInformers(createInformer: InformerFactory, memberName: str
     volumes: createInformer(storageVolumes, { fieldSelector: `status.member=${memberName}` }),
     arrivingVolumes: createInformer(storageVolumes, { fieldSelector: `status.move.to=${memberName}` }),
     clusterVolumes: createInformer(storageVolumes, { fieldSelector: 'status.scope=Cluster' }),
+    trash: createInformer(trashItems),
     cephClusters: createInformer(cephClusters),
     cephDisks: createInformer(cephDisks),
     networks: createInformer(networks),

@@ -15,7 +15,9 @@ export async function advanceBackupRestore(
 ): Promise<Exclude<Step, Write> | undefined> {
   const { metadata, spec } = operation;
   const [point, restore] = await Promise.all([
-    api.get(restorePoints, { ...metadata, name: spec.restorePoint ?? '' }, signal),
+    spec.restorePoint === undefined
+      ? undefined
+      : api.get(restorePoints, { ...metadata, name: spec.restorePoint }, signal),
     api.get(backupRestores, { name: nameRestoreFor(operation) }, signal),
   ]);
   const step = planBackupRestore({ operation, point, restore, nowMs });

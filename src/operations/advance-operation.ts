@@ -3,6 +3,7 @@ import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { Operation, OperationStatus, OperationStatusOutcome } from '../api/generated/operation.ts';
 import { images, operations, snapshots } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
+import { bringsBack } from '../api/operation.ts';
 import { readyCondition, reportCondition } from '../api/report-condition.ts';
 import type { Resource } from '../api/resource.ts';
 import { snapshotSources } from '../api/storage/snapshot-source.ts';
@@ -37,7 +38,7 @@ export async function advanceOperation(
   nowMs: number,
   signal: AbortSignal,
 ): Promise<OperationStatus> {
-  if (operation.spec.action === 'RestoreBackup')
+  if (bringsBack(operation.spec))
     return report(operation, await advanceBackupRestore(clients.own, operation, nowMs, signal), nowMs);
   const isCleanup = operation.status?.outcome !== undefined;
   for (let writes = 1; ; writes += 1) {

@@ -30,7 +30,7 @@ export function nameRestoreFor({ metadata }: Operation): string {
 }
 
 /**
- * Plans the action RestoreBackup, which creates a BackupRestore that writes as the requester, and waits for it. Returns
+ * Plans the actions RestoreBackup and RestoreTrash. Each creates a BackupRestore that writes as the requester, and waits for it. Returns
  * undefined if nothing is left to do.
  */
 export function planBackupRestore(facts: RestoreFacts): Step | undefined {
@@ -49,14 +49,17 @@ export function planBackupRestore(facts: RestoreFacts): Step | undefined {
 function planCreation(operation: Operation, point: RestorePoint | undefined): Step {
   const { metadata, spec, status } = operation;
   if (status?.applied === true) return fail('Deleted', 'an administrator cancelled the restore');
-  if (point === undefined) return fail('Deleted', `restore point ${spec.restorePoint ?? ''} was deleted`);
+  const { trashItem } = spec;
+  if (point === undefined && trashItem === undefined)
+    return fail('Deleted', `restore point ${spec.restorePoint ?? ''} was deleted`);
   const object: BackupRestore = {
     apiVersion: backupRestores.apiVersion,
     kind: backupRestores.kind,
     metadata: { name: nameRestoreFor(operation) },
     spec: {
-      backup: point.metadata.name,
-      schedule: point.spec.schedule,
+      backup: point?.metadata.name ?? trashItem?.name ?? '',
+      schedule: point?.spec.schedule,
+      ...(trashItem && { trashItem }),
       of: { ...spec.of, namespace: metadata.namespace ?? '' },
       diskID: spec.diskID,
       to: spec.to && { name: spec.to.name },
@@ -88,10 +91,11 @@ function describeProgress({ status }: BackupRestore): string {
 }
 
 /** Only a rejection or refusal is about the requester's own objects. Any other message can name the destination or its Secrets. */
-function describeEnd({ metadata, status }: BackupRestore): Step {
+function describeEnd({ metadata, spec, status }: BackupRestore): Step {
   if (status?.phase === 'Succeeded') return succeed(status.notes?.join('; '));
   const { reason, message = '' } = findCondition(status, readyCondition) ?? {};
-  if (reason === restoreRejectedReason || reason === restoreRefusedReason) return fail(reason, message);
+  if (reason === restoreRejectedReason || reason === restoreRefusedReason || spec.trashItem !== undefined)
+    return fail(reason ?? 'RestoreFailed', message);
   if (reason === restoreNotStartedReason)
     return fail(reason, 'the disks are restored, but the instance may still be stopped');
   return fail(

@@ -69,6 +69,7 @@ function planAction({ target, ...rest }: AnyFacts): Step {
     case 'Publish':
       return planCopy(facts);
     case 'RestoreBackup':
+    case 'RestoreTrash':
       throw new Error('RestoreBackup has no target, and is planned by planBackupRestore');
   }
 }

@@ -1,10 +1,14 @@
+import { clusters } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
+import { clusterName } from '../api/names.ts';
 import type { Effect, PlannedObject } from '../api/plan.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
+import { readRetentionHours } from '../api/storage/trash.ts';
 import { viewStore, type StoreView } from '../apiserver/admission/store-view.ts';
 import { prefixOf, storageKey } from '../apiserver/registry/storage-key.ts';
 import { decodeStoredJson } from '../apiserver/schema/decode-json.ts';
 import { encodeJson } from '../apiserver/schema/encode-json.ts';
+import { valueAt } from '../base/json-object.ts';
 import { memoize } from '../base/memoize.ts';
 import type { StoredEntry } from '../consensus/store/store.ts';
 import { describeRef, formatRef, refOf } from '../manifests/object-ref.ts';
@@ -79,6 +83,20 @@ export class Scenario {
   }
 
   /** An object has each type of effect once. A later one adds the fields that it has. */
+  /** Notes the erasure of a disk, and for how long the trash can undo it. */
+  noteErasure(object: KubernetesObject, message: string, cause?: KubernetesObject): void {
+    const hours = readRetentionHours(this.viewAfter().get(clusters, { name: clusterName }));
+    const skips = [
+      ['spec', 'ephemeral'],
+      ['status', 'deletion', 'purge'],
+    ].some((path) => valueAt(object, path) === true);
+    const undo =
+      hours === 0 || skips
+        ? ''
+        : `; "muster trash restore" can undo that for ${hours} hour${hours === 1 ? '' : 's'}`;
+    this.note(object, { type: 'Erase', message: message + undo }, cause);
+  }
+
   note(object: KubernetesObject, effect: Effect, cause?: KubernetesObject): void {
     const ref = refOf(object);
     const affected = this.#affected.get(formatRef(ref)) ?? { ...ref, effects: [] };

@@ -95,6 +95,8 @@ export interface DeleteOptions {
   readonly resourceVersion?: string;
   /** The user for whom a controller deletes, for the audit log. */
   readonly requestedBy?: string | undefined;
+  /** The disk of an instance or volume skips the trash. */
+  readonly purge?: boolean | undefined;
 }
 
 export interface ObjectList<T> {

@@ -105,12 +105,14 @@ export function createClusterApi(options: ClusterApiOptions): ClusterApiConnecti
       return send({ method: 'PATCH', path, query, body: object, contentType }, signal);
     },
 
-    async delete(resource, name, { uid, resourceVersion, requestedBy }, signal) {
+    async delete(resource, name, { uid, resourceVersion, requestedBy, purge }, signal) {
       const headers = requestedBy === undefined ? {} : { [requesterHeader]: encodeURIComponent(requestedBy) };
       const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { uid, resourceVersion } };
-      await send({ method: 'DELETE', path: resourcePath(resource, name), headers, body }, signal).catch(
-        ignoreReasons('NotFound'),
-      );
+      const query = purge === true ? { purge: 'true' } : {};
+      await send(
+        { method: 'DELETE', path: resourcePath(resource, name), query, headers, body },
+        signal,
+      ).catch(ignoreReasons('NotFound'));
     },
 
     close() {

@@ -22,6 +22,7 @@ export function buildScene(gitServer: string): readonly object[] {
       offlineThresholdSeconds: 11,
       healingThresholdSeconds: 11,
       gitServers: [gitServer],
+      trash: { retentionHours: 24 },
     }),
     build('Network', 'net', {
       type: 'bridge',

@@ -25,6 +25,7 @@ export interface BackupRestoreSpec {
   schedule?: string | undefined;
   of?: BackupRestoreOf | undefined;
   to?: BackupRestoreTo | undefined;
+  trashItem?: BackupRestoreTrashItem | undefined;
   /**
    * Replaces the disk and the spec of an instance that exists, and the content of its volumes. Each former disk is kept as a Snapshot. Default false.
    */
@@ -104,6 +105,19 @@ export interface BackupRestoreTo {
    * The StoragePool for the new root disks and volumes.
    */
   pool?: string | undefined;
+}
+/**
+ * The TrashItem to restore from, instead of a backup. An Operation with the action RestoreTrash sets it.
+ */
+export interface BackupRestoreTrashItem {
+  /**
+   * Its name.
+   */
+  name: string;
+  /**
+   * muster-system for an item of a deleted namespace. Default: the namespace that is restored to.
+   */
+  namespace?: 'muster-system' | undefined;
 }
 /**
  * The user whose permissions, quotas and restrictions apply. Requires the permission to impersonate that user. Default: the creator.

@@ -31,6 +31,7 @@ export interface ClusterSpec {
    * A member without a heartbeat for this many seconds is Offline. At least 11; default 20. Liveness is checked at least twice in this interval. LXD: cluster.offline_threshold.
    */
   offlineThresholdSeconds?: number | undefined;
+  trash?: ClusterTrash | undefined;
   /**
    * Seconds without a heartbeat after which a member counts as failed and its healable instances are healed; never before it is Offline. 0, the default, disables healing. LXD: cluster.healing_threshold.
    */
@@ -79,6 +80,15 @@ export interface ClusterSpec {
   oidc?: ClusterOidc | undefined;
   lxdAPI?: ClusterLxdAPI | undefined;
   proxy?: ClusterProxy | undefined;
+}
+/**
+ * Keeps erased disks, so that they can be restored. Requires feature level 5.
+ */
+export interface ClusterTrash {
+  /**
+   * How long a disk is kept. A change applies to disks that are erased afterwards. 0 or absent turns the trash off. A new cluster is created with 24.
+   */
+  retentionHours?: number | undefined;
 }
 /**
  * Concurrency and fencing requirements of healing.

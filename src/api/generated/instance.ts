@@ -1419,6 +1419,7 @@ export interface InstanceStatus {
    * True if the VM's root disk is a raw volume of its pool, and not a file. In a shared pool, only such a VM can move live.
    */
   rawDisk?: boolean | undefined;
+  deletion?: InstanceStatusDeletion | undefined;
   recovery?: InstanceStatusRecovery | undefined;
   /**
    * The digest of the image that the instance was actually created from; "none" for a VM that started empty.
@@ -1896,6 +1897,19 @@ export interface InstanceStatusSpareDisk {
    * The StoragePool.
    */
   pool: string;
+}
+/**
+ * Set by the API server when it is deleted while the cluster has a trash.
+ */
+export interface InstanceStatusDeletion {
+  /**
+   * The user who deleted it.
+   */
+  by?: string | undefined;
+  /**
+   * True if its disk skips the trash.
+   */
+  purge?: boolean | undefined;
 }
 /**
  * Internal. Set by "muster backup restore": if the root disk is missing, it is recreated from this backup. An existing disk is never changed. The member removes this field once it has a disk.

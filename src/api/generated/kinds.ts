@@ -35,3 +35,4 @@ export type { Snapshot } from './snapshot.ts';
 export type { StoragePool } from './storage-pool.ts';
 export type { StorageVolume } from './storage-volume.ts';
 export type { Transfer } from './transfer.ts';
+export type { TrashItem } from './trash-item.ts';

@@ -1,5 +1,6 @@
 // generated from crds/operation.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
+import type { BackupRestoreTrashItem } from './backup-restore.ts';
 
 /**
  * A one-off action on an instance or volume. The cluster carries it out once, with the permissions of the user who created it, whether or not that client stays connected. Only spec.cancel and spec.ttlSecondsAfterFinished can be changed. Requires feature level 4. LXD: operations.
@@ -16,16 +17,17 @@ export interface Operation {
  */
 export interface OperationSpec {
   /**
-   * Restart: shut the instance down and start it again. ForceStop: kill it, and set its spec.running to false. Restore: replace the disk with a snapshot. Rebuild: recreate the root disk from an image. Copy: create a stopped instance or a volume from it. Publish: create an Image from it. RestoreBackup: recreate it from a RestorePoint. Volumes support Restore, Copy and RestoreBackup.
+   * Restart: shut the instance down and start it again. ForceStop: kill it, and set its spec.running to false. Restore: replace the disk with a snapshot. Rebuild: recreate the root disk from an image. Copy: create a stopped instance or a volume from it. Publish: create an Image from it. RestoreBackup: recreate it from a RestorePoint. RestoreTrash: bring it back from a TrashItem. Volumes support Restore, Copy, RestoreBackup and RestoreTrash.
    */
-  action: 'Restart' | 'ForceStop' | 'Restore' | 'Rebuild' | 'Copy' | 'Publish' | 'RestoreBackup';
+  action:
+    'Restart' | 'ForceStop' | 'Restore' | 'Rebuild' | 'Copy' | 'Publish' | 'RestoreBackup' | 'RestoreTrash';
   of: OperationOf;
   /**
    * For Restart: kill the instance instead of waiting for its shutdown, even if its spec is not resolved. Default false.
    */
   force?: boolean | undefined;
   /**
-   * Required for Restore and Rebuild: the status.diskID of the instance or volume. The ID changes whenever the disk is replaced, so the same manifest cannot erase a disk twice. RestoreBackup needs it to overwrite an instance or volume that exists.
+   * Required for Restore and Rebuild: the status.diskID of the instance or volume. The ID changes whenever the disk is replaced, so the same manifest cannot erase a disk twice. RestoreBackup and RestoreTrash need it to overwrite an instance or volume that exists.
    */
   diskID?: string | undefined;
   /**
@@ -40,8 +42,9 @@ export interface OperationSpec {
    * Required for RestoreBackup: the name of a RestorePoint in the same namespace.
    */
   restorePoint?: string | undefined;
+  trashItem?: OperationTrashItem | undefined;
   /**
-   * For RestoreBackup: replace the instance or volume if it exists, and the content of an instance's volumes. Each former disk is kept as a Snapshot. Default false.
+   * For RestoreBackup and RestoreTrash: replace the instance or volume if it exists, and the content of an instance's volumes. Each former disk is kept as a Snapshot. Default false.
    */
   overwrite?: boolean | undefined;
   /**
@@ -67,7 +70,7 @@ export interface OperationSpec {
   request?: string | undefined;
 }
 /**
- * The instance or volume. It must exist; for RestoreBackup, it must be in the RestorePoint.
+ * The instance or volume. It must exist, or be in the RestorePoint or TrashItem.
  */
 export interface OperationOf {
   /**
@@ -80,7 +83,7 @@ export interface OperationOf {
   name: string;
 }
 /**
- * Required for Copy and Publish: the object to create in the same namespace. It is deleted if the operation fails or is cancelled. For RestoreBackup: another name to restore to.
+ * Required for Copy and Publish: the object to create in the same namespace. It is deleted if the operation fails or is cancelled. For RestoreBackup and RestoreTrash: another name to restore to.
  */
 export interface OperationTo {
   /**
@@ -161,3 +164,4 @@ export interface OperationStatusOutcome {
    */
   message: string;
 }
+export type OperationTrashItem = BackupRestoreTrashItem;

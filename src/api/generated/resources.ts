@@ -35,6 +35,7 @@ import type { Snapshot } from './snapshot.ts';
 import type { StoragePool } from './storage-pool.ts';
 import type { StorageVolume } from './storage-volume.ts';
 import type { Transfer } from './transfer.ts';
+import type { TrashItem } from './trash-item.ts';
 
 export const backupRestores: Resource<BackupRestore> = {
   apiVersion: 'muster.dev/v1alpha1',
@@ -278,5 +279,12 @@ export const transfers: Resource<Transfer> = {
   apiVersion: 'muster.dev/v1alpha1',
   kind: 'Transfer',
   plural: 'transfers',
+  namespaced: true,
+};
+
+export const trashItems: Resource<TrashItem> = {
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'TrashItem',
+  plural: 'trashitems',
   namespaced: true,
 };

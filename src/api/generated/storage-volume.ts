@@ -1,6 +1,11 @@
 // generated from crds/storage-volume.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
-import type { InstanceRestore, InstanceStatusRestored, InstanceStatusRecovery } from './instance.ts';
+import type {
+  InstanceRestore,
+  InstanceStatusRestored,
+  InstanceStatusDeletion,
+  InstanceStatusRecovery,
+} from './instance.ts';
 
 /**
  * A custom volume, which outlives the instances that use it. Instances attach it with disk.volume in a device, and run on the volume's member. Its files have the same owners in each of those instances.
@@ -126,6 +131,7 @@ export interface StorageVolumeStatus {
    */
   pastRequests?: string[] | undefined;
   restored?: StorageVolumeStatusRestored | undefined;
+  deletion?: StorageVolumeStatusDeletion | undefined;
   recovery?: StorageVolumeStatusRecovery | undefined;
   /**
    * The path of its files on that member. Absent until the volume is created.
@@ -213,4 +219,5 @@ export interface StorageVolumeStatusOperation {
 }
 export type StorageVolumeRestore = InstanceRestore;
 export type StorageVolumeStatusRestored = InstanceStatusRestored;
+export type StorageVolumeStatusDeletion = InstanceStatusDeletion;
 export type StorageVolumeStatusRecovery = InstanceStatusRecovery;

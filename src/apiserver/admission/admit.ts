@@ -42,6 +42,7 @@ import { admitRestorePoint } from './restore-point.ts';
 import { admitRestriction } from './restriction.ts';
 import { admitCapacity } from './capacity.ts';
 import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
+import { admitTrashItem } from './trash-item.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 import { admitVolumeMove } from './volume-move.ts';
 import { admitEphemeral, admitSettingTexts } from './settings.ts';
@@ -89,6 +90,7 @@ const rules: readonly AdmissionRule[] = [
   admitBackupRestore,
   admitBackupSchedule,
   admitRestorePoint,
+  admitTrashItem,
   admitExcusedSnapshot,
   admitNotifier,
   admitOwnEvent,

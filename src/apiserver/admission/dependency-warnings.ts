@@ -1,6 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Replicator } from '../../api/generated/replicator.ts';
-import { networkACLs, replicators, storageVolumes } from '../../api/generated/resources.ts';
+import {
+  networkACLs,
+  replicators,
+  storageVolumes,
+  members,
+  storagePools,
+  trashItems,
+} from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { asText } from '../../base/json-object.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
@@ -19,7 +26,9 @@ export function warnOfDependencies(store: StoreReader, write: PendingWrite): rea
   const { object, stored } = write;
   if (!asText(object['apiVersion']).startsWith(`${musterGroup}/`)) return [];
   if (metadataOf(object).deletionTimestamp !== undefined)
-    return metadataOf(stored ?? object).deletionTimestamp === undefined ? warnOfDeletion(store, write) : [];
+    return metadataOf(stored ?? object).deletionTimestamp === undefined
+      ? [...warnOfDeletion(store, write), ...warnOfTrash(store, write)]
+      : [];
   return object['kind'] === replicators.kind && !isDeepStrictEqual(object['spec'], stored?.['spec'])
     ? warnOfAcls(store, object as unknown as Replicator) // validated before admission
     : [];
@@ -35,6 +44,19 @@ function warnOfDeletion(store: StoreReader, { object }: PendingWrite): readonly 
   const users = nameReferrers(store, { kind, name, namespace });
   if (users === undefined) return [];
   return [`${kind} ${name} is used by ${users}; ${consequences.get(kind) ?? 'new instances cannot use it'}`];
+}
+
+function warnOfTrash(store: StoreReader, { object }: PendingWrite): readonly string[] {
+  const [kind, { name }] = [asText(object['kind']), metadataOf(object)];
+  if (kind !== storagePools.kind && kind !== members.kind) return [];
+  const { length } = viewStore(store)
+    .list(trashItems)
+    .filter(({ spec }) => (kind === members.kind ? spec.member : spec.pool) === name);
+  return length === 0
+    ? []
+    : [
+        `${kind} ${name} has ${length} disk${length === 1 ? '' : 's'} in the trash, which cannot be restored afterwards`,
+      ];
 }
 
 /** A replica waits for a missing ACL that its NIC lists, but runs unfiltered without one that selects it by label. */

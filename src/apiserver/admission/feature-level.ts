@@ -148,6 +148,9 @@ const novelties: readonly Novelty[] = [
   [4, networks, 'spec', 'raw'],
   [4, networkForwards, 'spec', 'drainSeconds'],
   [4, restrictions, 'spec', 'interception'],
+  [5, clusters, 'spec', 'trash'],
+  [5, operations, 'spec', 'trashItem'],
+  [5, backupRestores, 'spec', 'trashItem'],
   [5, instances, 'metadata', 'annotations', hwaddrsAnnotation],
 ];
 

@@ -18,6 +18,8 @@ type RestrictionContext = (member: string, stored: JsonObject, object: JsonObjec
 export const admitMemberScope: AdmissionRule = (request) => {
   const { user, kind, place, object, stored, subresource } = request;
   if (!user.groups.includes(membersGroup) || kind.served.group !== musterGroup) return undefined;
+  // `admitTrashItem` decides for that kind.
+  if (kind.served.plural === 'trashitems') return undefined;
   const member = user.name.slice(userPrefix.length);
   const evaluate = judges.get(`${kind.served.plural}/${subresource ?? ''}`);
   const isUpdate = request.operation === 'update' && object !== undefined && stored !== undefined;

@@ -3,7 +3,7 @@ import type { Operation, OperationSpec } from '../../api/generated/operation.ts'
 import { images, operations } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { controllersGroup, operationFinalizer } from '../../api/names.ts';
-import { nameTarget } from '../../api/operation.ts';
+import { nameTarget, bringsBack } from '../../api/operation.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
@@ -28,6 +28,7 @@ const actionFields: Readonly<Record<OperationSpec['action'], { required?: string
     Copy: { required: ['to'], optional: ['snapshot', 'to.patch'] },
     Publish: { required: ['to'], optional: ['snapshot', 'to.replace'] },
     RestoreBackup: { required: ['restorePoint'], optional: ['to', 'overwrite', 'diskID', 'keepVolumes'] },
+    RestoreTrash: { required: ['trashItem'], optional: ['to', 'overwrite', 'diskID'] },
   };
 const allFields = new Set(Object.values(actionFields).flatMap((fields) => Object.values(fields).flat()));
 
@@ -87,7 +88,7 @@ function checkRights(
   const { action, of } = spec;
   const common = { group: musterGroup, namespace: place.namespace ?? '' };
   const target = { ...common, resource: snapshotSources[of.kind].plural, name: of.name };
-  if (action === 'RestoreBackup') {
+  if (bringsBack(spec)) {
     for (const right of listRestoreRights(spec)) checkRight(authorizer, user, { ...common, ...right });
     return;
   }
@@ -116,9 +117,13 @@ function checkFields(spec: OperationSpec, isController: boolean): readonly Statu
     const isAllowed = optional.includes(field) && (field !== 'request' || isController);
     return isSet && !isAllowed ? [fieldCause.forbidden(`spec.${field}`, `${action} does not use it`)] : [];
   });
-  if (of.kind === 'StorageVolume' && !['Restore', 'Copy', 'RestoreBackup'].includes(action))
+  if (of.kind === 'StorageVolume' && !['Restore', 'Copy'].includes(action) && !bringsBack(spec))
     causes.push(
-      fieldCause.invalid('spec.action', action, 'volumes support only Restore, Copy and RestoreBackup'),
+      fieldCause.invalid(
+        'spec.action',
+        action,
+        'volumes support only Restore, Copy, RestoreBackup and RestoreTrash',
+      ),
     );
   return causes;
 }
@@ -128,9 +133,9 @@ function checkTarget(
   target: Instance | StorageVolume | undefined,
   view: StoreView,
 ): readonly StatusCause[] {
-  const { action, diskID } = operation.spec;
+  const { diskID } = operation.spec;
   const of = { ...operation.spec.of, name: nameTarget(operation.spec) };
-  if (action === 'RestoreBackup') {
+  if (bringsBack(operation.spec)) {
     const causes = checkRestore(operation, target, view);
     if (causes.length > 0 || target === undefined) return causes;
   }

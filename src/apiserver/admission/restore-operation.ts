@@ -1,9 +1,9 @@
-// Admission of an Operation with the action RestoreBackup.
+// Admission of an Operation with the action RestoreBackup or RestoreTrash.
 import type { StatusCause } from '../../api/api-error.ts';
 import { findPointItem } from '../../api/cluster/restore-point.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation, OperationSpec } from '../../api/generated/operation.ts';
-import { restorePoints } from '../../api/generated/resources.ts';
+import { restorePoints, trashItems } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameTarget } from '../../api/operation.ts';
 import { nameSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
@@ -14,6 +14,7 @@ interface Right {
   readonly verb: string;
   readonly resource: string;
   readonly name?: string;
+  readonly namespace?: string;
 }
 
 /**
@@ -21,10 +22,17 @@ interface Right {
  * two.
  */
 export function listRestoreRights(spec: OperationSpec): readonly Right[] {
-  const { of, restorePoint = '', overwrite } = spec;
+  const { of, restorePoint = '', trashItem, overwrite } = spec;
   const resource = snapshotSources[of.kind].plural;
   return [
-    { verb: 'get', resource: restorePoints.plural, name: restorePoint },
+    trashItem === undefined
+      ? { verb: 'get', resource: restorePoints.plural, name: restorePoint }
+      : {
+          verb: 'get',
+          resource: trashItems.plural,
+          name: trashItem.name,
+          ...(trashItem.namespace && { namespace: trashItem.namespace }),
+        },
     { verb: 'get', resource, name: of.name },
     { verb: 'create', resource },
     ...(overwrite === true ? [{ verb: 'patch', resource, name: nameTarget(spec) }] : []),
@@ -37,7 +45,18 @@ export function checkRestore(
   target: Instance | StorageVolume | undefined,
   view: StoreView,
 ): readonly StatusCause[] {
-  const { of, restorePoint, keepVolumes } = spec;
+  const { of, restorePoint, trashItem, keepVolumes } = spec;
+  if (trashItem !== undefined) {
+    const item = view.get(trashItems, {
+      namespace: trashItem.namespace ?? metadata.namespace,
+      name: trashItem.name,
+    });
+    if (item === undefined || item.metadata.deletionTimestamp !== undefined)
+      return [fieldCause.invalid('spec.trashItem.name', trashItem.name, 'trash item not found')];
+    if (item.spec.of.kind !== of.kind || item.spec.of.name !== of.name)
+      return [fieldCause.invalid('spec.of.name', of.name, `this item is of ${nameSource(item.spec.of)}`)];
+    return checkOverwrite(spec, target !== undefined);
+  }
   if (restorePoint === undefined) return [];
   const point = view.get(restorePoints, { namespace: metadata.namespace, name: restorePoint });
   if (point === undefined)

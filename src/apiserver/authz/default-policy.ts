@@ -58,6 +58,7 @@ const viewing: readonly Partial<PolicyRule>[] = [
         'storagepools',
         'storagevolumes',
         'transfers',
+        'trashitems',
       ],
     ],
   },
@@ -80,6 +81,7 @@ const editing: readonly Partial<PolicyRule>[] = [
   { verbs: allVerbs, apiGroups: ['muster.dev'], resources: ['operations', 'replicators', 'transfers'] },
   { verbs: ['get', 'update'], apiGroups: ['muster.dev'], resources: ['images/content'] },
   { verbs: ['get'], apiGroups: ['muster.dev'], resources: ['snapshots/content'] },
+  { verbs: ['delete', 'deletecollection'], apiGroups: ['muster.dev'], resources: ['trashitems'] },
   {
     verbs: ['create'],
     apiGroups: ['muster.dev'],

@@ -62,11 +62,11 @@ export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Pr
   const isNew = ({ existing }: (typeof disks)[number]): boolean => existing === undefined;
   for (const planned of plan.volumes.filter(isNew)) {
     await advance(`volume ${planned.object.metadata.name}`);
-    await createVolume(job, source, planned);
+    if ((await source.handOver?.(planned)) !== true) await createVolume(job, source, planned);
   }
   for (const planned of plan.instances.filter(isNew)) {
     await advance(`instance ${planned.object.metadata.name}`);
-    await createInstance(job, source, planned);
+    if ((await source.handOver?.(planned)) !== true) await createInstance(job, source, planned);
   }
   await overwriteDisks(job, source, plan);
   for (const planned of plan.instances) await replaceSpec(job, planned, false);
@@ -77,6 +77,7 @@ export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Pr
   await job.report('starting', { progress: `${disks.length}/${disks.length}`, committed: true });
   const { lasting: signal } = job.own;
   const committed = { ...job, user: { ...job.user, signal }, own: { ...job.own, signal } };
+  await source.finish?.(committed);
   for (const { object, original } of plan.instances) await release(committed, object, original);
   await releaseClaims(committed);
   const count = (length: number, { kind }: { readonly kind: string }): string =>

@@ -13,7 +13,7 @@ import type { PlannedDisk } from './restore-plan.ts';
 import { stageItem, type Source } from './supply-content.ts';
 
 /** The timeout for placing a restored instance. It allows the members to create a network that was just restored. */
-const placementMs = 2 * 60_000;
+export const placementMs = 2 * 60_000;
 
 export async function createVolume(
   job: Job,
@@ -40,7 +40,7 @@ export async function createVolume(
  * Requests a member for the volume, because the controller would otherwise wait for the volume's first user. If the volume
  * already has a user, the controller places it on that user's member.
  */
-async function requestMember(
+export async function requestMember(
   { own }: Job,
   volume: StorageVolume,
   requestedMember: string | undefined,
@@ -72,14 +72,9 @@ export async function createInstance(
   const { object, item } = planned;
   const { user, own } = job;
   if (item === undefined) throw new Error(`the backup lacks the disk of ${object.metadata.name}`);
-  // The instance refers to a nonexistent profile until its status is written, so that it is not placed and gets no empty disk.
-  const profiles = [...instanceProfiles(object.spec), `restore-${job.restore.metadata.uid ?? ''}`];
-  const instance = await createMarked(job, instances, {
-    ...object,
-    spec: { ...object.spec, running: false, profiles },
-  });
+  const instance = await createUnplaced(job, object);
   const recovery = { backup: job.restore.spec.backup, digest: item.digest };
-  await patch(own, instances, instance, { status: { ...(await describeDisk(job, planned)), recovery } });
+  await patch(own, instances, instance, { status: { ...(await describeMadeDisk(job, planned)), recovery } });
   await patch(user, instances, instance, { spec: { profiles: object.spec.profiles ?? null } });
   await job.report(`placing instance ${object.metadata.name}`);
   const hasDisk = ({ status }: Instance): boolean => status?.recovery === undefined;
@@ -102,7 +97,16 @@ export async function createInstance(
   return instance;
 }
 
-async function describeDisk({ own }: Job, { object: { spec }, original, pool }: PlannedDisk<Instance>) {
+/** The instance refers to a nonexistent profile until its status is written, so that it is not placed and gets no empty disk. */
+export function createUnplaced(job: Job, object: Instance): Promise<Instance> {
+  const profiles = [...instanceProfiles(object.spec), `restore-${job.restore.metadata.uid ?? ''}`];
+  return createMarked(job, instances, { ...object, spec: { ...object.spec, running: false, profiles } });
+}
+
+export async function describeMadeDisk(
+  { own }: Job,
+  { object: { spec }, original, pool }: PlannedDisk<Instance>,
+) {
   // An instance with `rebuildOnImageUpdate` gets its Image's current digest, because an older digest would
   // trigger a rebuild at once.
   const followed = spec.rebuildOnImageUpdate === true ? await read(own, images, spec.image ?? '') : undefined;

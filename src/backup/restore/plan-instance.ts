@@ -204,7 +204,7 @@ function keepFixed(spec: InstanceSpec, existing: Instance, getProfile: GetProfil
 }
 
 function checkReferences(
-  { namespace }: Facts,
+  { namespace, request }: Facts,
   name: string,
   spec: InstanceSpec,
   available: readonly KubernetesObject[],
@@ -223,7 +223,7 @@ function checkReferences(
     .map(([{ kind }, one = '']) => `${kind} ${one}`);
   if (missing.length > 0)
     throw new Error(
-      `instance ${name} needs what namespace ${namespace} lacks: ${[...new Set(missing)].join(', ')}; create that first, or restore the whole namespace`,
+      `instance ${name} needs what namespace ${namespace} lacks: ${[...new Set(missing)].join(', ')}; create that first${request.trashItem === undefined ? ', or restore the whole namespace' : ''}`,
     );
 }
 

@@ -41,6 +41,8 @@ export class VolumePlanner {
       volumes.map((name) => this.#locate(name)).find((one) => one !== undefined);
     for (const name of volumes.filter((one) => !this.names.has(one))) {
       const original = findObject(this.#facts.contents.objects, storageVolumes, name);
+      if (original === undefined && this.#facts.request.trashItem !== undefined)
+        throw new Error(`instance ${instance} needs volume ${name}; restore or create that first`);
       if (original === undefined)
         throw new Error(
           `the backup lacks volume ${name} of instance ${instance}; create it, and pass --keep-volumes`,

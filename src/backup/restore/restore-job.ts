@@ -7,6 +7,7 @@ import { networks } from '../../api/generated/resources.ts';
 import type { Condition, KubernetesObject } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import type { Resource } from '../../api/resource.ts';
+import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { WhileIdle } from '../../base/fair-queue.ts';
 import { read, waitFor, type Client } from '../../export/client.ts';
@@ -82,8 +83,10 @@ export async function remove<T extends KubernetesObject>(
   resource: Resource<T>,
   { metadata }: T,
 ): Promise<void> {
+  // A disk that the restore has created is a copy, and is not worth keeping.
+  const purge = resource.kind in snapshotSources;
   await outlastElection(() =>
-    clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '', requestedBy }, lasting),
+    clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '', requestedBy, purge }, lasting),
   ).catch((error: unknown) => {
     // Another object has the name by now.
     if (!isApiError(error, 'Conflict')) throw error;

@@ -9,7 +9,7 @@ import type { Contents, Item } from './read-contents.ts';
 
 export interface RestoreRequest extends Pick<
   BackupRestoreSpec,
-  'isolated' | 'keepVolumes' | 'overwrite' | 'to'
+  'isolated' | 'keepVolumes' | 'overwrite' | 'to' | 'trashItem'
 > {
   readonly of: BackupRestoreOf;
 }

@@ -26,6 +26,7 @@ import type { Job } from './restore-job.ts';
 import { listPresent } from './restore-job.ts';
 import { isOnline, type Facts, type RestorePlan } from './restore-plan.ts';
 import { openBackupSource, openClientSource, type Source } from './supply-content.ts';
+import { TrashSource } from './trash-source.ts';
 
 export interface RunDeps extends PlaceDeps {
   /** The free space in the data directory of a member, where it stages content. */
@@ -66,7 +67,9 @@ async function planWithClaims(
 ): Promise<RestorePlan> {
   for (let round = 1; ; round += 1) {
     const facts = await readFacts(job, of, source);
-    const plan = planRestore(facts);
+    const draft = planRestore(facts);
+    const isCompleted = await source.prepare?.(draft, facts);
+    const plan = isCompleted === true ? planRestore({ ...facts, contents: source.contents }) : draft;
     checkSpace(facts, plan, await readStaging(deps, job, facts));
     checkDiskID(job, of, plan);
     await tryPlan(job, plan);
@@ -84,7 +87,8 @@ async function planWithClaims(
 }
 
 async function openSource(deps: RunDeps, job: Job, of: BackupRestoreOf): Promise<Source> {
-  const { schedule: name, backup } = job.restore.spec;
+  const { schedule: name, backup, trashItem } = job.restore.spec;
+  if (trashItem !== undefined) return TrashSource.open(job, trashItem);
   const { clusterApi, signal } = job.own;
   if (name === undefined) return openClientSource(job);
   const schedule = await outlastElection(() => clusterApi.get(backupSchedules, { name }, signal));
@@ -104,9 +108,15 @@ async function listAll<T extends KubernetesObject>(
 }
 
 async function readFacts(job: Job, of: BackupRestoreOf, { contents }: Source): Promise<Facts> {
-  const { to, overwrite, keepVolumes, isolated } = job.restore.spec;
+  const {
+    to,
+    overwrite,
+    isolated,
+    trashItem,
+    keepVolumes = trashItem && of.kind === 'Instance',
+  } = job.restore.spec;
   return {
-    request: { of, to, overwrite, keepVolumes, isolated },
+    request: { of, to, overwrite, keepVolumes, isolated, trashItem },
     contents,
     namespace: job.own.namespace,
     present: (await Promise.all(restoredKinds.map((resource) => listPresent(job, resource)))).flat(),

@@ -18,12 +18,19 @@ import {
   type Item,
 } from './read-contents.ts';
 import { createMarked, reread, type Job } from './restore-job.ts';
+import type { Facts, PlannedDisk, RestorePlan } from './restore-plan.ts';
 
 /** The source of a backup's objects and content. */
 export interface Source {
   readonly contents: Contents;
   /** Resolves when the Image has the item's content. */
   readonly fill: (image: Image, item: Item) => Promise<void>;
+  /** Completes `contents` with what only this plan needs. Returns true if the restore has to be planned again. */
+  readonly prepare?: (plan: RestorePlan, facts: Facts) => Promise<boolean>;
+  /** Creates a new instance or volume on the source's own disk. Returns false if the disk has to be copied instead. */
+  readonly handOver?: (planned: PlannedDisk) => Promise<boolean>;
+  /** Called once every disk is in place. */
+  readonly finish?: (job: Job) => Promise<void>;
 }
 
 const clientPatienceMs = 5 * 60_000;

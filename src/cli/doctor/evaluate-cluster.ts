@@ -16,7 +16,7 @@ import { keyOf } from '../../api/resource.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
 import { evaluateNetworks } from './evaluate-networks.ts';
-import { evaluateBackups, evaluateUpgrade } from './evaluate-upkeep.ts';
+import { evaluateBackups, evaluateUpgrade, evaluateTrash } from './evaluate-upkeep.ts';
 import { evaluateZfs } from './evaluate-zfs.ts';
 
 export interface ClusterReading {
@@ -62,6 +62,7 @@ export function evaluateCluster(reading: ClusterReading): readonly Finding[] {
     ...(reading.backups === undefined
       ? []
       : evaluateBackups(reading.backups.schedules, reading.backups.nowMs)),
+    ...evaluateTrash(reading.cluster),
     ...evaluateUpgrade(reading.cluster, reading.members),
     ...reading.others.flatMap(evaluateHealth),
     ...evaluateDrift(reading),

@@ -2,6 +2,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { parseSnapshotWord } from '../../api/storage/snapshot-names.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { printUndo } from '../trash.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { freeze, restart, setRunning, type StateFlags } from './shared/set-running.ts';
@@ -89,7 +90,7 @@ const gone = { evaluate: classifyProgress, done: 'is deleted' };
 export async function deleteInstances(
   connection: ClusterConnection,
   words: readonly string[],
-  { force, wait }: StateFlags,
+  { force, wait, purge }: StateFlags & { readonly purge?: boolean },
 ): Promise<void> {
   const { clusterApi, signal } = connection;
   for (const { instance, snapshot } of words.map(parseSnapshotWord).filter((word) => word !== undefined)) {
@@ -104,13 +105,19 @@ export async function deleteInstances(
   for (const instance of found) {
     const { name, namespace = '', uid } = instance.metadata;
     const references = await findNameReferences(connection, name);
-    await clusterApi.delete(instances, { namespace, name }, uid === undefined ? {} : { uid }, signal);
+    await clusterApi.delete(
+      instances,
+      { namespace, name },
+      uid === undefined ? { purge } : { uid, purge },
+      signal,
+    );
     // Printed only now, because the server refuses to delete a protected instance.
     warnOfGit(instance, 'gone');
     for (const line of references) console.error(line);
   }
   if (wait === false) return;
   await Promise.all(found.map((instance) => waitForInstance(connection, instance, gone)));
+  if (found.length > 0 && purge !== true) await printUndo(connection, found);
 }
 
 function refuseStopped(found: readonly Instance[]): void {

@@ -28,6 +28,7 @@ import { addSnapshotCommands } from './snapshot-commands.ts';
 import { addSessionCommands } from './session-commands.ts';
 import { addStorageCommands } from './storage-commands.ts';
 import { addStrayCommands } from './stray-commands.ts';
+import { addTrashCommands } from './trash-commands.ts';
 import { addUiCommand } from './ui-commands.ts';
 import { does, doesInCluster, namespaceOption } from './flags.ts';
 import { addDashValues } from './input-hooks.ts';
@@ -77,6 +78,7 @@ export function buildProgram(output: OutputConfiguration = {}): Command {
   addAuditCommand(program);
   addUiCommand(program);
   addStrayCommands(program);
+  addTrashCommands(program);
   addKubeconfigCommands(program);
   addDoctorCommand(program);
   addSupportCommand(program);

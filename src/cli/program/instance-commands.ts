@@ -181,6 +181,7 @@ function addDeleteCommand(program: Command): void {
     .alias('rm')
     .description('delete instances with their disks, or snapshots: INSTANCE/SNAPSHOT')
     .option('-f, --force', 'also delete running instances')
+    .option('--purge', 'erase their disks at once, instead of keeping them in the trash')
     .addOption(namespaceOption())
     .addOption(noWaitOption())
     .action(

@@ -110,6 +110,7 @@ function addVolumeCommands(parent: Command): void {
   volume
     .command('delete <pool> <volume>')
     .description('delete an unused volume, or its snapshot: VOLUME/SNAPSHOT')
+    .option('--purge', 'erase it at once, instead of keeping it in the trash')
     .addOption(whoseOption())
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await load()).deleteVolume));

@@ -163,7 +163,7 @@ export async function deleteVolume(
   connection: ClusterConnection,
   pool: string,
   word: string,
-  flags: TargetFlags,
+  flags: TargetFlags & { readonly purge?: boolean },
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   const [volume = '', ...rest] = word.split('/');
@@ -185,7 +185,12 @@ export async function deleteVolume(
     throw new UsageError(
       `volume "${volume}" is used by profile ${profile}; "muster profile device remove" removes it from a profile`,
     );
-  await clusterApi.delete(storageVolumes, { namespace, name: found.metadata.name }, {}, signal);
+  await clusterApi.delete(
+    storageVolumes,
+    { namespace, name: found.metadata.name },
+    { purge: flags.purge },
+    signal,
+  );
 }
 
 /**

@@ -42,6 +42,7 @@ import { createRemoteImages } from '../../subresources/remote-images.ts';
 import { createFillSubresources } from '../../subresources/serve-fill.ts';
 import { createTransferSubresources } from '../../subresources/serve-transfer.ts';
 import { createSnapshotContent } from '../../subresources/snapshot-content.ts';
+import { createTrashContent } from '../../subresources/trash-content.ts';
 import type { MemberContext } from './member-context.ts';
 import { runTogether } from './run-together.ts';
 import { createStatusGate, type StatusGate } from './status-gate.ts';
@@ -156,6 +157,7 @@ export function openHostAgent(context: MemberContext): HostAgentPart {
           (await held.deps?.clusterApi.get(clusterLinks, { name }, signal))?.spec.liveMoves === true,
       }),
       createSnapshotContent(serving),
+      createTrashContent(serving),
       ...createInstanceSubresources({
         ...serving,
         usage,

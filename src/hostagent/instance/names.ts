@@ -1,6 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { sha256Hex } from '../../base/sha256-hex.ts';
 
 /** Returns an instance's name on this host. Neither the namespace nor the name can contain an underscore. */
 export function instanceHostName(namespace: string, name: string): string {
@@ -19,12 +18,7 @@ export function parseInstanceHostName(
   return { namespace, name };
 }
 
-/**
- * Includes a hash of the UID, so that the volume of an earlier instance with the same name is never mistaken for this one's.
- */
-export function volumeName(hostName: string, instanceUid: string): string {
-  return `${hostName}_${sha256Hex(instanceUid).slice(0, 12)}`;
-}
+export { volumeName } from '../../api/storage/disk-names.ts';
 
 /** A StorageVolume's counterpart of `instanceHostName`. It has three parts, so it cannot collide with an instance's name. */
 export function storageVolumeName(namespace: string, name: string): string {

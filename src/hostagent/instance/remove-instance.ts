@@ -7,6 +7,7 @@ import { describeError } from '../../base/describe-error.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, say, uidOf } from '../agent-tools.ts';
 import { isDiskFull } from '../exec/host-error.ts';
+import type { Trash } from '../trash/trash.ts';
 import type { RemovalScope } from './disk/instance-disks.ts';
 import { rememberObject, type InstanceRecord, type InstanceRecords } from './instance-records.ts';
 import type { Uses } from './instance-tools.ts';
@@ -27,6 +28,7 @@ export type RemoveDeletedDeps = RemoveDeps &
     readonly readyProbes: ReadyProbes;
     readonly restarts: RestartPolicy;
     readonly strays: StrayList;
+    readonly trash: Pick<Trash, 'keepDeleted' | 'takes'>;
   };
 
 // No grace period: the instance is being deleted, so a clean shutdown would save nothing.
@@ -47,7 +49,9 @@ export async function removeDeleted(
     const record = await deps.records.get(volumeName(hostName, uid));
     const known =
       record === undefined || record === 'unreadable' ? { uid, object: rememberObject(stored) } : record;
-    const waitMs = await removeForGood(deps, hostName, { ...known, isDeletedForAll: true }, signal);
+    const waitMs =
+      (await moveToTrash(deps, stored, known, signal)) ??
+      (await removeForGood(deps, hostName, { ...known, isDeletedForAll: true }, signal));
     if (waitMs !== undefined) return { recheckMs: waitMs };
   } catch (error) {
     signal.throwIfAborted();
@@ -64,6 +68,29 @@ export async function removeDeleted(
   deps.events.record(stored, 'Normal', 'Deleted', `was removed from member ${deps.memberName}`);
   deps.restarts.forget(uid);
   for (const tracker of [deps.drains, deps.liveness, deps.readyProbes]) tracker.forget(hostName);
+  return undefined;
+}
+
+/** Stops the instance, and keeps its disk. The removal that follows leaves that disk alone. Returns the delay until the next check. */
+async function moveToTrash(
+  deps: RemoveDeletedDeps,
+  stored: Instance,
+  { disk, isDeleted }: InstanceRecord,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const { disks, trash } = deps;
+  if (disk?.isMade !== true || isDeleted === true || !trash.takes(stored)) return undefined;
+  const hostName = hostNameOf(stored);
+  const volume = volumeName(hostName, uidOf(stored));
+  const waitMs = await removeGuest(deps, hostName, volume, signal);
+  if (waitMs !== undefined) return waitMs;
+  await disks.giveUp(volume);
+  if (
+    disk.sparePool !== undefined &&
+    disks.removeSpare(volume, disk.sparePool, () => undefined) !== undefined
+  )
+    return diskRecheckMs;
+  await trash.keepDeleted(stored, { pool: disk.pool, volume, sizeBytes: disk.sizeBytes }, signal);
   return undefined;
 }
 
@@ -131,15 +158,9 @@ export async function removeFromHost(
   { hostName, id, ...scope }: RemovalScope & { readonly hostName: string; readonly id: string },
   signal: AbortSignal,
 ): Promise<number | undefined> {
-  const { clock, disks, driver, records } = deps;
-  for (;;) {
-    const observed = await driver.observe(hostName, signal);
-    const own = (await ownsContainer(records, observed, hostName, id)) ? observed : undefined;
-    const { steps, wait } = planRemoval(own, deletionGraceMs, clock.now());
-    for (const step of steps) await driver.apply(step, signal);
-    if (wait !== undefined && steps.length === 0) return wait.ms;
-    if (steps.length === 0) break;
-  }
+  const { disks, records } = deps;
+  const waitMs = await removeGuest(deps, hostName, id, signal);
+  if (waitMs !== undefined) return waitMs;
   const record = await records.get(id);
   const disk = record === 'unreadable' ? undefined : record?.disk;
   const pool = disk?.sparePool === undefined ? disk?.pool : undefined;
@@ -147,4 +168,20 @@ export async function removeFromHost(
   if (removal === 'UnderWay') return diskRecheckMs;
   if (removal === 'Done') await records.remove(id);
   return undefined;
+}
+
+async function removeGuest(
+  { clock, driver, records }: RemoveDeps,
+  hostName: string,
+  id: string,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  for (;;) {
+    const observed = await driver.observe(hostName, signal);
+    const own = (await ownsContainer(records, observed, hostName, id)) ? observed : undefined;
+    const { steps, wait } = planRemoval(own, deletionGraceMs, clock.now());
+    for (const step of steps) await driver.apply(step, signal);
+    if (wait !== undefined && steps.length === 0) return wait.ms;
+    if (steps.length === 0) return undefined;
+  }
 }

@@ -20,6 +20,7 @@ import { createRecordStore } from '../record-store.ts';
 import { createSmartCheck } from '../storage/health/smart-check.ts';
 import { createPoolAgent, type PoolRecord } from '../storage/pool-agent.ts';
 import { createStaleLockCheck } from '../storage/shared/stale-locks.ts';
+import { Trash } from '../trash/trash.ts';
 import { createVirtualAddressAgent } from '../virtual-address/virtual-address-agent.ts';
 import { createBgpLoop } from './bgp-loop.ts';
 import { createCephLoop, followCeph } from './ceph-loop.ts';
@@ -33,6 +34,7 @@ import { createOvnLoop } from './ovn-loop.ts';
 import { createSnapshotLoops } from './snapshot-loops.ts';
 import { createStandbyLoop } from './standby-loop.ts';
 import { createStopOrderLoop } from './stop-order-loop.ts';
+import { createTrashLoops } from './trash-loop.ts';
 import { createUpdateLoop } from './update-loop.ts';
 import { createVolumeLoop } from './volume-loop.ts';
 import { keyOfVolumeId, isVolumeId } from '../volume/volume-id.ts';
@@ -40,14 +42,20 @@ import { createZoneLoop } from './zone-loop.ts';
 import { rawDisksLevel } from '../storage/raw/raw-device.ts';
 
 /** Creates a queue for each kind of resource on this host, with the key stream that feeds it. */
-export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Jobs, importJobs: Jobs) {
-  const { clock, host, memberName } = deps;
+export function createLoops(
+  given: Omit<LoopDeps, 'trash'>,
+  informers: AgentInformers,
+  jobs: Jobs,
+  importJobs: Jobs,
+) {
+  const { clock, host, memberName } = given;
   const { places } = host;
   const poolRecords = createRecordStore<PoolRecord>(join(places.records, 'pools'));
   const toldVolumes = new Map<string, readonly string[]>();
   const disks = createInstanceDisks({
     isOrphan: (pool, volume) => toldVolumes.get(pool)?.includes(volume) === true,
-    isLockStale: createStaleLockCheck(deps),
+    isLockStale: createStaleLockCheck(given),
+    isInTrash: (volume): boolean => trash.has(volume),
     allowsRawDisks: () => (informers.clusters.get(clusterName)?.status?.featureLevel ?? 0) >= rawDisksLevel,
     drivers: host.storage,
     ids: host.ids,
@@ -58,8 +66,11 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
       addInstance(instanceQueue, ownerOfVolume(volume));
     },
     onTrouble: (pool) => poolQueue.add(pool),
-    endUsers: (path, signal) => endDiskUsers({ ...deps, ...informers, driver: host.instances }, path, signal),
+    endUsers: (path, signal) =>
+      endDiskUsers({ ...given, ...informers, driver: host.instances }, path, signal),
   });
+  const trash = new Trash({ ...given, ...informers, disks });
+  const deps = { ...given, trash };
   const ofVolumes = createVolumeLoop(
     deps,
     informers,
@@ -93,7 +104,8 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
       if (parseInstanceHostName(owner) === undefined) ofVolumes.queue.add(keyOfVolumeId(volume));
       else addInstance(instanceQueue, owner);
     },
-    onVolumes(pool, names) {
+    onVolumes(pool, all) {
+      const names = all.filter((name) => !trash.has(name));
       toldVolumes.set(pool, names);
       for (const id of names.filter(isVolumeId))
         if (informers.volumes.get(keyOfVolumeId(id)) === undefined) ofVolumes.queue.add(keyOfVolumeId(id));
@@ -146,6 +158,7 @@ export function createLoops(deps: LoopDeps, informers: AgentInformers, jobs: Job
       records: ofInstances.records,
       volumeRecords: ofVolumes.records,
     }),
+    ...createTrashLoops(deps, informers, disks, trash),
     volumes: { ...ofVolumes, keys: volumeKeys },
     pools: {
       queue: poolQueue,

@@ -24,6 +24,7 @@ import type { RecordStore } from '../record-store.ts';
 import type { SnapshotRef, VolumeOrigin } from '../storage/driver.ts';
 import { withUnpackLimit } from '../storage/content/unpack-limit.ts';
 import type { DiskSpace } from '../storage/space-for-disk.ts';
+import type { Trash } from '../trash/trash.ts';
 import { contentSizeOf } from '../volume/size-volume.ts';
 import type { HeldVolumeDeps } from '../volume/is-volume-held.ts';
 import type { VolumeRecord } from '../volume/volume-record.ts';
@@ -48,11 +49,13 @@ export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDe
   readonly volumeRecords: Pick<RecordStore<VolumeRecord>, 'get'>;
   readonly instances: Pick<InstanceDriver, 'list' | 'memory' | 'observe' | 'whileStill'>;
   readonly groups: SnapshotGroups;
+  readonly trash: Pick<Trash, 'awaits'>;
   /** Requeues a snapshot. */
   readonly wake: (key: string) => void;
 }
 
 const progressRecheckMs = 2_000;
+const trashRecheckMs = 200;
 const resyncMs = 10 * 60_000;
 
 /** Takes each snapshot once, and removes it with its object. */
@@ -224,7 +227,10 @@ async function remove(
   const pool = await findPool(deps, stored, place);
   if (pool === undefined && isBeingTakenUp(deps, stored)) return { recheckMs: progressRecheckMs };
   if (pool !== undefined && (await deps.disks.hasSnapshot(pool, place, signal))) {
-    if (isHeld(deps, stored)) return { recheckMs: progressRecheckMs };
+    if (await deps.trash.awaits(stored, signal)) return { recheckMs: trashRecheckMs };
+    // Read again, because the disk may have gone to the trash during these requests.
+    if (isHeld(deps, stored) || (await findPool(deps, stored, place)) === undefined)
+      return { recheckMs: progressRecheckMs };
     const doing = `deleting snapshot ${name}`;
     deps.disks.changeSnapshot(pool, { action: 'deleteSnapshot', ...place }, { doing, wake });
     return { recheckMs: progressRecheckMs };

@@ -109,6 +109,7 @@ export type StorageStep =
       readonly action: 'rebuildVolume';
       readonly volume: string;
       readonly from: Extract<VolumeOrigin, { kind: 'image' }>;
+      readonly keepAs?: KeepAs;
     }
   /** Also renames the snapshots. The volume must not be in use. */
   | { readonly action: 'renameVolume'; readonly volume: string; readonly to: string }
@@ -126,11 +127,14 @@ export type StorageStep =
     } & SnapshotRef)
   | ({ readonly action: 'deleteSnapshot' } & SnapshotRef)
   /** Reverts the volume to the snapshot, which is kept. The volume must not be in use. */
-  | ({ readonly action: 'restoreSnapshot' } & SnapshotRef)
+  | ({ readonly action: 'restoreSnapshot'; readonly keepAs?: KeepAs } & SnapshotRef)
   /** Deletes the unpacked image that is cached for cloning volumes. */
   | { readonly action: 'deleteImage'; readonly digest: string }
   /** Removes the leftovers of interrupted steps. */
   | { readonly action: 'removeLeftovers' };
+
+/** The former content becomes a volume of this name, without snapshots, unless an earlier attempt has created that. */
+type KeepAs = string | undefined;
 
 export interface SnapshotRef {
   /** The name of the volume. */

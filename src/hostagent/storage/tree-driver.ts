@@ -6,12 +6,12 @@ import { receiveForeign } from '../transfer/foreign-snapshot.ts';
 import { counted } from '../transfer/receive-tree.ts';
 import { auditTree } from './content/audit-tree.ts';
 import { copyMs } from './content/copy-files.ts';
+import { replaceTree } from './content/replace-tree.ts';
 import { diskProgram } from './disk-program.ts';
 import type {
   PoolObservation,
   PoolRef,
   PoolUsage,
-  SnapshotRef,
   StorageDriver,
   StorageStep,
   VolumeSpec,
@@ -249,7 +249,7 @@ async function createSnapshot(
 async function restoreSnapshot(
   deps: TreeDriver,
   pool: PoolRef,
-  step: SnapshotRef,
+  step: Extract<StorageStep, { action: 'restoreSnapshot' }>,
   signal: AbortSignal,
 ): Promise<void> {
   const { files, trees } = deps;
@@ -258,10 +258,7 @@ async function restoreSnapshot(
   const volume = join(volumesOf(pool), step.volume);
   await withDraft(deps, pool, { name: step.volume, entries }, signal, async (draft) => {
     await trees.copy(snapshot, draft, await readIds(deps, snapshot, signal), signal, volume);
-    if (entries.includes(step.volume)) {
-      await files.exchange(draft, volume, signal);
-      await trees.remove(draft, signal);
-    } else await files.run('mv', ['-T', '--', draft, volume], signal);
+    await replaceTree(deps, pool, { draft, volume: step.volume, keepAs: step.keepAs, entries }, signal);
     // Synced, because once the restore is reported, another cluster may delete the original.
     await files.run('sync', ['--', volumesOf(pool)], signal, copyMs);
   });
@@ -270,19 +267,19 @@ async function restoreSnapshot(
 async function rebuildVolume(
   deps: TreeDriver,
   pool: PoolRef,
-  { volume, from }: Extract<StorageStep, { action: 'rebuildVolume' }>,
+  { volume, from, keepAs }: Extract<StorageStep, { action: 'rebuildVolume' }>,
   report: ReportProgress,
   signal: AbortSignal,
 ): Promise<void> {
-  const { files, trees } = deps;
+  const { files } = deps;
   const { entries } = await lookInto(files, pool, signal);
-  const directory = findEntry(pool, entries, volume);
+  // An interrupted attempt may have renamed the volume already.
+  const directory = findEntry(pool, entries, entries.includes(volume) ? volume : (keepAs ?? volume));
   const own = await readIds(deps, directory, signal);
   await withDraft(deps, pool, { name: volume, entries }, signal, async (draft) => {
     await fill(deps, pool, { from, draft, own, entries }, report, signal);
     await giveTo(files, own, draft, signal);
-    await files.exchange(draft, directory, signal);
-    await trees.remove(draft, signal);
+    await replaceTree(deps, pool, { draft, volume, keepAs, entries }, signal);
   });
 }
 

@@ -11,6 +11,7 @@ import type { InstanceDriver } from '../instance/driver.ts';
 import { parseInstanceHostName } from '../instance/names.ts';
 import type { RecordStore } from '../record-store.ts';
 import { locateSnapshot, isSnapshotGone } from '../snapshot/locate-snapshot.ts';
+import type { Trash } from '../trash/trash.ts';
 import { isVolumeHeld, type HeldVolumeDeps } from './is-volume-held.ts';
 import { isVolumeStillOwn } from './take-up-volume.ts';
 import type { VolumeRecord } from './volume-record.ts';
@@ -23,6 +24,7 @@ export interface RestoreVolumeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clu
   readonly disks: Pick<InstanceDisks, 'changeSnapshot' | 'gate'>;
   readonly instances: Pick<InstanceDriver, 'list' | 'observe'>;
   readonly records: RecordStore<VolumeRecord>;
+  readonly trash: Pick<Trash, 'keepReplaced'>;
 }
 
 /**
@@ -72,9 +74,11 @@ export async function restoreVolume(
     return { status: 'False', reason: 'Restoring', message: doing };
   if (!(await isVolumeStillOwn(deps, stored, signal)) || isVolumeHeld(deps, keyOf(stored)))
     return { status: 'False', reason: 'Restoring', message: `${doing}: waiting until it has moved` };
+  const own = { pool: record.pool, volume: id, sizeBytes: record.sizeBytes };
+  const keeping = deps.trash.keepReplaced(stored, own, 'Restored', restore.snapshot);
   const message = deps.disks.changeSnapshot(
     record.pool,
-    { action: 'restoreSnapshot', ...place },
+    { action: 'restoreSnapshot', ...place, keepAs: keeping.keepAs },
     {
       doing,
       wake,
@@ -87,6 +91,7 @@ export async function restoreVolume(
         const forgetLimit = () => deps.records.put(id, { ...record, sizeBytes: undefined });
         await forgetLimit();
         await work().finally(forgetLimit);
+        await keeping.record();
         // The volume now has the snapshot's limit.
         await deps.records.put(id, { ...record, sizeBytes: undefined, restored: restore });
         deps.events.record(stored, 'Normal', 'Restored', `was restored from snapshot ${restore.snapshot}`);

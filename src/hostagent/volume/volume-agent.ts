@@ -16,6 +16,7 @@ import type { DiskOrigin, InstanceDisks } from '../instance/disk/instance-disks.
 import { findRestore } from '../instance/disk/restore-disk.ts';
 import { findSnapshotOrigin, type SnapshotOriginDeps } from '../snapshot/find-snapshot-origin.ts';
 import { promoteVolume } from '../standby/promote-volume.ts';
+import type { Trash } from '../trash/trash.ts';
 import { isMereCopy } from './evaluate-volume-copy.ts';
 import { lastRestoreOf, restoreVolume, type RestoreVolumeDeps } from './restore-volume.ts';
 import { describeMisplaced } from './describe-misplaced.ts';
@@ -48,6 +49,7 @@ export interface VolumeAgentDeps
     | 'findImage'
     | 'findReplacement'
     | 'gate'
+    | 'giveUp'
     | 'grow'
     | 'isBusy'
     | 'isPoolMade'
@@ -59,6 +61,7 @@ export interface VolumeAgentDeps
   >;
   /** Whether the namespace may have privileged containers, and so their files. */
   readonly allowsPrivileged: (namespace: string) => boolean;
+  readonly trash: Pick<Trash, 'keepDeleted' | 'keepReplaced' | 'takes'>;
   /** Requeues a volume. */
   readonly wake: (key: string) => void;
 }
@@ -281,9 +284,12 @@ async function remove(
   const { finalizers = [] } = stored.metadata;
   if (!finalizers.includes(volumeFinalizer)) return undefined;
   const id = volumeIdOf(stored);
-  const removal = await disks.remove(id, (await records.get(id))?.pool ?? stored.spec.pool, signal, {
-    isForAll: true,
-  });
+  const { pool = stored.spec.pool, sizeBytes } = (await records.get(id)) ?? {};
+  if (stored.status?.path !== undefined && deps.trash.takes(stored)) {
+    await disks.giveUp(id);
+    await deps.trash.keepDeleted(stored, { pool, volume: id, sizeBytes }, signal);
+  }
+  const removal = await disks.remove(id, pool, signal, { isForAll: true });
   if (removal === 'UnderWay') return { recheckMs: workRecheckMs };
   if (removal === 'Unreachable') {
     const message = `it will be deleted when pool ${stored.spec.pool} is reachable again`;

@@ -4,6 +4,7 @@ import { clusters, members, storagePools } from '../../api/generated/resources.t
 import { musterApiVersion, type KubernetesObject } from '../../api/meta.ts';
 import { clusterName, defaultNamespace, systemNamespace } from '../../api/names.ts';
 import type { Resource } from '../../api/resource.ts';
+import { defaultRetentionHours } from '../../api/storage/trash.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { PeerDirectory } from '../../consensus/membership/membership.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
@@ -27,7 +28,7 @@ export async function createEssentialObjects(
     apiVersion: musterApiVersion,
     kind: 'Cluster',
     metadata: { name: clusterName },
-    spec: {},
+    spec: { trash: { retentionHours: defaultRetentionHours } },
   };
   await ensure(clusterApi, clusters, cluster, signal);
   await createMissingMembers(clusterApi, peers, signal);

@@ -11,6 +11,7 @@ import {
 import { isGivenUp } from '../../api/healing/is-given-up.ts';
 import type { KubernetesObject, OwnerReference } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
+import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { findFate } from '../../apiserver/builtin-controllers/garbage-collector.ts';
 import { mentions } from '../../apiserver/builtin-controllers/ownership-index.ts';
 import type { KindRegistry } from '../../apiserver/registry/kind-registry.ts';
@@ -62,7 +63,9 @@ function collectOwnerless(scenario: Scenario, registry: KindRegistry, resource: 
 
 export function noteErasure(scenario: Scenario, deleted: KubernetesObject, cause?: KubernetesObject): void {
   const message = describeErasure(deleted);
-  if (message !== undefined) scenario.note(deleted, { type: 'Erase', message }, cause);
+  if (message === undefined) return;
+  if (deleted.kind in snapshotSources) scenario.noteErasure(deleted, message, cause);
+  else scenario.note(deleted, { type: 'Erase', message }, cause);
 }
 
 function describeErasure(deleted: KubernetesObject): string | undefined {
@@ -120,6 +123,7 @@ function followForcedRemoval(scenario: Scenario, member: Member): void {
     if (instance.status?.member !== member.metadata.name) continue;
     scenario.remove(instances, instance.metadata);
     scenario.note(instance, { type: 'Delete', message: 'its member is removed by force' }, member);
-    noteErasure(scenario, instance);
+    const message = describeErasure(instance);
+    if (message !== undefined) scenario.note(instance, { type: 'Erase', message });
   }
 }

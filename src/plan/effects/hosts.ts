@@ -63,11 +63,11 @@ function followHost(
   for (const effect of listEffects(inputs)) {
     // The cause is the source that has this effect on its own. There is none if the spec alone has it.
     const source = leadsTo(effect) ? undefined : (sources.find((one) => leadsTo(effect, one)) ?? sources[0]);
-    scenario.note(instance, effect, source);
+    noteEffect(scenario, instance, effect, source);
   }
   const cause = set ?? (isWritten ? undefined : pickCause(settings));
   const effects = compareOnHost(before, after).map((one) => (set === undefined ? one : asRolledOut(one)));
-  for (const effect of effects) scenario.note(instance, effect, cause);
+  for (const effect of effects) noteEffect(scenario, instance, effect, cause);
   noteAwaitedNetworks(scenario, after);
   // A guest that boots again requests its addresses again.
   return effects.some(({ type }) => type === 'Restart') ? [] : noteOutages(scenario, before, after, cause);
@@ -138,4 +138,9 @@ function pickCause(written: readonly KubernetesObject[]): KubernetesObject | und
 
 function asRolledOut(effect: Effect): Effect {
   return effect.type === 'NeedsRestart' ? { type: 'Restart', message: 'restarted for the rollout' } : effect;
+}
+
+function noteEffect(scenario: Scenario, ...[instance, effect, cause]: Parameters<Scenario['note']>): void {
+  if (effect.type === 'Erase') scenario.noteErasure(instance, effect.message, cause);
+  else scenario.note(instance, effect, cause);
 }

@@ -158,8 +158,7 @@ class ReplicaWriter {
     if (!(await this.#remove(before))) return;
     const when = this.#set.spec.paused === true ? ' when the set is resumed' : '';
     const message = `the root disk and its snapshots are erased, because the replica is replaced${when}`;
-    if (before.status?.member !== undefined)
-      this.#scenario.note(before, { type: 'Erase', message }, this.#set);
+    if (before.status?.member !== undefined) this.#scenario.noteErasure(before, message, this.#set);
     if (isRunning(before)) this.#scenario.note(before, restartFor('the rollout'), this.#set);
     await this.create(instances, after);
   }

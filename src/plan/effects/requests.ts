@@ -49,7 +49,7 @@ function followOperation(scenario: Scenario, operation: Operation, before: Opera
   const { instance, target } = findTarget(scenario, operation);
   if (target === undefined) return;
   if (instance === undefined) {
-    if (action === 'Restore') scenario.note(target, describeRestore(snapshot), operation);
+    if (action === 'Restore') scenario.noteErasure(target, describeRestore(snapshot).message, operation);
     return;
   }
   // Simulates the request that the controller hands to the member. `followHosts` finds its effects.
@@ -84,7 +84,7 @@ function followVolume(scenario: Scenario, after: StorageVolume, before: StorageV
   if (before === undefined) return;
   const { restore } = findDueRequests({ spec: after.spec, status: after.status });
   if (restore !== undefined && !isDeepStrictEqual(restore, before.spec.restore))
-    scenario.note(after, describeRestore(restore.snapshot));
+    scenario.noteErasure(after, describeRestore(restore.snapshot).message);
   const [from, to] = [after.status?.member, after.spec.member];
   if (from === undefined || to === undefined || to === from || to === before.spec.member) return;
   const message = `it moves from ${from} to ${to} once no instance uses it`;

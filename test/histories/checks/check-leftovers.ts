@@ -1,4 +1,5 @@
 import * as kinds from '../../../src/api/generated/resources.ts';
+import { readTrashDisk } from '../../../src/api/storage/trash.ts';
 import { observed, type Observer } from '../record/observer.ts';
 import type { PoolEntry } from '../record/read-pools.ts';
 import type { Violation } from '../record/recording.ts';
@@ -70,7 +71,11 @@ export function checkLeftovers(observer: Observer, hosts: Hosts): readonly Probl
 /** A host names a disk `[standbyN_][volume_]NAMESPACE_NAME_HASH[@SNAPSHOT]`. */
 function listUnowned(observer: Observer, entries: readonly PoolEntry[]): readonly string[] {
   const seen = new Set<string>();
+  const inTrash = observer
+    .list(kinds.trashItems)
+    .map((item) => `${item.spec.member ?? 'shared'} ${readTrashDisk(item)}`);
   return entries.flatMap(({ member, name: entry }) => {
+    if (inTrash.includes(`${member} ${entry.split('@')[0]}`)) return [];
     const [, standby, volume, name = '', snapshot] =
       /^(standby\d_)?(volume_)?default_([^_]+)_[^@]*(?:@(.*))?$/.exec(entry) ?? [];
     const owner =

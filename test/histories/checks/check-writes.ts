@@ -2,7 +2,7 @@ import { instances, storageVolumes } from '../../../src/api/generated/resources.
 import { formatTime } from '../history/format-script.ts';
 import type { Access, Recording, Span, Violation } from '../record/recording.ts';
 import { identifyDisks } from './disks.ts';
-import { listExcuses, type Excuse } from './list-excuses.ts';
+import { listExcuses, type Excuse, excuseHealings } from './list-excuses.ts';
 
 interface Written extends Span {
   readonly id: string;
@@ -39,6 +39,7 @@ export function checkWrites(recording: Recording): readonly Violation[] {
   return [
     ...lost.slice(0, 1),
     ...checkKept(recording, findDisk),
+    ...checkTrash(recording),
     ...checkErased(recording, findDisk).slice(0, 1),
   ];
 }
@@ -90,6 +91,21 @@ function listDeletions({ observer }: Recording, findDisk: FindDisk): readonly Ac
       }),
     );
   });
+}
+
+/** undo-a-mistake.md: what was erased is still in a pool, where guarantee 7 allows it only with its TrashItem. */
+function checkTrash(recording: Recording): readonly Violation[] {
+  const { accesses, disasters, purges, remaining, observer } = recording;
+  if (remaining === undefined) return [];
+  const sinceMs = Math.max(0, ...[...disasters, ...purges].map(({ endMs }) => endMs));
+  const [diskOf, healings] = [identifyDisks(observer), excuseHealings(recording)];
+  const missing = accesses.flatMap(({ uid, written: id, startMs, endMs }) => {
+    const own = healings.filter((one) => diskOf(one.uid) === diskOf(uid));
+    const isLost =
+      id !== undefined && startMs > sinceMs && !remaining.has(id) && !isExcused({ startMs, endMs }, own);
+    return isLost ? { id, startMs, endMs } : [];
+  });
+  return describe(1, 'not in the trash', missing, 'no disk and no trash item has', performance.now());
 }
 
 /** restore.md: an overwrite keeps each former disk as a snapshot. */

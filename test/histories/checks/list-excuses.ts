@@ -98,7 +98,7 @@ function findEndOfWork({ observer }: Recording, atMs: number): number {
 }
 
 /** healing.md: an instance that is healed from its standby copy loses the writes since that copy, also on its volumes. */
-function excuseHealings({ observer }: Recording): readonly Excuse[] {
+export function excuseHealings({ observer }: Recording): readonly Excuse[] {
   return observer.listChanges(instances).flatMap(({ atMs, before, after }) => {
     const { healed } = after?.status ?? {};
     const { copy } = before?.status?.standby ?? {};
@@ -134,8 +134,7 @@ function excuseReplicas(recording: Recording): readonly Excuse[] {
     const isAsked = observer.during(instanceSets, 'web', atMs - confirmMs, atMs + 1_000).some((set) => {
       const { replicas, release } = shapeOf(set);
       // Git reverts only the fields that it manages, so a probe can change without the release.
-      const hasOtherProbe =
-        (set?.spec.template.spec.readiness === undefined) !== (before.spec.readiness === undefined);
+      const hasOtherProbe = 'readiness' in (set?.spec.template.spec ?? {}) !== 'readiness' in before.spec;
       const isReplaced =
         set?.spec.updateStrategy?.type === 'Replace' && (release !== releaseOf(before.spec) || hasOtherProbe);
       return (

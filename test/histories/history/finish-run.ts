@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import * as kinds from '../../../src/api/generated/resources.ts';
+import { nameDiskOf } from '../../../src/api/storage/disk-names.ts';
 import { grant } from '../actions/grant.ts';
 import { checkCauses } from '../checks/check-causes.ts';
 import { checkLeftovers } from '../checks/check-leftovers.ts';
-import { listPoolEntries, readRecords } from '../record/read-pools.ts';
+import { listPoolEntries, readRecords, readAllRecords } from '../record/read-pools.ts';
 import type { Run } from './run.ts';
 
 /** Ends the faults, and checks the cluster at rest: as it is, and after an operator has put all members back. */
@@ -24,6 +25,7 @@ export async function finishRun(run: Run, steps: Promise<unknown>): Promise<void
   if (!isAtRest) return;
   await run.accessDisks(false);
   readInPools(run);
+  recording.remaining = readAllRecords(world);
   const isCopying = (): boolean =>
     observer.list(kinds.snapshots).some(({ metadata }) => metadata.name.includes('.standby-'));
   for (let left = 600; left > 0 && isCopying(); left -= 1) await sleep(100);
@@ -42,9 +44,10 @@ function readInPools({ world, observer, recording }: Run): void {
     ...observer.list(kinds.instances),
     ...observer.list(kinds.storageVolumes),
   ]) {
-    const pattern = new RegExp(`^${kind === 'Instance' ? '' : 'volume_'}default_${metadata.name}_\\w+$`);
     const [own, ...others] = entries.filter(
-      ({ member, name }) => pattern.test(name) && [status?.member, 'shared'].includes(member),
+      ({ member, name }) =>
+        name === nameDiskOf({ apiVersion: '', kind, metadata }) &&
+        [status?.member, 'shared'].includes(member),
     );
     if (own === undefined || others.length > 0) continue;
     const where = `the disk of ${kind} ${metadata.name}`;

@@ -20,6 +20,7 @@ export const observed: readonly Resource<KubernetesObject>[] = [
   kinds.snapshots,
   kinds.storagePools,
   kinds.storageVolumes,
+  kinds.trashItems,
 ];
 
 export interface Change<T> {

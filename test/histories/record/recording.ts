@@ -101,6 +101,10 @@ export class Recording {
   readonly probes: Probe[] = [];
   /** The records in all pools, including those of snapshots, just after each loss that keeps them. */
   readonly kept = new Map<Command, ReadonlySet<string>>();
+  /** Each time that the trash was emptied. */
+  readonly purges: Span[] = [];
+  /** The records in all pools at the end, if the cluster has come to rest. */
+  remaining: ReadonlySet<string> | undefined;
   /** Those that were found during the run. */
   readonly violations: Violation[] = [];
 

@@ -216,6 +216,20 @@ export function describeStorageDriver(name: string, open: () => StorageWorld): v
       await assertHolds(web, 'before');
     });
 
+    it('keeps the content that a rebuild or a restore replaces, also if the step is repeated', async () => {
+      const [keepAs, again] = ['default_web_kept', 'default_web_again'];
+      const from = { kind: 'image', digest, image: open().image } as const;
+      const rebuild = { action: 'rebuildVolume', volume: web, from, keepAs } as const;
+      const restore = { action: 'restoreSnapshot', volume: web, snapshot: 'first', keepAs: again } as const;
+      await apply(rebuild, rebuild, restore, restore);
+      await assertHolds(keepAs, 'before');
+      assert(!existsSync(await find(again, 'etc', 'letter')));
+      await apply({ action: 'deleteVolume', name: keepAs }, { action: 'deleteVolume', name: again });
+      await assertHolds(web, 'before');
+      await apply({ action: 'restoreSnapshot', volume: web, snapshot: 'first' });
+      assert.equal((await observe()).hasLeftovers, false);
+    });
+
     it('renames a volume with its snapshots, and once only', async () => {
       const to = 'default_other_1';
       const step = { action: 'renameVolume', volume: web, to } as const;

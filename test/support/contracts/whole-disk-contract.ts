@@ -169,6 +169,14 @@ function describeCase(one: Case, from: () => TransferEnd, to: () => TransferEnd)
     await assertWhole(from(), sent);
   });
 
+  it('in the trash, after a restore has replaced it, and under the name that it gets back', async () => {
+    const keepAs = 'default_kept_1';
+    await apply(from(), { action: 'restoreSnapshot', ...snapshot, keepAs });
+    await apply(from(), { action: 'renameVolume', volume: keepAs, to: copied });
+    await assertWhole(from(), copied);
+    await assertWhole(from(), sent);
+  });
+
   it('in a copy, which inherits the number of IDs', async () => {
     const isShared = shape.isShared === true ? { isShared: shape.isShared } : {};
     await create(from(), { name: copied, from: { kind: 'snapshot', ...snapshot }, ...isShared });

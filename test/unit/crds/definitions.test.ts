@@ -46,6 +46,7 @@ describe('crds', () => {
       'StoragePool',
       'StorageVolume',
       'Transfer',
+      'TrashItem',
     ]);
   });
 
@@ -72,7 +73,10 @@ describe('crds', () => {
           [
             'muster.dev',
             'v1alpha1',
-            ['Instance', 'InstanceSet'].includes(kind.kind) ? ['muster', 'all'] : ['muster'],
+            // `kubectl delete muster --all` must not purge the trash.
+            { Instance: ['muster', 'all'], InstanceSet: ['muster', 'all'], TrashItem: [] }[kind.kind] ?? [
+              'muster',
+            ],
             true,
             `${kind.kind}List`,
           ],

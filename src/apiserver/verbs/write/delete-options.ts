@@ -9,6 +9,8 @@ export type PropagationPolicy = 'Background' | 'Foreground' | 'Orphan';
 
 export interface DeleteOptions {
   readonly isDryRun: boolean;
+  /** The disk skips the trash. */
+  readonly purge?: true;
   readonly uid?: string;
   readonly resourceVersion?: string;
   readonly propagationPolicy?: PropagationPolicy;
@@ -31,10 +33,17 @@ export function parseDeleteOptions(given: JsonObject, query: URLSearchParams): D
   const policy = parsePolicy(given, query);
   return {
     isDryRun: parseDryRun([...dryRun, ...query.getAll('dryRun')], 'DeleteOptions'),
+    ...(parsePurge(query) && { purge: true }),
     ...(typeof uid === 'string' ? { uid } : {}),
     ...(typeof resourceVersion === 'string' ? { resourceVersion } : {}),
     ...(policy === undefined ? {} : { propagationPolicy: policy }),
   };
+}
+
+function parsePurge(query: URLSearchParams): boolean {
+  const text = query.get('purge') ?? 'false';
+  if (text === 'true' || text === 'false') return text === 'true';
+  throw invalidOptions('DeleteOptions', fieldCause.notSupported('purge', text, ['true', 'false']));
 }
 
 function parsePolicy(given: JsonObject, query: URLSearchParams): PropagationPolicy | undefined {

@@ -16,6 +16,7 @@ import type { DeleteOptions, PropagationPolicy } from './delete-options.ts';
 import { forecastWarnings } from './forecast-warnings.ts';
 import { findStored } from '../object-place.ts';
 import { listDependents } from '../../audit/list-dependents.ts';
+import { recordDeletion } from './record-deletion.ts';
 
 interface Removal {
   readonly kind: ResourceKind;
@@ -44,7 +45,16 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
   const { entry, stored } = findStored(deps, kind, place);
   checkPreconditions(kind, options, stored);
   admitDelete({ operation: 'delete', kind, place, user, stored }, deps);
-  const object = markForDeletion(kind, stored, options.propagationPolicy, deps.clock.now());
+  const marked = markForDeletion(kind, stored, options.propagationPolicy, deps.clock.now());
+  const deletion = {
+    kind,
+    place,
+    user,
+    requester: removal.exchange?.log.requester?.name,
+    purge: options.purge,
+  };
+  const object =
+    metadataOf(stored).deletionTimestamp === undefined ? recordDeletion(deps, deletion, marked) : marked;
   const { isGone, ...replacement } = replaceStored(kind, entry.key, object);
   // A repeated deletion changes nothing.
   if (!isGone && object === stored) {

@@ -31,6 +31,8 @@ export interface InstanceDisksDeps {
   readonly isOrphan?: (pool: string, volume: string) => boolean;
   /** Whether this member may break another's lock on the volume. */
   readonly isLockStale?: (volume: string, signal: AbortSignal) => Promise<boolean>;
+  /** Whether the volume belongs to a TrashItem. */
+  readonly isInTrash?: (volume: string) => boolean;
   /** False while the cluster has members of a release that does not know raw disks. */
   readonly allowsRawDisks?: () => boolean;
   /** Called when a job of this volume has ended. */
@@ -53,6 +55,7 @@ export function createInstanceDisks({
   ids,
   isOrphan,
   isLockStale,
+  isInTrash = () => false,
   allowsRawDisks = () => true,
   onEnd,
   onTrouble,
@@ -172,11 +175,12 @@ export function createInstanceDisks({
 
   async function listVolumes(signal: AbortSignal): Promise<readonly string[]> {
     const { reached } = await lookAround(await records.list(), signal);
-    return reached.flatMap(({ driver, pool, observed }) =>
+    const all = reached.flatMap(({ driver, pool, observed }) =>
       isSharedDriver(driver.name)
         ? listTraces(observed).filter((name) => isOrphan?.(pool.name, name) === true)
         : [...observed.volumes.map(({ name }) => name), ...(observed.inTransfer ?? [])],
     );
+    return all.filter((name) => !isInTrash(name));
   }
 
   return {
@@ -310,6 +314,14 @@ export function createInstanceDisks({
       throw new HostError('NotSupported', `packing a snapshot: pool ${name} has no files to pack`);
     },
 
+    has: async (pool, volume, signal) =>
+      (await look(await requirePlace(pool), signal)).volumes.some(({ name }) => name === volume),
+
+    async measure(name, signal) {
+      const { driver, pool } = await requirePlace(name);
+      return driver.measure(pool, signal);
+    },
+
     isShared: async (pool) => isSharedDriver((await records.get(pool))?.driver ?? 'dir'),
 
     async isPoolMade(pool) {
@@ -317,7 +329,8 @@ export function createInstanceDisks({
       return record !== undefined && record.isBeingMade !== true;
     },
 
-    async remove(volume, poolName, signal, { isForAll, isForsaken } = { isForAll: false }) {
+    async remove(volume, poolName, signal, { isForAll, isForsaken, isPurge } = { isForAll: false }) {
+      if (isInTrash(volume) && isPurge !== true) return 'Done';
       const removal = { on: volume, doing: removing, wake: () => onEnd?.(volume) };
       // The volume's name may already be gone while its data is still being removed.
       if (jobs.find(removal) !== undefined) return 'UnderWay';

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import type { StoredImage } from '../../image/image-store.ts';
 import type { JobRequest, ReportProgress } from '../../jobs.ts';
-import type { SnapshotRef, StorageStep, VolumeOrigin, VolumeSpec } from '../../storage/driver.ts';
+import type { PoolUsage, SnapshotRef, StorageStep, VolumeOrigin, VolumeSpec } from '../../storage/driver.ts';
 import type { DiskSpace } from '../../storage/space-for-disk.ts';
 import type { RemoteSource } from '../../transfer/remote-source.ts';
 import type { Reception } from '../../transfer/volume-transfer.ts';
@@ -55,6 +55,9 @@ export interface InstanceDisks {
     signal: AbortSignal,
     scope?: RemovalScope,
   ): Promise<DiskRemoval>;
+  /** Whether the pool has the volume. Does not attach it. */
+  has(pool: string, volume: string, signal: AbortSignal): Promise<boolean>;
+  measure(pool: string, signal: AbortSignal): Promise<PoolUsage>;
   isShared(pool: string): Promise<boolean>;
   /** Whether this host has created the pool, even if it is now missing. */
   isPoolMade(pool: string): Promise<boolean>;
@@ -115,6 +118,8 @@ export interface RemovalScope {
   readonly isForAll: boolean;
   /** The volume's current holder is no longer a member. */
   readonly isForsaken?: boolean;
+  /** Deletes a volume that is in the trash. Any other removal leaves that alone. */
+  readonly isPurge?: boolean;
 }
 
 /** `Unreachable`: a pool that may contain the disk cannot be read now. */

@@ -92,7 +92,7 @@ export async function prepareDisk(
   const restore = findRestore(stored, known);
   if (restore !== undefined && known !== undefined) {
     const forgetLimit = (): Promise<void> => remember({ ...known, sizeBytes: undefined });
-    const order = { stored, hostName, volume, pool: poolName, restore, forgetLimit };
+    const order = { stored, hostName, volume, pool: poolName, sizeBytes: rootBytes, restore, forgetLimit };
     const rememberRestored = async (): Promise<void> => {
       // The disk now has the snapshot's limit. The restore is recorded first, so that if the current limit does
       // not fit, the next pass retries only the limit.

@@ -63,13 +63,16 @@ export async function rebuildDisk(
   const from = withUnpackLimit({ kind: 'image', digest, image: file } as const, explicitSizeOf(parts));
   // The new disk has no limit yet, and may be in place even if the job fails.
   await remember({ ...known, sizeBytes: undefined });
+  const place = { pool: known.pool, volume, sizeBytes: parts.rootBytes };
+  const keeping = deps.trash.keepReplaced(stored, place, 'Rebuilt', digest);
   const progress = disks.changeSnapshot(
     known.pool,
-    { action: 'rebuildVolume', volume, from },
+    { action: 'rebuildVolume', volume, from, keepAs: keeping.keepAs },
     {
       doing,
       wake: () => wake(hostName),
       async after() {
+        await keeping.record();
         // An automatic rebuild has no request value, but `rebuilt` must still change, to mark a standby copy as outdated.
         const rebuilt = rebuild ?? digest;
         await remember({ ...known, imageDigest: digest, sizeBytes: undefined, rebuilt, newFrom: 'image' });

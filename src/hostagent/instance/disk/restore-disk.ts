@@ -4,6 +4,7 @@ import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { formatKey } from '../../../api/resource.ts';
 import type { AgentTools } from '../../agent-tools.ts';
 import { locateSnapshot, isSnapshotGone } from '../../snapshot/locate-snapshot.ts';
+import type { Trash } from '../../trash/trash.ts';
 import type { InstanceDriver, InstanceObservation } from '../driver.ts';
 import type { DiskRecord } from '../instance-records.ts';
 import type { Resolution } from '../spec/resolve-instance.ts';
@@ -14,6 +15,7 @@ export interface RestoreDeps extends Pick<AgentTools, 'events'> {
   readonly disks: Pick<InstanceDisks, 'changeSnapshot'>;
   readonly driver: Pick<InstanceDriver, 'apply' | 'observe'>;
   readonly informers: { readonly snapshots: { readonly get: (key: string) => Snapshot | undefined } };
+  readonly trash: Pick<Trash, 'keepReplaced'>;
   /** Begins or continues draining the instance's connections. Returns true while the instance may not stop yet. */
   readonly isDraining: (observed: InstanceObservation | undefined) => Promise<boolean>;
   /** Requeues the instance. */
@@ -37,6 +39,7 @@ export interface RestoreOrder {
   readonly hostName: string;
   readonly volume: string;
   readonly pool: string;
+  readonly sizeBytes: number | undefined;
   readonly restore: InstanceRestore;
   /** Clears the recorded size limit, which the disk may lose from the first step on, even if the restore fails. */
   readonly forgetLimit: () => Promise<void>;
@@ -46,8 +49,8 @@ export interface RestoreOrder {
 
 /** Kills the instance, whose current state is discarded anyway, and restores its disk from the snapshot. */
 export async function restoreDisk(
-  { disks, driver, events, informers, isDraining, wake }: RestoreDeps,
-  { stored, hostName, volume, pool, restore, forgetLimit, remember }: RestoreOrder,
+  { disks, driver, events, informers, isDraining, trash, wake }: RestoreDeps,
+  { stored, hostName, volume, pool, sizeBytes, restore, forgetLimit, remember }: RestoreOrder,
   signal: AbortSignal,
 ): Promise<
   Extract<Resolution, { kind: 'blocked' }> | { readonly kind: 'preparing'; readonly progress: string }
@@ -64,15 +67,17 @@ export async function restoreDisk(
     return { kind: 'preparing', progress: `${doing}: stopping it` };
   }
   await forgetLimit();
+  const keeping = trash.keepReplaced(stored, { pool, volume, sizeBytes }, 'Restored', restore.snapshot);
   const progress = disks.changeSnapshot(
     pool,
-    { action: 'restoreSnapshot', ...place },
+    { action: 'restoreSnapshot', ...place, keepAs: keeping.keepAs },
     {
       doing,
       wake: () => {
         wake(hostName);
       },
       async after() {
+        await keeping.record();
         await remember();
         events.record(stored, 'Normal', 'Restored', `was restored from snapshot ${restore.snapshot}`);
       },

@@ -71,7 +71,13 @@ export async function placeClone(turn: Turn, from: Disk, name: string, how?: Clo
 async function succeed(turn: Turn, volume: string): Promise<boolean> {
   const successor = findDisk(turn, nameSuccessor(volume));
   if (successor === undefined) return false;
-  await discard(turn, volume);
+  const [former, { keepAs }] = [findDisk(turn, volume), turn];
+  if (former === undefined || keepAs === undefined || findDisk(turn, keepAs) !== undefined)
+    await discard(turn, volume);
+  else {
+    await unmount(turn, volume);
+    await turn.fileSystems.rename(turn.pool, former, keepAs, turn.signal);
+  }
   await turn.fileSystems.rename(turn.pool, successor, volume, turn.signal);
   return true;
 }

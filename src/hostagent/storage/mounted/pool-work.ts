@@ -20,6 +20,8 @@ export interface PoolWork extends MountedTools {
   readonly signal: AbortSignal;
   readonly report: ReportProgress;
   readonly turns: Turns;
+  /** The name that a replaced volume gets, instead of being deleted. */
+  readonly keepAs?: string | undefined;
   /** The volumes whose owners have been set on this host, with the space ensured in each. */
   readonly attached: Map<string, { capacity?: string }>;
   /** The number of readers of each temporary mount. */

@@ -25,7 +25,8 @@ export function applyVolumeStep(work: PoolWork, step: VolumeStep): Promise<void>
     return Promise.resolve();
   const subject = subjectOfStep(step);
   const take = step.action === 'detachVolume' ? inTurnAsFound : inTurn;
-  return take(work, subject, (turn) => apply(turn, subject, step));
+  const keepAs = 'keepAs' in step ? step.keepAs : undefined;
+  return take({ ...work, keepAs }, subject, (turn) => apply(turn, subject, step));
 }
 
 function subjectOfStep(step: VolumeStep): string {

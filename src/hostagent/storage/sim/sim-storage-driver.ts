@@ -75,6 +75,8 @@ function observe(pool: PoolRef, isShared: boolean): PoolObservation {
 }
 
 function applyStep(pool: PoolRef, step: StorageStep, isShared: boolean): void {
+  if ('keepAs' in step && step.keepAs !== undefined && !has(pool, step.keepAs))
+    writeFiles(at(pool, step.keepAs), readFiles(find(pool, step.volume)));
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- the other steps have nothing to simulate
   switch (step.action) {
     case 'createPool':

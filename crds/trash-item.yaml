@@ -1,0 +1,236 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: trashitems.muster.dev
+spec:
+  group: muster.dev
+  scope: Namespaced
+  names:
+    kind: TrashItem
+    listKind: TrashItemList
+    plural: trashitems
+    singular: trashitem
+    shortNames: [trash]
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Kind
+          type: string
+          description: Instance or StorageVolume.
+          jsonPath: .spec.of.kind
+        - name: Of
+          type: string
+          description: The name of the instance or volume.
+          jsonPath: .spec.of.name
+        - name: Reason
+          type: string
+          description: Why the disk was erased.
+          jsonPath: .spec.reason
+        - name: Expires
+          type: string
+          description: When the disk is erased for good.
+          jsonPath: .spec.expiresAt
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      schema:
+        openAPIV3Schema:
+          description: >-
+            A disk that was erased, and can be restored until it expires. Members create these objects while spec.trash of the
+            Cluster sets a retention. An Operation with the action RestoreTrash restores one, and deleting one erases its disk for
+            good. The items of a deleted namespace are in muster-system. Requires feature level 5.
+          type: object
+          required: [spec]
+          properties:
+            apiVersion:
+              description: The version of this schema, muster.dev/v1alpha1.
+              type: string
+            kind:
+              description: Always TrashItem.
+              type: string
+            metadata:
+              description: Standard object metadata.
+              type: object
+            spec:
+              description: What was erased. Cannot be changed.
+              type: object
+              required: [of, reason, erasedAt, expiresAt, pool, disk, manifest]
+              x-kubernetes-validations:
+                - rule: self == oldSelf
+                  message: cannot be changed
+              properties:
+                of:
+                  description: The instance or volume that had the disk.
+                  type: object
+                  required: [kind, namespace, name]
+                  properties:
+                    kind:
+                      description: >-
+                        Its kind.
+                      type: string
+                      maxLength: 16
+                      enum: [Instance, StorageVolume]
+                    namespace:
+                      description: >-
+                        Its namespace.
+                      type: string
+                      maxLength: 63
+                    name:
+                      description: >-
+                        Its name.
+                      type: string
+                      maxLength: 253
+                reason:
+                  description: >-
+                    Deleted: it was deleted or pruned. ReplicaDeleted: it was a replica of a set. NamespaceDeleted: its namespace was deleted.
+                    Rebuilt and Restored: its disk was replaced, and it has kept its snapshots.
+                  type: string
+                  maxLength: 32
+                  enum: [Deleted, ReplicaDeleted, NamespaceDeleted, Rebuilt, Restored]
+                erasedBy:
+                  description: >-
+                    The user whose request erased it, if that is known.
+                  type: string
+                  maxLength: 1024
+                erasedAt:
+                  description: >-
+                    When it was erased.
+                  type: string
+                  format: date-time
+                expiresAt:
+                  description: >-
+                    When the disk is erased for good, unless its pool runs short of space earlier.
+                  type: string
+                  format: date-time
+                pool:
+                  description: >-
+                    The StoragePool that has the disk.
+                  type: string
+                  maxLength: 253
+                member:
+                  description: >-
+                    The Member that has the disk. Absent in a shared pool.
+                  type: string
+                  maxLength: 253
+                disk:
+                  description: >-
+                    Internal. The name of the disk in its pool.
+                  type: string
+                  maxLength: 400
+                  pattern: ^[a-z0-9][a-z0-9._-]*$
+                sizeBytes:
+                  description: The size limit that the disk had, if any. It may use much less.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                manifest:
+                  description: >-
+                    The metadata and spec of the instance or volume, as JSON.
+                  type: string
+                  maxLength: 1048576
+                snapshots:
+                  description: The snapshots that are kept with the disk.
+                  type: array
+                  maxItems: 1000
+                  items:
+                    description: One snapshot.
+                    type: object
+                    required: [name, takenAt, storedName, storedUID]
+                    properties:
+                      name:
+                        description: >-
+                          Its name, without that of the instance or volume.
+                        type: string
+                        maxLength: 253
+                      takenAt:
+                        description: >-
+                          When it was taken.
+                        type: string
+                        format: date-time
+                      expiresAt:
+                        description: >-
+                          When it was to expire.
+                        type: string
+                        format: date-time
+                      description:
+                        description: >-
+                          Its description, shortened to 256 characters.
+                        type: string
+                        maxLength: 256
+                      storedName:
+                        description: >-
+                          Internal. The name of the Snapshot that took it.
+                        type: string
+                        maxLength: 253
+                      storedUID:
+                        description: >-
+                          Internal. The uid of that Snapshot.
+                        type: string
+                        maxLength: 64
+            status:
+              description: What its member reports.
+              type: object
+              default: {}
+              properties:
+                observedGeneration:
+                  description: >-
+                    The metadata.generation that this status describes; -1 until the object is first reconciled. A lower value
+                    than the object's generation means that the status is out of date.
+                  type: integer
+                  format: int64
+                  default: -1
+                disk:
+                  description: >-
+                    Internal. The name of the disk in its pool, once a restore has renamed it.
+                  type: string
+                  maxLength: 400
+                  pattern: ^[a-z0-9][a-z0-9._-]*$
+                nextDisk:
+                  description: >-
+                    Internal. The name that a restore has requested for the disk.
+                  type: string
+                  maxLength: 400
+                  pattern: ^[a-z0-9][a-z0-9._-]*$
+                conditions:
+                  description: Ready is true while its member has the disk.
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    description: One aspect of the object's state, with its reason.
+                    type: object
+                    required: [type, status, reason, message, lastTransitionTime]
+                    properties:
+                      type:
+                        description: The type of the condition, in CamelCase. Unique within the list.
+                        type: string
+                        maxLength: 316
+                      status:
+                        description: True, False, or Unknown if it could not be determined.
+                        type: string
+                        enum: ['True', 'False', Unknown]
+                      reason:
+                        description: Machine-readable reason for the last change, in CamelCase.
+                        type: string
+                        minLength: 1
+                        maxLength: 1024
+                        pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      message:
+                        description: Human-readable explanation. May be empty.
+                        type: string
+                        maxLength: 32768
+                      lastTransitionTime:
+                        description: When the status last changed from one value to another.
+                        type: string
+                        format: date-time
+                      observedGeneration:
+                        description: >-
+                          The metadata.generation that this condition describes. A lower value than the object's generation means
+                          that it is out of date.
+                        type: integer
+                        format: int64
+                        minimum: 0

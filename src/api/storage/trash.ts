@@ -1,0 +1,30 @@
+import type { Cluster } from '../generated/cluster.ts';
+import type { TrashItem } from '../generated/trash-item.ts';
+import { musterGroup } from '../meta.ts';
+
+/** Holds a TrashItem until its disk is erased, or belongs to an instance or volume again. */
+export const trashFinalizer = `${musterGroup}/trash`;
+/** On a namespace that is being deleted: the user who deleted it. */
+export const deletedByAnnotation = `${musterGroup}/deleted-by`;
+export const defaultRetentionHours = 24;
+/** A member of an earlier release would take a disk in the trash for a stray. */
+export const trashLevel = 5;
+
+/** Returns 0 if the trash is off. */
+export function readRetentionHours(cluster: Cluster | undefined): number {
+  return (cluster?.status?.featureLevel ?? 0) < trashLevel ? 0 : (cluster?.spec?.trash?.retentionHours ?? 0);
+}
+
+/** The disk's present name in its pool. */
+export function readTrashDisk({ spec, status }: TrashItem): string {
+  return status?.disk ?? spec.disk;
+}
+
+export function sortTrashOldestFirst(items: readonly TrashItem[]): readonly TrashItem[] {
+  return items.toSorted((a, b) => Date.parse(a.spec.erasedAt) - Date.parse(b.spec.erasedAt));
+}
+
+/** The item of a deleted namespace, in the namespace that only administrators can read. */
+export function nameOrphanedItem(namespace: string, name: string): string {
+  return `${namespace}.${name}`;
+}

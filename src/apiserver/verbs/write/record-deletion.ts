@@ -1,0 +1,47 @@
+import { apiError } from '../../../api/api-error.ts';
+import { namespaces } from '../../../api/builtin.ts';
+import { clusters, instances, storageVolumes, trashItems } from '../../../api/generated/resources.ts';
+import { musterGroup } from '../../../api/meta.ts';
+import { clusterName } from '../../../api/names.ts';
+import { deletedByAnnotation, readRetentionHours } from '../../../api/storage/trash.ts';
+import { asObject, type JsonObject } from '../../../base/json-object.ts';
+import type { AdmissionRequest, WriteDeps } from '../../admission/admission-rule.ts';
+import { viewStore } from '../../admission/store-view.ts';
+import { checkRight } from '../../authz/authorizer.ts';
+import { metadataOf, withMetadata } from '../../registry/metadata-of.ts';
+import { prefixOf } from '../../registry/storage-key.ts';
+
+interface Deletion extends Pick<AdmissionRequest, 'kind' | 'place' | 'user'> {
+  /** The user for whom a controller deletes. */
+  readonly requester: string | undefined;
+  readonly purge: true | undefined;
+}
+
+/** Notes who deletes an object with a disk, or a namespace, and whether the disk skips the trash. */
+export function recordDeletion(
+  { authorizer, store }: WriteDeps,
+  deletion: Deletion,
+  marked: JsonObject,
+): JsonObject {
+  const { kind, place, user, requester: by = user.name, purge } = deletion;
+  const hasDisk = kind.prefix === prefixOf(instances) || kind.prefix === prefixOf(storageVolumes);
+  if (purge === true && !hasDisk) throw apiError('BadRequest', 'purge applies only to instances and volumes');
+  if (!hasDisk && kind.prefix !== prefixOf(namespaces)) return marked;
+  if (readRetentionHours(viewStore(store).get(clusters, { name: clusterName })) === 0) return marked;
+  if (!hasDisk) {
+    const metadata = metadataOf(marked);
+    return withMetadata(marked, {
+      ...metadata,
+      annotations: { ...metadata.annotations, [deletedByAnnotation]: by },
+    });
+  }
+  const { namespace = '' } = place;
+  if (purge === true)
+    checkRight(authorizer, user, {
+      verb: 'delete',
+      group: musterGroup,
+      resource: trashItems.plural,
+      namespace,
+    });
+  return { ...marked, status: { ...asObject(marked['status']), deletion: { by, ...(purge && { purge }) } } };
+}

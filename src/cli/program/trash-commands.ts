@@ -1,0 +1,21 @@
+import type { Command } from 'commander';
+import { addList, addNamespaced, doesInCluster, longestMs, namespaceOption } from './flags.ts';
+
+/** `muster trash …`: erased disks that can still be restored. */
+export function addTrashCommands(program: Command): void {
+  const trash = program.command('trash').description('list, restore and purge erased disks');
+  const load = () => import('../trash.ts');
+  addList(trash, 'list the erased disks, newest first; those of deleted namespaces are in muster-system')
+    .addOption(namespaceOption())
+    .action(doesInCluster(async () => (await load()).listTrash));
+  addNamespaced(trash, 'restore [item]', 'restore an item, or the newest one of an instance or volume')
+    .option('--instance <name>', 'the newest item of this instance')
+    .option('--volume <name>', 'the newest item of this volume')
+    .option('--as <name>', 'restore it under another name')
+    .option('--overwrite', 'replace the disk of an instance or volume that exists; its present disk is kept')
+    .action(doesInCluster(async () => (await load()).restoreTrash, longestMs));
+  addNamespaced(trash, 'purge [items...]', 'erase items for good')
+    .option('--all', 'all items of the namespace')
+    .option('-y, --yes', 'do not ask for confirmation')
+    .action(doesInCluster(async () => (await load()).purgeTrash, longestMs));
+}

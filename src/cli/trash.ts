@@ -1,0 +1,160 @@
+import { ignoreReasons } from '../api/api-error.ts';
+import type { Operation, OperationSpec } from '../api/generated/operation.ts';
+import { operations, trashItems } from '../api/generated/resources.ts';
+import type { TrashItem } from '../api/generated/trash-item.ts';
+import { systemNamespace } from '../api/names.ts';
+import { buildBackupOperation } from '../api/operation.ts';
+import { nameDiskOf } from '../api/storage/disk-names.ts';
+import { nameSource, snapshotSources } from '../api/storage/snapshot-source.ts';
+import { sortTrashOldestFirst } from '../api/storage/trash.ts';
+import { plainLine } from '../base/plain-line.ts';
+import { UsageError } from '../base/usage-error.ts';
+import type { Target } from '../operations/step.ts';
+import { waitFor } from '../runtime/wait-for.ts';
+import type { OutputFlags } from './program/flags.ts';
+import { confirm } from './shared/ask.ts';
+import type { ClusterConnection } from './shared/cluster-connection.ts';
+import { formatObjects, type Column } from './shared/output.ts';
+import { followOperation } from './shared/run-operation.ts';
+
+interface RestoreFlags {
+  readonly instance?: string;
+  readonly volume?: string;
+  readonly as?: string;
+  readonly overwrite?: boolean;
+}
+
+const columns: readonly Column<TrashItem>[] = [
+  { title: 'ITEM', cell: ({ metadata }) => metadata.name },
+  { title: 'TYPE', cell: ({ spec }) => (spec.of.kind === 'Instance' ? 'instance' : 'volume') },
+  { title: 'NAME', cell: ({ spec }) => spec.of.name },
+  { title: 'REASON', cell: ({ spec }) => spec.reason },
+  { title: 'BY', cell: ({ spec }) => spec.erasedBy ?? '' },
+  { title: 'ERASED', cell: ({ spec }) => spec.erasedAt.replace(/\.\d+Z$/, 'Z') },
+  { title: 'EXPIRES', cell: ({ spec }) => spec.expiresAt },
+  { title: 'SNAPSHOTS', cell: ({ spec }) => `${spec.snapshots?.length ?? 0}`, isWide: true },
+  { title: 'POOL', cell: ({ spec }) => spec.pool, isWide: true },
+  { title: 'MEMBER', cell: ({ spec }) => spec.member ?? '', isWide: true },
+];
+
+export async function listTrash(connection: ClusterConnection, { output }: OutputFlags): Promise<void> {
+  process.stdout.write(formatObjects(await fetchItems(connection, connection.namespace), columns, output));
+}
+
+export async function restoreTrash(
+  connection: ClusterConnection,
+  word: string | undefined,
+  flags: RestoreFlags,
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  const { as, overwrite } = flags;
+  const { metadata, spec } = await chooseItem(connection, word, flags);
+  const of = { kind: spec.of.kind, name: spec.of.name };
+  const target = { ...of, name: as ?? of.name };
+  const existing = await clusterApi.get<Target>(
+    snapshotSources[of.kind],
+    { namespace, name: target.name },
+    signal,
+  );
+  if (existing !== undefined && overwrite !== true)
+    throw new UsageError(
+      `${nameSource(target)} already exists; pass --as NAME, or --overwrite to replace its disk`,
+    );
+  const trashItem: OperationSpec['trashItem'] = {
+    name: metadata.name,
+    ...(metadata.namespace !== namespace && { namespace: systemNamespace }),
+  };
+  const request = { of, trashItem, to: as === undefined ? undefined : { name: as }, overwrite };
+  const wanted = buildBackupOperation(namespace, request, existing) as Operation; // the server generates its name
+  const created = await clusterApi.create(operations, wanted, signal);
+  console.error(`restoring ${metadata.name}, which was erased at ${spec.erasedAt}`);
+  const notes = await followOperation(connection, created, {});
+  if (notes !== '') console.error(`Note: ${plainLine(notes)}`);
+  console.log(`${nameSource(target)} restored`);
+}
+
+export async function purgeTrash(
+  connection: ClusterConnection,
+  names: readonly string[],
+  { all = false, yes = false }: { readonly all?: boolean; readonly yes?: boolean },
+): Promise<void> {
+  const { clusterApi, namespace, signal } = connection;
+  if (all === names.length > 0) throw new UsageError('either name items or pass --all');
+  const known = await fetchItems(connection, namespace);
+  const chosen = all
+    ? known
+    : names.map(
+        (name) => known.find((one) => one.metadata.name === name) ?? refuse(connection, `no item ${name}`),
+      );
+  if (
+    chosen.length > 0 &&
+    !yes &&
+    !(await confirm(`Erase ${chosen.map(({ metadata }) => metadata.name).join(', ')} for good?`, '--yes'))
+  )
+    throw new UsageError('nothing was changed');
+  for (const { metadata } of chosen)
+    await clusterApi.delete(trashItems, metadata, { uid: metadata.uid ?? '' }, signal);
+  for (const item of chosen)
+    await waitFor(
+      connection,
+      trashItems,
+      item,
+      () => `${item.metadata.name} is erased once its member has answered`,
+    );
+}
+
+/** Prints until when the deletion can be undone. A server or a user without the trash prints nothing. */
+export async function printUndo(connection: ClusterConnection, deleted: readonly Target[]): Promise<void> {
+  const items = await fetchItems(connection, connection.namespace).catch(
+    ignoreReasons('Forbidden', 'NotFound'),
+  );
+  for (const object of deleted) {
+    const { of, expiresAt } = items?.find(({ spec }) => spec.disk === nameDiskOf(object))?.spec ?? {};
+    if (of !== undefined)
+      console.error(
+        `${of.name} is in the trash until ${expiresAt ?? ''}; undo with "muster trash restore --${of.kind === 'Instance' ? 'instance' : 'volume'} ${of.name}"`,
+      );
+  }
+}
+
+/** An administrator can name an item of a deleted namespace, to restore it into the present one. */
+async function chooseItem(
+  connection: ClusterConnection,
+  word: string | undefined,
+  { instance, volume }: RestoreFlags,
+): Promise<TrashItem> {
+  if ([word, instance, volume].filter((given) => given !== undefined).length !== 1)
+    throw new UsageError('specify one of: an item, --instance NAME or --volume NAME');
+  const own = await fetchItems(connection, connection.namespace);
+  if (word === undefined) {
+    const wanted =
+      instance === undefined
+        ? ({ kind: 'StorageVolume', name: volume ?? '' } as const)
+        : ({ kind: 'Instance', name: instance } as const);
+    return (
+      own.find(({ spec: { of } }) => of.kind === wanted.kind && of.name === wanted.name) ??
+      refuse(connection, `no disk of ${nameSource(wanted)}`)
+    );
+  }
+  const isNamed = ({ metadata }: TrashItem): boolean => metadata.name === word;
+  const found =
+    own.find(isNamed) ??
+    (await fetchItems(connection, systemNamespace).catch(ignoreReasons('Forbidden')))?.find(isNamed);
+  return found ?? refuse(connection, `no item ${word}`);
+}
+
+function refuse({ namespace }: ClusterConnection, what: string): never {
+  throw new UsageError(
+    `the trash of namespace ${namespace} has ${what}; "muster trash list" lists its items`,
+  );
+}
+
+async function fetchItems(
+  { clusterApi, signal }: ClusterConnection,
+  namespace: string,
+): Promise<readonly TrashItem[]> {
+  const { items } = await clusterApi.list(trashItems, { namespace }, signal);
+  return sortTrashOldestFirst(
+    items.filter(({ metadata }) => metadata.deletionTimestamp === undefined),
+  ).toReversed();
+}

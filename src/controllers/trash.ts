@@ -1,0 +1,86 @@
+import { ignoreReasons } from '../api/api-error.ts';
+import { namespaces } from '../api/builtin.ts';
+import { trashItems as resource } from '../api/generated/resources.ts';
+import type { TrashItem } from '../api/generated/trash-item.ts';
+import type { KubernetesObject } from '../api/meta.ts';
+import { systemNamespace } from '../api/names.ts';
+import { keyOf } from '../api/resource.ts';
+import { nameOrphanedItem, readTrashDisk, trashFinalizer } from '../api/storage/trash.ts';
+import { isDeleting } from '../reconcilers/finalizers.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
+import type { Informer } from '../runtime/informer.ts';
+import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
+import { createWorkQueue } from '../runtime/work-queue.ts';
+import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import type { ControllerInformers } from './informers.ts';
+
+const name = 'trash';
+
+/** Does for TrashItems what their members cannot: it follows the end of their namespace, pool or member. */
+export function createTrashController(
+  { members, namespaces: allNamespaces, storagePools, trashItems }: ControllerInformers,
+  clusterApi: ClusterApi,
+  { clock, events, random, logger }: ControllerTools,
+): Controller {
+  async function release({ metadata }: TrashItem, signal: AbortSignal): Promise<void> {
+    const { resourceVersion, finalizers = [] } = metadata;
+    const patch = {
+      metadata: { resourceVersion, finalizers: finalizers.filter((one) => one !== trashFinalizer) },
+    };
+    await clusterApi.mergePatch(resource, metadata, patch, {}, signal).catch(ignoreReasons('NotFound'));
+  }
+
+  /** A later owner of the namespace's name must not see the item. */
+  async function passToAdministrators(item: TrashItem, signal: AbortSignal): Promise<void> {
+    const { apiVersion, kind } = resource;
+    const { namespace = '', name: former } = item.metadata;
+    const metadata = {
+      namespace: systemNamespace,
+      name: nameOrphanedItem(namespace, former),
+      finalizers: [trashFinalizer],
+    };
+    const spec = { ...item.spec, disk: readTrashDisk(item) };
+    await clusterApi
+      .create(resource, { apiVersion, kind, metadata, spec }, signal)
+      .catch(ignoreReasons('AlreadyExists'));
+    await release(item, signal);
+  }
+
+  async function handle(key: string, signal: AbortSignal): Promise<undefined> {
+    const item = trashItems.get(key);
+    if (item === undefined) return;
+    const { metadata, spec, status } = item;
+    const holders = [
+      { what: `pool ${spec.pool}`, object: storagePools.get(spec.pool) },
+      ...(spec.member === undefined
+        ? []
+        : [{ what: `member ${spec.member}`, object: members.get(spec.member) }]),
+    ];
+    const ending = holders.find(({ object }) => object === undefined || isDeleting(object.metadata));
+    if (!isDeleting(metadata)) {
+      if (ending === undefined) return;
+      await clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, signal);
+      events.record(
+        item,
+        'Warning',
+        'Dropped',
+        `${spec.of.name} cannot be restored any more: ${ending.what} is removed`,
+      );
+    } else if (holders.some(({ object }) => object === undefined)) await release(item, signal);
+    else if (status?.nextDisk === undefined) {
+      const home = await clusterApi.get(namespaces, { name: metadata.namespace ?? '' }, signal);
+      if (home !== undefined && isDeleting(home.metadata)) await passToAdministrators(item, signal);
+    }
+  }
+
+  const onEnd = <T extends KubernetesObject>(informer: Informer<T>): KeyStream =>
+    relatedKeys(informer, ({ after }) =>
+      after === undefined || isDeleting(after.metadata) ? trashItems.list().map(keyOf) : [],
+    );
+  const queue = createWorkQueue({ name, workers: 2, deadlineMs: 60_000, clock, random, logger, handle });
+  return createQueueController(
+    name,
+    queue,
+    mergeKeys(ownKeys(trashItems), onEnd(members), onEnd(storagePools), onEnd(allNamespaces)),
+  );
+}

@@ -1,0 +1,93 @@
+import { backupLabel } from '../../api/cluster/backup.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { trashItems } from '../../api/generated/resources.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import type { TrashItem, TrashItemSpec } from '../../api/generated/trash-item.ts';
+import { referToTarget } from '../../api/operation.ts';
+import { shortNameOf, standbyLabel } from '../../api/storage/snapshot-names.ts';
+import { trashFinalizer } from '../../api/storage/trash.ts';
+import { uidOf } from '../agent-tools.ts';
+
+export type DiskOwner = Instance | StorageVolume;
+
+export interface Erasure extends Pick<
+  TrashItemSpec,
+  'disk' | 'erasedBy' | 'member' | 'pool' | 'reason' | 'sizeBytes'
+> {
+  readonly snapshots: readonly Snapshot[];
+  readonly nowMs: number;
+  readonly retentionHours: number;
+}
+
+const maxSnapshots = 1_000;
+
+/** The name follows from the disk, so that a repeated attempt finds the item of the first. */
+export function buildItem(
+  owner: DiskOwner,
+  { snapshots, nowMs, retentionHours, ...erasure }: Erasure,
+): TrashItem {
+  const { name, namespace = 'default' } = owner.metadata;
+  const { apiVersion, kind } = trashItems;
+  // With milliseconds, because the order of two items decides which one is the newest.
+  const erasedAt = new Date(nowMs).toISOString();
+  return {
+    apiVersion,
+    kind,
+    metadata: {
+      namespace,
+      name: `${name.slice(0, 100).replace(/[.-]+$/, '')}-${erasure.disk.slice(-8)}`,
+      finalizers: [trashFinalizer],
+    },
+    spec: {
+      ...erasure,
+      of: { ...referToTarget(owner), namespace },
+      erasedBy: erasure.erasedBy?.slice(0, 1_024),
+      erasedAt,
+      expiresAt: formatTimestamp(nowMs + retentionHours * 3_600_000),
+      manifest: JSON.stringify(describeOwner(owner)),
+      snapshots: snapshots.flatMap((one) => describeSnapshot(one, erasedAt)).slice(0, maxSnapshots),
+    },
+  };
+}
+
+/** Keeps what a restore reads. */
+function describeOwner({ apiVersion, kind, metadata, spec, status = {} }: DiskOwner): object {
+  const { name, namespace, uid, labels, annotations, creationTimestamp } = metadata;
+  const kept = Object.entries(status).filter(([field]) =>
+    ['imageDigest', 'member', 'path', 'scope'].includes(field),
+  );
+  return {
+    apiVersion,
+    kind,
+    metadata: { name, namespace, uid, labels, annotations, creationTimestamp },
+    spec,
+    status: Object.fromEntries(kept),
+  };
+}
+
+export function isTemporary({ metadata: { labels = {} } }: Snapshot): boolean {
+  return backupLabel in labels || standbyLabel in labels;
+}
+
+/** A temporary snapshot is listed as expired, so that a restore removes it from the pool. */
+function describeSnapshot(snapshot: Snapshot, erasedAt: string): NonNullable<TrashItemSpec['snapshots']> {
+  const { metadata, spec, status } = snapshot;
+  const {
+    name,
+    uid,
+    takenAt = status?.takenAt,
+  } = spec.renamedFrom ?? { name: metadata.name, uid: uidOf(snapshot) };
+  if (takenAt === undefined) return [];
+  return [
+    {
+      name: shortNameOf(snapshot),
+      takenAt,
+      expiresAt: isTemporary(snapshot) ? erasedAt : spec.expiresAt,
+      description: spec.description?.slice(0, 256),
+      storedName: name,
+      storedUID: uid,
+    },
+  ];
+}

@@ -1,0 +1,143 @@
+import { namespaces } from '../../api/builtin.ts';
+import { trashItems as resource } from '../../api/generated/resources.ts';
+import type { TrashItem } from '../../api/generated/trash-item.ts';
+import { readyCondition } from '../../api/report-condition.ts';
+import { readTrashDisk, trashFinalizer } from '../../api/storage/trash.ts';
+import type { WorkResult } from '../../runtime/work-queue.ts';
+import { commitDraft, commitStatus, say, uidOf, type AgentTools } from '../agent-tools.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
+import { isForsaken } from '../storage/shared/find-orphans.ts';
+import { findOwner } from '../storage/shared/stale-locks.ts';
+import { chooseDrop } from './choose-drop.ts';
+import { contentSnapshot } from './open-content.ts';
+
+export interface TrashAgentDeps extends AgentTools {
+  readonly disks: Pick<
+    InstanceDisks,
+    'changeSnapshot' | 'has' | 'isBusy' | 'isPoolMade' | 'listSnapshots' | 'measure' | 'remove'
+  >;
+  readonly wake: (item: TrashItem) => void;
+}
+
+const soon: WorkResult = { recheckMs: 500 };
+const later: WorkResult = { recheckMs: 5_000 };
+const resyncMs = 10 * 60_000;
+
+/** Reconciles an item whose disk is on this member, or in a shared pool whose keeper it is. */
+export async function reconcileItem(
+  deps: TrashAgentDeps,
+  stored: TrashItem,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { clock, disks } = deps;
+  const { metadata, spec, status } = stored;
+  if (!(await disks.isPoolMade(spec.pool))) return later;
+  if (status?.nextDisk !== undefined) return renameDisk(deps, stored, status.nextDisk, signal);
+  if (metadata.deletionTimestamp !== undefined) return erase(deps, stored, signal);
+  const leftMs = Date.parse(spec.expiresAt) - clock.now();
+  if (leftMs <= 0) return drop(deps, stored, undefined, signal);
+  if (!(await disks.has(spec.pool, readTrashDisk(stored), signal)))
+    return drop(deps, stored, `its disk is missing from pool ${spec.pool}`, signal);
+  const draft = structuredClone(stored);
+  const message = `can be restored until ${spec.expiresAt}`;
+  draft.status = { ...draft.status, observedGeneration: metadata.generation };
+  say(draft, draft.status, readyCondition, { status: 'True', reason: 'Kept', message }, clock.now());
+  await commitDraft(deps, resource, stored, draft, signal);
+  return { recheckMs: Math.min(leftMs, resyncMs) };
+}
+
+/** Drops one item if the pool runs short. The next one waits until the pool has had time to free the space. */
+export async function makeSpace(
+  deps: TrashAgentDeps,
+  pool: string,
+  items: readonly TrashItem[],
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  if (items.length === 0 || items.some(({ metadata }) => metadata.deletionTimestamp !== undefined))
+    return undefined;
+  const chosen = chooseDrop(items, await deps.disks.measure(pool, signal));
+  if (chosen === undefined) return undefined;
+  await drop(deps, chosen, `pool ${pool} is short of space`, signal);
+  return { recheckMs: 2_000 };
+}
+
+async function drop(
+  { clusterApi, events }: TrashAgentDeps,
+  stored: TrashItem,
+  cause: string | undefined,
+  signal: AbortSignal,
+): Promise<undefined> {
+  // Conditional, because a stale cache may not show that a restore has renamed the disk.
+  const { resourceVersion = '' } = stored.metadata;
+  await clusterApi.delete(resource, stored.metadata, { uid: uidOf(stored), resourceVersion }, signal);
+  if (cause !== undefined)
+    events.record(
+      stored,
+      'Warning',
+      'Dropped',
+      `${stored.spec.of.name} cannot be restored any more: ${cause}`,
+    );
+}
+
+/** Gives the disk the name that the restored object looks for. */
+async function renameDisk(
+  deps: TrashAgentDeps,
+  stored: TrashItem,
+  to: string,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { disks } = deps;
+  const [{ pool }, volume] = [stored.spec, readTrashDisk(stored)];
+  if (disks.isBusy(volume)) return soon;
+  if (await disks.has(pool, volume, signal)) {
+    const isPacked = (await disks.listSnapshots(pool, volume, signal)).includes(contentSnapshot);
+    const step = isPacked
+      ? ({ action: 'deleteSnapshot', volume, snapshot: contentSnapshot } as const)
+      : ({ action: 'renameVolume', volume, to } as const);
+    disks.changeSnapshot(pool, step, { doing: 'restoring it from the trash', wake: () => deps.wake(stored) });
+    return soon;
+  }
+  // A move that the deletion interrupted may have left transfer data under the former name.
+  if ((await disks.remove(volume, pool, signal, { isForAll: true, isPurge: true })) !== 'Done') return soon;
+  await commitStatus(deps, resource, stored, { disk: to, nextDisk: undefined }, signal);
+  return undefined;
+}
+
+async function erase(
+  deps: TrashAgentDeps,
+  stored: TrashItem,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { clusterApi, disks } = deps;
+  const { namespace = '', finalizers = [] } = stored.metadata;
+  if (!finalizers.includes(trashFinalizer)) return undefined;
+  const volume = readTrashDisk(stored);
+  const [owner, home] = await Promise.all([
+    findOwner(deps, volume, signal),
+    clusterApi.get(namespaces, { name: namespace }, signal),
+  ]);
+  // The controller passes the item of a deleted namespace on to the administrators. Its own removal may have reached this cache late.
+  if (home?.metadata.deletionTimestamp !== undefined) return later;
+  if (
+    (await clusterApi.get(resource, stored.metadata, signal))?.metadata.resourceVersion !==
+    stored.metadata.resourceVersion
+  )
+    return soon;
+  const isRestored =
+    owner !== undefined &&
+    (stored.status?.disk !== undefined || owner.metadata.deletionTimestamp === undefined);
+  // A restore is under way, and may still fail.
+  if (isRestored && owner.status?.member === undefined) return soon;
+  if (!isRestored) {
+    const scope = {
+      isForAll: true,
+      isPurge: true,
+      isForsaken: stored.spec.member === undefined && (await isForsaken(deps, volume, signal)),
+    };
+    const removal = await disks.remove(volume, stored.spec.pool, signal, scope);
+    if (removal !== 'Done') return removal === 'UnderWay' ? soon : later;
+  }
+  const metadata = { ...stored.metadata, finalizers: finalizers.filter((name) => name !== trashFinalizer) };
+  await commitDraft(deps, resource, stored, { ...stored, metadata }, signal);
+  return undefined;
+}

@@ -1,0 +1,188 @@
+import { ignoreReasons, isApiError } from '../../api/api-error.ts';
+import { namespaces } from '../../api/builtin.ts';
+import { isDrillNamespace } from '../../api/cluster/drill.ts';
+import type { Cluster } from '../../api/generated/cluster.ts';
+import { operations, snapshots, trashItems } from '../../api/generated/resources.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import type { TrashItem } from '../../api/generated/trash-item.ts';
+import { instanceSetLabel } from '../../api/instance/instance-set.ts';
+import { clusterName, systemNamespace } from '../../api/names.ts';
+import { findSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
+import { deletedByAnnotation, nameOrphanedItem, readRetentionHours } from '../../api/storage/trash.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import { uidOf, type AgentTools } from '../agent-tools.ts';
+import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
+import { ownerOfVolume, volumeName } from '../instance/names.ts';
+import { buildItem, isTemporary, type DiskOwner, type Erasure } from './build-item.ts';
+
+export interface TrashDeps extends Pick<AgentTools, 'clock' | 'clusterApi' | 'events' | 'memberName'> {
+  readonly clusters: Pick<Informer<Cluster>, 'get'>;
+  readonly trash: Pick<Informer<TrashItem>, 'list'>;
+  readonly disks: Pick<InstanceDisks, 'detach' | 'has' | 'isShared'>;
+}
+
+interface Place {
+  readonly pool: string;
+  readonly volume: string;
+  readonly sizeBytes: number | undefined;
+}
+
+/** The part of a storage step and its job that keeps the content which the step replaces. */
+export interface Keeping {
+  readonly keepAs: string | undefined;
+  /** Call this after the step, and before it is recorded as done. */
+  readonly record: () => Promise<void>;
+}
+
+/** How long the cache may lack an item that this member has created. */
+const cacheLagMs = 60_000;
+const recordMs = 60_000;
+
+/**
+ * Decides what becomes of each disk that is erased. A disk in the trash is an ordinary volume of its pool that a TrashItem names.
+ * If the object is lost, as in a restore of the database, the disk is therefore a stray, and is not erased.
+ */
+export class Trash {
+  readonly #deps: TrashDeps;
+  readonly #expectedUntilMs = new Map<string, number>();
+
+  constructor(deps: TrashDeps) {
+    this.#deps = deps;
+  }
+
+  has(volume: string): boolean {
+    const { clock, trash } = this.#deps;
+    const isNamed = ({ spec, status }: TrashItem): boolean =>
+      [spec.disk, status?.disk, status?.nextDisk].includes(volume);
+    return clock.monotonicMs() < (this.#expectedUntilMs.get(volume) ?? 0) || trash.list().some(isNamed);
+  }
+
+  /** Called once an item is in the cache. */
+  noteSeen(volume: string): void {
+    this.#expectedUntilMs.delete(volume);
+  }
+
+  /** Whether a disk of this object goes to the trash. */
+  takes({ metadata, spec, status }: DiskOwner): boolean {
+    const isEphemeral = 'ephemeral' in spec && spec.ephemeral === true;
+    return (
+      this.#readHours() > 0 &&
+      !isEphemeral &&
+      status?.deletion?.purge !== true &&
+      !isDrillNamespace(metadata.namespace)
+    );
+  }
+
+  /** Keeps the disk of a deleted object, with its snapshots. Nothing may use it. Does nothing if the pool does not have it. */
+  async keepDeleted(owner: DiskOwner, place: Place, signal: AbortSignal): Promise<void> {
+    const { clusterApi, disks } = this.#deps;
+    const { namespace = 'default', name, labels = {}, ownerReferences } = owner.metadata;
+    // A pool that cannot be reached must not block the deletion. The item is dropped if its disk turns out to be missing.
+    const isThere = await disks.has(place.pool, place.volume, signal).catch(() => undefined);
+    if (isThere === false) return;
+    if (isThere === true || (await disks.isShared(place.pool)))
+      await disks.detach(place.pool, place.volume, signal);
+    const [home, { items }] = await Promise.all([
+      clusterApi.get(namespaces, { name: namespace }, signal),
+      clusterApi.list(snapshots, { namespace, fieldSelector: `spec.of.name=${name}` }, signal),
+    ]);
+    const { deletionTimestamp, annotations = {} } = home?.metadata ?? {};
+    const isReplica = instanceSetLabel in labels && ownerReferences !== undefined;
+    const cause =
+      deletionTimestamp === undefined
+        ? ({
+            reason: isReplica ? 'ReplicaDeleted' : 'Deleted',
+            erasedBy: owner.status?.deletion?.by,
+          } as const)
+        : ({ reason: 'NamespaceDeleted', erasedBy: annotations[deletedByAnnotation] } as const);
+    const own = items.filter((one) => findSource(one)?.uid === uidOf(owner));
+    await this.#create(owner, place, { ...cause, snapshots: own }, signal);
+  }
+
+  /** For a rebuild or the restore of a snapshot. `target` identifies the new content. */
+  keepReplaced(owner: DiskOwner, place: Place, reason: 'Rebuilt' | 'Restored', target: string): Keeping {
+    const { clusterApi, disks } = this.#deps;
+    if (!this.takes(owner)) return { keepAs: undefined, record: () => Promise.resolve() };
+    const { metadata, status } = owner;
+    // The same for each attempt of one request, so that a retry does not keep what the first attempt has put there.
+    const request = [
+      metadata.uid,
+      metadata.generation,
+      status?.diskID,
+      status?.operation?.uid,
+      target,
+    ].join();
+    const volume = volumeName(ownerOfVolume(place.volume), request);
+    this.#expect(volume);
+    const record = async (): Promise<void> => {
+      // Not the job's signal: a cancellation would leave the disk without its item.
+      const signal = AbortSignal.timeout(recordMs);
+      if (!(await disks.has(place.pool, volume, signal))) return;
+      const name = status?.operation?.name;
+      const operation =
+        name === undefined ? undefined : await clusterApi.get(operations, { ...metadata, name }, signal);
+      const cause = { reason, erasedBy: operation?.status?.requester?.name, snapshots: [] };
+      await this.#create(owner, { ...place, volume }, cause, signal);
+    };
+    return { keepAs: volume, record };
+  }
+
+  /**
+   * Whether a deleted Snapshot must keep its data, because its disk is on its way to the trash. A namespace, or a foreground
+   * deletion, deletes the snapshots without waiting for their owner. This asks the API, because caches of two kinds have no order.
+   */
+  async awaits(snapshot: Snapshot, signal: AbortSignal): Promise<boolean> {
+    const { clusterApi } = this.#deps;
+    if (this.#readHours() === 0 || isTemporary(snapshot)) return false;
+    const {
+      metadata: { namespace = 'default' },
+      spec: { of },
+    } = snapshot;
+    const owner = await clusterApi.get<DiskOwner>(
+      snapshotSources[of.kind],
+      { namespace, name: of.name },
+      signal,
+    );
+    if (owner === undefined || uidOf(owner) !== findSource(snapshot)?.uid || !this.takes(owner)) return false;
+    if (owner.metadata.deletionTimestamp !== undefined) return true;
+    return (
+      (await clusterApi.get(namespaces, { name: namespace }, signal))?.metadata.deletionTimestamp !==
+      undefined
+    );
+  }
+
+  async #create(
+    owner: DiskOwner,
+    { pool, volume: disk, sizeBytes }: Place,
+    cause: Pick<Erasure, 'erasedBy' | 'reason' | 'snapshots'>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { clock, clusterApi, disks, events, memberName } = this.#deps;
+    const member = (await disks.isShared(pool)) ? undefined : memberName;
+    const times = { nowMs: clock.now(), retentionHours: this.#readHours() };
+    const item = buildItem(owner, { ...cause, ...times, pool, disk, member, sizeBytes });
+    const create = (one: TrashItem) =>
+      clusterApi.create(trashItems, one, signal).catch(ignoreReasons('AlreadyExists'));
+    this.#expect(disk);
+    await create(item).catch((error: unknown) => {
+      const isTerminating =
+        isApiError(error) &&
+        error.status.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating');
+      if (isTerminating !== true) throw error;
+      const name = nameOrphanedItem(item.spec.of.namespace, item.metadata.name);
+      return create({ ...item, metadata: { ...item.metadata, namespace: systemNamespace, name } });
+    });
+    events.record(owner, 'Normal', 'MovedToTrash', `its disk is in the trash until ${item.spec.expiresAt}`);
+  }
+
+  #expect(volume: string): void {
+    const nowMs = this.#deps.clock.monotonicMs();
+    for (const [other, untilMs] of this.#expectedUntilMs)
+      if (untilMs < nowMs) this.#expectedUntilMs.delete(other);
+    this.#expectedUntilMs.set(volume, nowMs + cacheLagMs);
+  }
+
+  #readHours(): number {
+    return readRetentionHours(this.#deps.clusters.get(clusterName));
+  }
+}

@@ -1,0 +1,114 @@
+import assert from 'node:assert/strict';
+import { globSync } from 'node:fs';
+import { instances, snapshots, trashItems } from '../../src/api/generated/resources.ts';
+import { usePrompt } from '../support/clients/prompt.ts';
+import { runMuster, tryMuster } from '../support/clients/run-muster.ts';
+import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { applyImage } from '../support/workloads/instances.ts';
+import { addTenant } from '../support/workloads/tenants.ts';
+
+describe('smoke: the trash of a new cluster', function () {
+  this.timeout(clusterTimeoutMs);
+  this.bail(true); // each case continues from the previous one
+  const cluster = useTestCluster({ name: 'trash', subnet: 76, members: 1, hasTrash: true, prepare: applyImage });
+  const { muster } = usePrompt(cluster);
+  const shell = (name: string, script: string, namespace = 'default') =>
+    runMuster(cluster(), ['exec', name, '-n', namespace, '--', 'sh', '-c', script]);
+  const untilReads = (name: string, file: string, text: string, namespace = 'default') =>
+    eventually(`${file} of ${name}`, 60_000, async () =>
+      assert.equal(await shell(name, `cat ${file}`, namespace), text),
+    );
+  const listItems = (namespace = 'default') => cluster().list(trashItems, { namespace });
+  const listDisks = () =>
+    globSync('pools/local/instances/*_*', { cwd: cluster().lab.member(1).dataDirectory });
+
+  it('brings back a deleted instance with its snapshot, and a deleted volume', async () => {
+    await muster('launch busybox web -v data:/data');
+    await shell('web', 'echo early >/mark; echo files >/data/mark');
+    await muster('snapshot web early');
+    await shell('web', 'echo late >/mark');
+    const { stderr } = await tryMuster(cluster(), ['delete', '--force', 'web']);
+    assert.match(stderr, /web is in the trash until 20.*muster trash restore --instance web/);
+    await muster('storage volume delete local data');
+    await eventually('both items', 30_000, async () =>
+      assert.deepEqual(
+        (await listItems()).map(({ spec }) => [spec.of.name, spec.reason, spec.erasedBy]),
+        [
+          ['data', 'Deleted', 'admin'],
+          ['web', 'Deleted', 'admin'],
+        ],
+      ),
+    );
+    assert.match(
+      (await tryMuster(cluster(), ['trash', 'restore', '--instance', 'web'])).stderr,
+      /needs volume data/,
+    );
+    await muster('trash restore --volume data');
+    await muster('trash restore --instance web');
+    await untilReads('web', '/mark /data/mark', 'late\nfiles\n');
+    assert.deepEqual(
+      (await cluster().list(snapshots)).map(({ metadata }) => metadata.name),
+      ['web.early'],
+    );
+    assert.deepEqual(await listItems(), []);
+  });
+
+  it('undoes the restore of a snapshot, and a rebuild', async () => {
+    await muster('restore web early');
+    await untilReads('web', '/mark', 'early\n');
+    await muster('trash restore --instance web --overwrite');
+    await untilReads('web', '/mark', 'late\n');
+    await shell('web', 'echo last >/mark');
+    await muster('rebuild --force web');
+    await muster('trash restore --instance web --as copy');
+    await untilReads('copy', '/mark', 'last\n');
+  });
+
+  it('shows the items of a deleted namespace only to administrators, who can restore them', async () => {
+    const red = await addTenant(cluster(), 'red');
+    for (const name of ['old', 'app']) {
+      await red.muster(`launch busybox ${name}`);
+      await shell(name, `echo ${name} >/mark`, 'red');
+    }
+    await red.muster('snapshot app kept');
+    await red.muster('delete --force old');
+    await cluster().kubectl(['delete', 'namespace', 'red']);
+    const [app, old] = await listItems('muster-system');
+    assert.deepEqual(
+      [app, old].map((item) => [item?.spec.of.name, item?.spec.reason, item?.spec.snapshots?.length]),
+      [
+        ['app', 'NamespaceDeleted', 1],
+        ['old', 'Deleted', 0],
+      ],
+    );
+    await cluster().kubectl(['create', 'namespace', 'red']);
+    assert.deepEqual(await listItems('red'), []);
+    await muster(`trash restore ${app?.metadata.name ?? ''}`);
+    await untilReads('app', '/mark', 'app\n');
+    await muster('restore app kept');
+  });
+
+  it('refuses an item that a user has written', async () => {
+    const [item] = await listItems();
+    const forged = {
+      apiVersion: trashItems.apiVersion,
+      kind: trashItems.kind,
+      metadata: { name: 'forged' },
+      spec: item?.spec,
+    };
+    await assert.rejects(cluster().apply(forged), /only members create trash items/);
+  });
+
+  it('leaves nothing in the pool after a purge', async () => {
+    const names = (await cluster().list(instances)).map(({ metadata }) => metadata.name);
+    await muster(`delete --force --purge ${names.join(' ')}`);
+    await muster('storage volume delete local data --purge');
+    for (const namespace of ['default', 'muster-system'])
+      await muster(`trash purge --all --yes -n ${namespace}`);
+    await eventually('an empty pool', 30_000, async () =>
+      assert.deepEqual([await listItems(), listDisks()], [[], []]),
+    );
+    assert.doesNotMatch(await muster('stray list'), /_/);
+  });
+});
