@@ -1,4 +1,4 @@
-// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [nfs]: see test/fixtures/releases/README.md.
+// write-fixture.ts CHECKOUT [backup] [export] [cluster-backup] [nfs] [trash]: see test/fixtures/releases/README.md.
 import { existsSync } from 'node:fs';
 import { cp, mkdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
@@ -26,6 +26,13 @@ const formats: Readonly<Record<string, string>> = {
     muster volume import nas disk.raw raw
     muster volume snapshot nas raw first
     sync`,
+  trash: `
+    muster volume create local erased --target n1
+    files=$(kubectl get storagevolume erased -o jsonpath={.status.path})
+    echo 'in the trash' >"\${files:?}/note"
+    muster volume snapshot local erased first
+    kubectl delete storagevolume erased
+    kubectl wait --for=condition=Ready trashitems --all`,
 };
 
 // The image has only links to BusyBox. The binary is added to the disk for as long as the instance runs.
@@ -85,12 +92,13 @@ await rm(path.join(fixtures, commit), { recursive: true, force: true });
 await cp(path.join(host.directory, 'out'), path.join(fixtures, commit), { recursive: true });
 console.log(`wrote test/fixtures/releases/${commit}`);
 
-/** Changes one constant: certificates last a hundred years instead of ten, so that the fixture does not expire. */
+/** Changes two constants, so that certificates and trash items last a hundred years, and the fixture does not expire. */
 async function copyRelease(from: string, to: string): Promise<void> {
   await mkdir(to);
   await symlink(path.join(from, 'node_modules'), path.join(to, 'node_modules'));
   const script = `
     cd "$0"; cp -a --parents package.json src crds manifests images build/muster-* "$1"
-    sed -i 's/validityMs = 3_650 /validityMs = 36_500 /' $(grep -rl 'validityMs = 3_650 ' "$1/src")`;
+    sed -i 's/validityMs = 3_650 /validityMs = 36_500 /' $(grep -rl 'validityMs = 3_650 ' "$1/src")
+    find "$1/src" -name build-item.ts -exec sed -i 's/retentionHours . 3_600_000/36_500 * 86_400_000/' {} +`;
   await runCommand('sh', ['-ec', script, from, to]);
 }
