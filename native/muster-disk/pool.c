@@ -39,7 +39,8 @@ void measure(const char *folder)
 	char *path = realpath(folder, NULL);
 	if (path == NULL || statvfs(path, &room) < 0)
 		fail("measuring", folder);
-	printf("%lu %llu %llu\n%s\n", room.f_frsize, (unsigned long long)room.f_blocks, (unsigned long long)room.f_bfree, path);
+	printf("%lu %llu %llu %llu\n%s\n", room.f_frsize, (unsigned long long)room.f_blocks, (unsigned long long)room.f_bfree,
+	       (unsigned long long)room.f_bavail, path);
 	free(path);
 }
 

@@ -4,13 +4,13 @@ import { operations, trashItems } from '../api/generated/resources.ts';
 import type { TrashItem } from '../api/generated/trash-item.ts';
 import { systemNamespace } from '../api/names.ts';
 import { buildBackupOperation } from '../api/operation.ts';
-import { nameDiskOf } from '../api/storage/disk-names.ts';
 import { nameSource, snapshotSources } from '../api/storage/snapshot-source.ts';
 import { sortTrashOldestFirst } from '../api/storage/trash.ts';
 import { plainLine } from '../base/plain-line.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { Target } from '../operations/step.ts';
 import { waitFor } from '../runtime/wait-for.ts';
+import { requireNamespace } from './instance/shared/require-existing.ts';
 import type { OutputFlags } from './program/flags.ts';
 import { confirm } from './shared/ask.ts';
 import type { ClusterConnection } from './shared/cluster-connection.ts';
@@ -48,6 +48,7 @@ export async function restoreTrash(
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   const { as, overwrite } = flags;
+  if (as === '') throw new UsageError('--as needs a name');
   const { metadata, spec } = await chooseItem(connection, word, flags);
   const of = { kind: spec.of.kind, name: spec.of.name };
   const target = { ...of, name: as ?? of.name };
@@ -80,6 +81,7 @@ export async function purgeTrash(
 ): Promise<void> {
   const { clusterApi, namespace, signal } = connection;
   if (all === names.length > 0) throw new UsageError('either name items or pass --all');
+  await requireNamespace(connection, namespace);
   const known = await fetchItems(connection, namespace);
   const chosen = all
     ? known
@@ -101,20 +103,6 @@ export async function purgeTrash(
       item,
       () => `${item.metadata.name} is erased once its member has answered`,
     );
-}
-
-/** Prints until when the deletion can be undone. A server or a user without the trash prints nothing. */
-export async function printUndo(connection: ClusterConnection, deleted: readonly Target[]): Promise<void> {
-  const items = await fetchItems(connection, connection.namespace).catch(
-    ignoreReasons('Forbidden', 'NotFound'),
-  );
-  for (const object of deleted) {
-    const { of, expiresAt } = items?.find(({ spec }) => spec.disk === nameDiskOf(object))?.spec ?? {};
-    if (of !== undefined)
-      console.error(
-        `${of.name} is in the trash until ${expiresAt ?? ''}; undo with "muster trash restore --${of.kind === 'Instance' ? 'instance' : 'volume'} ${of.name}"`,
-      );
-  }
 }
 
 /** An administrator can name an item of a deleted namespace, to restore it into the present one. */
@@ -145,7 +133,7 @@ async function chooseItem(
 
 function refuse({ namespace }: ClusterConnection, what: string): never {
   throw new UsageError(
-    `the trash of namespace ${namespace} has ${what}; "muster trash list" lists its items`,
+    `the trash of namespace ${namespace} has ${what}; "muster trash list" lists its items, and with -n muster-system those of deleted namespaces`,
   );
 }
 

@@ -4,6 +4,7 @@ import { trashItems as resource } from '../api/generated/resources.ts';
 import type { TrashItem } from '../api/generated/trash-item.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { systemNamespace } from '../api/names.ts';
+import { mayTearDown } from '../api/pending-deletion.ts';
 import { keyOf } from '../api/resource.ts';
 import { nameOrphanedItem, readTrashDisk, trashFinalizer } from '../api/storage/trash.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
@@ -50,13 +51,14 @@ export function createTrashController(
     const item = trashItems.get(key);
     if (item === undefined) return;
     const { metadata, spec, status } = item;
-    const holders = [
-      { what: `pool ${spec.pool}`, object: storagePools.get(spec.pool) },
-      ...(spec.member === undefined
-        ? []
-        : [{ what: `member ${spec.member}`, object: members.get(spec.member) }]),
-    ];
-    const ending = holders.find(({ object }) => object === undefined || isDeleting(object.metadata));
+    const pool = storagePools.get(spec.pool);
+    const isMemberGone = spec.member !== undefined && members.get(spec.member) === undefined;
+    // A deleted pool keeps serving while it is in use.
+    const ending = isMemberGone
+      ? `member ${spec.member}`
+      : pool === undefined || mayTearDown(pool)
+        ? `pool ${spec.pool}`
+        : undefined;
     if (!isDeleting(metadata)) {
       if (ending === undefined) return;
       await clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, signal);
@@ -64,9 +66,9 @@ export function createTrashController(
         item,
         'Warning',
         'Dropped',
-        `${spec.of.name} cannot be restored any more: ${ending.what} is removed`,
+        `${spec.of.name} cannot be restored any more: ${ending} is removed`,
       );
-    } else if (holders.some(({ object }) => object === undefined)) await release(item, signal);
+    } else if (isMemberGone || pool === undefined) await release(item, signal);
     else if (status?.nextDisk === undefined) {
       const home = await clusterApi.get(namespaces, { name: metadata.namespace ?? '' }, signal);
       if (home !== undefined && isDeleting(home.metadata)) await passToAdministrators(item, signal);

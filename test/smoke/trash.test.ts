@@ -11,7 +11,13 @@ import { addTenant } from '../support/workloads/tenants.ts';
 describe('smoke: the trash of a new cluster', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each case continues from the previous one
-  const cluster = useTestCluster({ name: 'trash', subnet: 76, members: 1, hasTrash: true, prepare: applyImage });
+  const cluster = useTestCluster({
+    name: 'trash',
+    subnet: 76,
+    members: 1,
+    hasTrash: true,
+    prepare: applyImage,
+  });
   const { muster } = usePrompt(cluster);
   const shell = (name: string, script: string, namespace = 'default') =>
     runMuster(cluster(), ['exec', name, '-n', namespace, '--', 'sh', '-c', script]);
@@ -29,7 +35,7 @@ describe('smoke: the trash of a new cluster', function () {
     await muster('snapshot web early');
     await shell('web', 'echo late >/mark');
     const { stderr } = await tryMuster(cluster(), ['delete', '--force', 'web']);
-    assert.match(stderr, /web is in the trash until 20.*muster trash restore --instance web/);
+    assert.match(stderr, /^Note: Instance web: "muster trash restore" can undo that for 24 hours$/m);
     await muster('storage volume delete local data');
     await eventually('both items', 30_000, async () =>
       assert.deepEqual(
@@ -87,6 +93,38 @@ describe('smoke: the trash of a new cluster', function () {
     await muster(`trash restore ${app?.metadata.name ?? ''}`);
     await untilReads('app', '/mark', 'app\n');
     await muster('restore app kept');
+  });
+
+  it('keeps the disk when a restore fails, and when a quota is full', async () => {
+    await muster('profile create extra');
+    await muster('launch busybox frail -p default -p extra');
+    await shell('frail', 'echo frail >/mark');
+    const hard = { 'count/trashitems.muster.dev': '0' };
+    await cluster().apply({
+      apiVersion: 'v1',
+      kind: 'ResourceQuota',
+      metadata: { name: 'full' },
+      spec: { hard },
+    });
+    await muster('delete --force frail');
+    await muster('profile device add extra gone disk source=/var/empty path=/gone');
+    const { code, stderr } = await tryMuster(cluster(), ['trash', 'restore', '--instance', 'frail']);
+    assert.equal(code, 1, stderr);
+    await muster('profile device remove extra gone');
+    await muster('trash restore --instance frail');
+    await untilReads('frail', '/mark', 'frail\n');
+  });
+
+  it('drops an item from a btrfs pool that fills up, with an Event', async () => {
+    await muster('storage create small btrfs size=512MiB');
+    for (const name of ['junk', 'needy']) await muster(`launch busybox ${name} --storage small`);
+    await shell('junk', 'dd if=/dev/zero of=/junk bs=1M count=200 conv=fsync');
+    await muster('delete --force junk');
+    await eventually('space for the other instance', 90_000, () =>
+      shell('needy', 'dd if=/dev/zero of=/data bs=1M count=300 conv=fsync'),
+    );
+    const events = await cluster().kubectl(['get', 'events', '--field-selector', 'reason=Dropped']);
+    assert.match(events, /junk cannot be restored any more: pool small is short of space/);
   });
 
   it('refuses an item that a user has written', async () => {

@@ -7,6 +7,7 @@ import type { Network } from '../../src/api/generated/network.ts';
 import type { Profile } from '../../src/api/generated/profile.ts';
 import type { StoragePool } from '../../src/api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../src/api/generated/storage-volume.ts';
+import type { TrashItem } from '../../src/api/generated/trash-item.ts';
 import {
   musterApiVersion,
   type Condition,
@@ -111,5 +112,23 @@ export function buildVolume(
     metadata: { namespace: 'default', name, uid: `uid-${name}` },
     spec: { pool: 'local', size },
     status: { member: 'a', path: `/pool/${name}`, ...status },
+  };
+}
+
+export function buildTrashItem(name: string, spec: Partial<TrashItem['spec']> = {}): TrashItem {
+  return {
+    apiVersion: 'muster.dev/v1alpha1',
+    kind: 'TrashItem',
+    metadata: { namespace: 'default', name },
+    spec: {
+      of: { kind: 'Instance', namespace: 'default', name: 'web' },
+      reason: 'Deleted',
+      erasedAt: '2026-01-01T00:00:00Z',
+      expiresAt: '2026-01-02T00:00:00Z',
+      pool: 'local',
+      disk: 'default_web_0',
+      manifest: '{}',
+      ...spec,
+    },
   };
 }

@@ -54,7 +54,7 @@ export function checkRestore(
     if (item === undefined || item.metadata.deletionTimestamp !== undefined)
       return [fieldCause.invalid('spec.trashItem.name', trashItem.name, 'trash item not found')];
     if (item.spec.of.kind !== of.kind || item.spec.of.name !== of.name)
-      return [fieldCause.invalid('spec.of.name', of.name, `this item is of ${nameSource(item.spec.of)}`)];
+      return [fieldCause.invalid('spec.of', nameSource(of), `this item is of ${nameSource(item.spec.of)}`)];
     return checkOverwrite(spec, target !== undefined);
   }
   if (restorePoint === undefined) return [];

@@ -1,12 +1,13 @@
 import { apiError, limitRequiredCause } from '../../api/api-error.ts';
 import { backupLabel } from '../../api/cluster/backup.ts';
+import { trashItems } from '../../api/generated/resources.ts';
 import { controllersGroup, membersGroup } from '../../api/names.ts';
 import type { WritableStore } from '../../consensus/store/writable-store.ts';
 import type { User } from '../authn/user.ts';
 import { type Write, type WriteResult, commitWrite } from '../registry/commit-write.ts';
 import { forbiddenWrite, resourceDetails } from '../registry/refusals.ts';
 import type { ResourceKind } from '../registry/resource-kind.ts';
-import { eventPrefix, type ObjectPlace } from '../registry/storage-key.ts';
+import { eventPrefix, type ObjectPlace, prefixOf } from '../registry/storage-key.ts';
 import { encodeJson } from '../schema/encode-json.ts';
 import { valueAt, type JsonObject } from '../../base/json-object.ts';
 import { compareUse, type CountedWrite, type Difference } from './evaluate-write.ts';
@@ -92,11 +93,11 @@ function countedWrite({ write, kind, place, user, object, stored }: ChargedWrite
 }
 
 /**
- * A full quota must not block an Event, a backup or a rename. A backup's snapshot is temporary, and a renamed one replaces
+ * A full quota must not block an Event, a deletion, a backup or a rename. A backup's snapshot is temporary, and a renamed one replaces
  * another.
  */
 function isForTheCluster({ prefix }: ResourceKind, object: JsonObject): boolean {
-  if (prefix !== snapshotPrefix) return prefix === eventPrefix;
+  if (prefix !== snapshotPrefix) return prefix === eventPrefix || prefix === prefixOf(trashItems);
   return (
     (valueAt(object, ['metadata', 'labels', backupLabel]) ?? valueAt(object, ['spec', 'renamedFrom'])) !==
     undefined

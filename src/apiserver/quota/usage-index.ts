@@ -1,10 +1,12 @@
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import { trashItems } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { readBytes } from '../../api/placement/demand.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
+import { prefixOf } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import { ComputeLedger, type InstanceClaim, type ProfileClaim } from './compute-ledger.ts';
 import { instancePrefix, profilePrefix, quotaPrefix } from './prefixes.ts';
@@ -25,6 +27,8 @@ const claimPrefixes = [
   ['instances', instancePrefix],
 ] as const;
 
+const trashPrefix = prefixOf(trashItems);
+
 export function createUsageIndex(store: StoreReader): UsageIndex {
   const bytes = new Map<string, number>();
   const ledgers = new Map<string, ComputeLedger>();
@@ -32,7 +36,8 @@ export function createUsageIndex(store: StoreReader): UsageIndex {
   const sizeOfEntry = memoize(({ value }: StoredEntry) => sizeOf(decodeStoredJson(value)));
   const weigh = (key: string, entry: StoredEntry | undefined, previous?: StoredEntry): void => {
     const namespace = namespaceOf(key);
-    if (namespace === undefined || key.startsWith(quotaPrefix)) return;
+    // Members limit the size of a namespace's trash items themselves.
+    if (namespace === undefined || key.startsWith(quotaPrefix) || key.startsWith(trashPrefix)) return;
     const more = (entry?.value.length ?? 0) - (previous?.value.length ?? 0);
     bytes.set(namespace, (bytes.get(namespace) ?? 0) + more);
     const ledger = ledgers.get(namespace);

@@ -49,7 +49,7 @@ export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Pr
     .map(describeDisk)
     .map((of) => `the former disk of ${of.name} is kept as Snapshot ${nameFormerSnapshot(job, of)}`);
   await job.report('creating objects', {
-    notes: [...kept, ...plan.notes].slice(0, maxNotes),
+    notes: [...kept, ...(source.notes ?? []), ...plan.notes].slice(0, maxNotes),
   });
   for (const object of plan.first) await createDependency(job, object);
   for (const { object, item } of plan.images) {

@@ -25,6 +25,7 @@ export interface Source {
   readonly contents: Contents;
   /** Resolves when the Image has the item's content. */
   readonly fill: (image: Image, item: Item) => Promise<void>;
+  readonly notes?: readonly string[];
   /** Completes `contents` with what only this plan needs. Returns true if the restore has to be planned again. */
   readonly prepare?: (plan: RestorePlan, facts: Facts) => Promise<boolean>;
   /** Creates a new instance or volume on the source's own disk. Returns false if the disk has to be copied instead. */

@@ -1,14 +1,24 @@
 // Gives the disk of a TrashItem to a new instance or volume, by a rename in its pool.
+import { isInGroups } from '../../api/access/restriction.ts';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { resourceQuotas } from '../../api/builtin.ts';
 import { isTrue } from '../../api/conditions.ts';
+import { parseBytes } from '../../api/formats/quantity.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { instances, snapshots, storageVolumes, trashItems } from '../../api/generated/resources.ts';
+import {
+  instances,
+  snapshots,
+  storageVolumes,
+  trashItems,
+  profiles,
+  restrictions,
+} from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { TrashItem, TrashItemSpec } from '../../api/generated/trash-item.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { snapshotFinalizer } from '../../api/names.ts';
+import { snapshotFinalizer, restrictionName } from '../../api/names.ts';
 import { referToTarget } from '../../api/operation.ts';
 import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
 import { nameDiskOf } from '../../api/storage/disk-names.ts';
@@ -18,9 +28,9 @@ import { isInstance, withImage, type Subject } from '../../export/plan-import.ts
 import { outlastElection } from '../../runtime/outlast-election.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { createUnplaced, describeMadeDisk, placementMs, requestMember } from './create-disks.ts';
-import { selectKind } from './kinds.ts';
-import { createMarked, patch, remove, waitUntil, type Job, listPresent } from './restore-job.ts';
-import type { Facts, PlannedDisk } from './restore-plan.ts';
+import { selectKind, findObject } from './kinds.ts';
+import { createMarked, patch, waitUntil, type Job, listPresent } from './restore-job.ts';
+import { isOnline, type Facts, type PlannedDisk } from './restore-plan.ts';
 
 type Kept = NonNullable<TrashItemSpec['snapshots']>[number];
 
@@ -28,6 +38,7 @@ interface Quota extends KubernetesObject {
   readonly status?: Partial<Record<'hard' | 'used', Record<string, string>>>;
 }
 
+const maxNamesBytes = 235;
 const namesakeMs = 10_000;
 const snapshotsMs = 10_000;
 const snapshotCount = 'count/snapshots.muster.dev';
@@ -59,10 +70,10 @@ export async function checkSnapshots(
 }
 
 /**
- * Creates the object, which waits for its disk, and has the disk renamed for it. The item still has the disk afterwards, so an
- * undo loses nothing.
+ * Creates the object, which waits for its disk, and has the disk renamed for it. The item names the disk until the restore is
+ * committed, so an undo loses nothing.
  */
-export async function handOverDisk(job: Job, item: TrashItem, planned: PlannedDisk): Promise<Subject> {
+export async function handOverDisk(job: Job, item: TrashItem, planned: PlannedDisk): Promise<void> {
   const { object } = planned;
   const subject = isInstance(object)
     ? await createUnplaced(job, object)
@@ -85,7 +96,8 @@ export async function handOverDisk(job: Job, item: TrashItem, planned: PlannedDi
     });
   });
   await waitUntil(own, trashItems, item, ({ status }) => status?.disk === nextDisk, placementMs);
-  return subject;
+  for (const kept of item.spec.snapshots ?? []) await recreateSnapshot(job, subject, kept);
+  await awaitDisk(job, item, planned, subject);
 }
 
 /** Whether an earlier restore has renamed the disk for an object that still exists. */
@@ -120,25 +132,24 @@ async function createWaitingVolume(
   return volume;
 }
 
-/** Runs after the point of no return: the object gets its snapshots and its member, and the item is removed. */
-export async function finishHandOver(
+/** Places an instance, and waits until the member has found the disk and its snapshots. */
+async function awaitDisk(
   job: Job,
-  item: TrashItem,
+  { spec: { member } }: TrashItem,
   planned: PlannedDisk,
   subject: Subject,
 ): Promise<void> {
   const { own, user } = job;
-  for (const kept of item.spec.snapshots ?? []) await recreateSnapshot(job, subject, kept);
   if (isInstance(subject)) {
-    const { object } = planned as PlannedDisk<Instance>; // the plan of this instance
-    const placed = item.spec.member === undefined ? {} : { member: item.spec.member, epoch: 1 };
-    await patch(own, instances, subject, {
-      status: { ...(await describeMadeDisk(job, planned as PlannedDisk<Instance>)), ...placed },
-    });
-    await patch(user, instances, subject, { spec: { profiles: object.spec.profiles ?? null } });
+    const ofInstance = planned as PlannedDisk<Instance>; // the subject was created from it
+    const status = {
+      ...(await describeMadeDisk(job, ofInstance)),
+      ...(member !== undefined && { member, epoch: 1 }),
+    };
+    await patch(own, instances, subject, { status });
+    await patch(user, instances, subject, { spec: { profiles: ofInstance.object.spec.profiles ?? null } });
+    await waitUntil(own, instances, subject, (seen) => isTrue(seen.status, 'Prepared'), placementMs);
   } else await waitUntil(own, storageVolumes, subject, ({ status }) => isTrue(status, 'Ready'), placementMs);
-  await remove(own, trashItems, item);
-  // The user's next command may need a snapshot. An instance that cannot be prepared yet does not fail the restore.
   const isPending = (one: Snapshot): boolean =>
     findSource(one)?.uid === subject.metadata.uid && !isTrue(one.status, 'Ready');
   await poll(own, snapshotsMs, async () => !(await listPresent(job, snapshots)).some(isPending));
@@ -180,4 +191,36 @@ function buildSnapshot(subject: Subject, { name, description, expiresAt }: Kept)
   const of = referToTarget(subject);
   const metadata = { namespace: subject.metadata.namespace ?? '', name: nameSnapshotOf(of, name) };
   return { apiVersion, kind, metadata, spec: { of, description, expiresAt } };
+}
+
+/** Whether the object can have the item's own disk, which stays in its pool and on its member. */
+export function canHandOver(
+  { spec }: TrashItem,
+  { object, existing, pool, member }: PlannedDisk,
+  facts: Facts,
+): boolean {
+  if (existing !== undefined || pool !== spec.pool) return false;
+  const { namespace, present, members } = facts;
+  const { devices } = isInstance(object)
+    ? expandPresent(object, (name) => findObject(present, profiles, name))
+    : {};
+  const { size } = isInstance(object)
+    ? (devices?.values().find(({ disk }) => disk?.path === '/')?.disk ?? {})
+    : object.spec;
+  // A quota counts the size in the spec, so a disk must not be larger.
+  if (size !== undefined && parseBytes(size) < (spec.sizeBytes ?? Infinity)) return false;
+  // In a pool, a disk and a snapshot share one file name.
+  const diskBytes = Math.max(
+    spec.disk.length,
+    nameDiskOf({ ...object, metadata: { ...object.metadata, namespace } }).length,
+  );
+  if (spec.snapshots?.some(({ storedName }) => diskBytes + storedName.length > maxNamesBytes) === true)
+    return false;
+  if (spec.member === undefined) return true;
+  const holder = members.find(({ metadata }) => metadata.name === spec.member);
+  const isAllowed = isInGroups(
+    holder,
+    findObject(present, restrictions, restrictionName)?.spec.clusterGroups,
+  );
+  return isAllowed && isOnline(facts, spec.member) && (member ?? spec.member) === spec.member;
 }

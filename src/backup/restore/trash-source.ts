@@ -12,10 +12,10 @@ import { uploadDisk } from '../../export/stage-disk.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { Contents, Item } from './read-contents.ts';
-import type { Job } from './restore-job.ts';
-import { isOnline, type Facts, type PlannedDisk, type RestorePlan } from './restore-plan.ts';
+import { remove, type Job } from './restore-job.ts';
+import { type Facts, type PlannedDisk, type RestorePlan } from './restore-plan.ts';
 import type { Source } from './supply-content.ts';
-import { checkSnapshots, finishHandOver, handOverDisk } from './take-from-trash.ts';
+import { canHandOver, checkSnapshots, handOverDisk } from './take-from-trash.ts';
 
 /** Stands for the digest until a plan needs the content, because computing it reads the whole disk. */
 const unknownDigest = `sha256:${'0'.repeat(64)}`;
@@ -23,10 +23,10 @@ const unknownDigest = `sha256:${'0'.repeat(64)}`;
 /** A TrashItem as the source of a restore. A new object gets the item's own disk if it can; all others get a copy. */
 export class TrashSource implements Source {
   contents: Contents;
+  notes: readonly string[] = [];
   readonly #job: Job;
   readonly #item: TrashItem;
   #isHandedOver = false;
-  #created: { readonly planned: PlannedDisk; readonly subject: Subject } | undefined;
 
   /** Reads the item as the requester, who needs permission for that. */
   static async open(job: Job, wanted: NonNullable<BackupRestoreSpec['trashItem']>): Promise<TrashSource> {
@@ -62,9 +62,21 @@ export class TrashSource implements Source {
     if (!facts.members.some((one) => one.metadata.name === member && isTrue(one.status, 'Online')))
       throw new Error(`its disk is on member ${member ?? ''}, which is offline`);
     const [planned] = [...plan.volumes, ...plan.instances];
-    this.#isHandedOver = planned !== undefined && this.#canHandOver(planned, facts);
+    if (planned?.member !== undefined && !isOnline(facts, planned.member))
+      throw new Error(
+        `it has to be on member ${planned.member}, which is evacuated or offline; try again when that is back`,
+      );
+    this.#isHandedOver = planned !== undefined && canHandOver(this.#item, planned, facts);
     if (planned !== undefined && this.#isHandedOver)
       await checkSnapshots(this.#job, this.#item, planned, facts);
+    const {
+      metadata,
+      spec: { snapshots = [] },
+    } = this.#item;
+    this.notes =
+      this.#isHandedOver || snapshots.length === 0
+        ? []
+        : [`its disk is copied, so its snapshots stay in trash item ${metadata.name}`];
     const [item] = this.contents.items;
     if (item?.digest !== unknownDigest || (this.#isHandedOver && plan.images.length === 0)) return false;
     await this.#job.report('reading its disk');
@@ -90,23 +102,12 @@ export class TrashSource implements Source {
   }
 
   async handOver(planned: PlannedDisk): Promise<boolean> {
-    if (this.#isHandedOver)
-      this.#created = { planned, subject: await handOverDisk(this.#job, this.#item, planned) };
+    if (this.#isHandedOver) await handOverDisk(this.#job, this.#item, planned);
     return this.#isHandedOver;
   }
 
-  async finish(job: Job): Promise<void> {
-    if (this.#created !== undefined)
-      await finishHandOver(job, this.#item, this.#created.planned, this.#created.subject);
-  }
-
-  /** The disk stays in its pool and on its member, so the object must be allowed there. */
-  #canHandOver({ existing, pool, member }: PlannedDisk, facts: Facts): boolean {
-    const { spec } = this.#item;
-    if (existing !== undefined || pool !== spec.pool) return false;
-    return (
-      spec.member === undefined || (isOnline(facts, spec.member) && (member ?? spec.member) === spec.member)
-    );
+  async finish({ own }: Job): Promise<void> {
+    if (this.#isHandedOver) await remove(own, trashItems, this.#item);
   }
 
   #open(): ReturnType<typeof sendContent> {

@@ -2,7 +2,6 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { parseSnapshotWord } from '../../api/storage/snapshot-names.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { printUndo } from '../trash.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { freeze, restart, setRunning, type StateFlags } from './shared/set-running.ts';
@@ -117,7 +116,6 @@ export async function deleteInstances(
   }
   if (wait === false) return;
   await Promise.all(found.map((instance) => waitForInstance(connection, instance, gone)));
-  if (found.length > 0 && purge !== true) await printUndo(connection, found);
 }
 
 function refuseStopped(found: readonly Instance[]): void {

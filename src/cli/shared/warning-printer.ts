@@ -26,9 +26,12 @@ export class WarningPrinter {
 
   readonly print = (text: string, request: WarnedRequest): void => {
     const isRequested = restatesRequest(text, request) || requestedEffects.get(this.command)?.test(text);
-    if (isRequested === true || this.#printed.has(text)) return;
+    // Of an erasure that the user asked for, only the way to undo it is news.
+    const [, subject, undo] = /^([^:]+): .*; ("muster trash restore" can undo .*)$/.exec(text) ?? [];
+    const line = isRequested === true ? undo && `Note: ${subject ?? ''}: ${undo}` : `Warning: ${text}`;
+    if (line === undefined || this.#printed.has(text)) return;
     this.#printed.add(text);
-    this.#write(`Warning: ${plainLine(text)}`);
+    this.#write(plainLine(line));
   };
 }
 

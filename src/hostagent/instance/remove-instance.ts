@@ -79,18 +79,27 @@ async function moveToTrash(
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const { disks, trash } = deps;
-  if (disk?.isMade !== true || isDeleted === true || !trash.takes(stored)) return undefined;
+  if (
+    disk?.isMade === false ||
+    (stored.status?.imageDigest === undefined && disk === undefined) ||
+    isDeleted === true ||
+    !trash.takes(stored)
+  )
+    return undefined;
   const hostName = hostNameOf(stored);
   const volume = volumeName(hostName, uidOf(stored));
   const waitMs = await removeGuest(deps, hostName, volume, signal);
   if (waitMs !== undefined) return waitMs;
   await disks.giveUp(volume);
   if (
-    disk.sparePool !== undefined &&
+    disk?.sparePool !== undefined &&
     disks.removeSpare(volume, disk.sparePool, () => undefined) !== undefined
   )
     return diskRecheckMs;
-  await trash.keepDeleted(stored, { pool: disk.pool, volume, sizeBytes: disk.sizeBytes }, signal);
+  // The record may be unreadable, or may not have been written on this host yet.
+  const pool = disk?.pool ?? (await disks.locate(volume, signal));
+  if (pool !== undefined)
+    await trash.keepDeleted(stored, { pool, volume, sizeBytes: disk?.sizeBytes }, signal);
   return undefined;
 }
 

@@ -55,7 +55,7 @@ export function createLoops(
   const disks = createInstanceDisks({
     isOrphan: (pool, volume) => toldVolumes.get(pool)?.includes(volume) === true,
     isLockStale: createStaleLockCheck(given),
-    isInTrash: (volume): boolean => trash.has(volume),
+    isInTrash: (volume, pool): boolean => trash.has(volume, pool),
     allowsRawDisks: () => (informers.clusters.get(clusterName)?.status?.featureLevel ?? 0) >= rawDisksLevel,
     drivers: host.storage,
     ids: host.ids,
@@ -105,7 +105,7 @@ export function createLoops(
       else addInstance(instanceQueue, owner);
     },
     onVolumes(pool, all) {
-      const names = all.filter((name) => !trash.has(name));
+      const names = all.filter((name) => !trash.has(name, pool));
       toldVolumes.set(pool, names);
       for (const id of names.filter(isVolumeId))
         if (informers.volumes.get(keyOfVolumeId(id)) === undefined) ofVolumes.queue.add(keyOfVolumeId(id));

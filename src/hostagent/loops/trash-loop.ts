@@ -17,7 +17,7 @@ export function createTrashLoops(
   disks: InstanceDisks,
   trash: Trash,
 ) {
-  const agent = { ...deps, disks, wake: (item: TrashItem) => itemQueue.add(keyOf(item)) };
+  const agent = { ...deps, disks, items, wake: (item: TrashItem) => itemQueue.add(keyOf(item)) };
   const isOwn = ({ spec }: TrashItem): boolean =>
     (spec.member ?? pools.get(spec.pool)?.status?.keeper) === deps.memberName;
   const listOwn = (): readonly TrashItem[] => items.list().filter(isOwn);

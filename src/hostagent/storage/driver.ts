@@ -203,6 +203,8 @@ export interface PoolObservation {
 export interface PoolUsage {
   readonly totalBytes: number;
   readonly usedBytes: number;
+  /** Set if it can be less than what is not used, as when btrfs has reserved space for metadata. */
+  readonly availableBytes?: number;
   readonly health?: PoolHealth;
 }
 

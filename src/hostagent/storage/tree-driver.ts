@@ -171,10 +171,11 @@ async function migratePool(
 
 async function measure({ files }: TreeDriver, { source }: PoolRef, signal: AbortSignal): Promise<PoolUsage> {
   const [capacity = '', path = ''] = (await files.run(diskProgram, ['measure', source], signal)).split('\n');
-  const [blockBytes = 0, blocks = 0, free = 0] = capacity.split(' ').map(Number);
+  const [blockBytes = 0, blocks = 0, free = 0, available = free] = capacity.split(' ').map(Number);
   return {
     totalBytes: blocks * blockBytes,
     usedBytes: (blocks - free) * blockBytes,
+    availableBytes: available * blockBytes,
     health: await readDirectoryHealth(path),
   };
 }
@@ -257,7 +258,9 @@ async function restoreSnapshot(
   const snapshot = findEntry(pool, entries, nameSnapshot(step));
   const volume = join(volumesOf(pool), step.volume);
   await withDraft(deps, pool, { name: step.volume, entries }, signal, async (draft) => {
-    await trees.copy(snapshot, draft, await readIds(deps, snapshot, signal), signal, volume);
+    // The copy may share files with the tree that it replaces, unless that is kept.
+    const replaced = step.keepAs === undefined ? volume : undefined;
+    await trees.copy(snapshot, draft, await readIds(deps, snapshot, signal), signal, replaced);
     await replaceTree(deps, pool, { draft, volume: step.volume, keepAs: step.keepAs, entries }, signal);
     // Synced, because once the restore is reported, another cluster may delete the original.
     await files.run('sync', ['--', volumesOf(pool)], signal, copyMs);

@@ -5,16 +5,23 @@ import type { PoolUsage } from '../storage/driver.ts';
 const minFreeShare = 0.1;
 /** Measuring a disk can take minutes, so its size limit stands for it, or else this. */
 const usualBytes = 10 * 1024 ** 3;
+/** Items count against no quota, so this keeps a namespace from filling the database with them. */
+const maxObjectBytes = 4 * 1024 ** 2;
 
-/** Returns the item to drop from a pool that runs short: the oldest one of the namespace that has most in the trash. */
-export function chooseDrop(
+/** Returns what to drop from the items of one pool, and why. In a pool that runs short, that is the oldest item of the namespace that has most. */
+export function chooseDrops(
   items: readonly TrashItem[],
-  { totalBytes, usedBytes, health }: PoolUsage,
-): TrashItem | undefined {
-  const usedShare = Math.max(usedBytes / totalBytes, (health?.metadataPercent ?? 0) / 100);
-  if (!(usedShare > 1 - minFreeShare)) return undefined;
+  { totalBytes, usedBytes, availableBytes = totalBytes - usedBytes, health }: PoolUsage,
+): { readonly items: readonly TrashItem[]; readonly cause: string } {
+  const groups = [...Map.groupBy(sortTrashOldestFirst(items), ({ spec }) => spec.of.namespace).values()];
+  const surplus = groups.flatMap((group) => {
+    let bytes = 0;
+    return group.toReversed().filter(({ spec }) => (bytes += JSON.stringify(spec).length) > maxObjectBytes);
+  });
+  if (surplus.length > 0) return { items: surplus, cause: 'has too many items of this namespace' };
+  const usedShare = Math.max(usedBytes / (usedBytes + availableBytes), (health?.metadataPercent ?? 0) / 100);
   const weigh = (group: readonly TrashItem[]): number =>
     group.reduce((sum, { spec }) => sum + (spec.sizeBytes ?? usualBytes), 0);
-  const groups = Map.groupBy(sortTrashOldestFirst(items), ({ spec }) => spec.of.namespace);
-  return [...groups.values()].toSorted((a, b) => weigh(b) - weigh(a))[0]?.[0];
+  const [heaviest = []] = groups.toSorted((a, b) => weigh(b) - weigh(a));
+  return { items: usedShare > 1 - minFreeShare ? heaviest.slice(0, 1) : [], cause: 'is short of space' };
 }

@@ -3,12 +3,13 @@ import { trashItems as resource } from '../../api/generated/resources.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { readTrashDisk, trashFinalizer } from '../../api/storage/trash.ts';
+import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft, commitStatus, say, uidOf, type AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { isForsaken } from '../storage/shared/find-orphans.ts';
 import { findOwner } from '../storage/shared/stale-locks.ts';
-import { chooseDrop } from './choose-drop.ts';
+import { chooseDrops } from './choose-drop.ts';
 import { contentSnapshot } from './open-content.ts';
 
 export interface TrashAgentDeps extends AgentTools {
@@ -16,11 +17,15 @@ export interface TrashAgentDeps extends AgentTools {
     InstanceDisks,
     'changeSnapshot' | 'has' | 'isBusy' | 'isPoolMade' | 'listSnapshots' | 'measure' | 'remove'
   >;
+  readonly items: Pick<Informer<TrashItem>, 'list'>;
   readonly wake: (item: TrashItem) => void;
 }
 
 const soon: WorkResult = { recheckMs: 500 };
 const later: WorkResult = { recheckMs: 5_000 };
+const dropPause: WorkResult = { recheckMs: 2_000 };
+/** How long the erasure of one item holds up the next drop. */
+const erasureMs = 60_000;
 const resyncMs = 10 * 60_000;
 
 /** Reconciles an item whose disk is on this member, or in a shared pool whose keeper it is. */
@@ -46,19 +51,23 @@ export async function reconcileItem(
   return { recheckMs: Math.min(leftMs, resyncMs) };
 }
 
-/** Drops one item if the pool runs short. The next one waits until the pool has had time to free the space. */
+/** Drops an item if the pool runs short. The next one waits until the pool has had time to free the space. */
 export async function makeSpace(
   deps: TrashAgentDeps,
   pool: string,
   items: readonly TrashItem[],
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
-  if (items.length === 0 || items.some(({ metadata }) => metadata.deletionTimestamp !== undefined))
-    return undefined;
-  const chosen = chooseDrop(items, await deps.disks.measure(pool, signal));
-  if (chosen === undefined) return undefined;
-  await drop(deps, chosen, `pool ${pool} is short of space`, signal);
-  return { recheckMs: 2_000 };
+  const isBeingErased = ({ metadata }: TrashItem): boolean =>
+    deps.clock.now() - Date.parse(metadata.deletionTimestamp ?? '') < erasureMs;
+  const kept = items.filter(
+    ({ metadata, status }) => (metadata.deletionTimestamp ?? status?.nextDisk) === undefined,
+  );
+  if (kept.length === 0) return undefined;
+  if (items.some(isBeingErased)) return dropPause;
+  const { items: chosen, cause } = chooseDrops(kept, await deps.disks.measure(pool, signal));
+  for (const item of chosen) await drop(deps, item, `pool ${pool} ${cause}`, signal);
+  return chosen.length === 0 ? undefined : dropPause;
 }
 
 async function drop(
@@ -88,13 +97,21 @@ async function renameDisk(
 ): Promise<WorkResult | undefined> {
   const { disks } = deps;
   const [{ pool }, volume] = [stored.spec, readTrashDisk(stored)];
-  if (disks.isBusy(volume)) return soon;
+  const request = { doing: 'restoring it from the trash', wake: () => deps.wake(stored) };
+  if (disks.isBusy(volume) || disks.isBusy(to)) return soon;
   if (await disks.has(pool, volume, signal)) {
+    // The restore has been undone, so a rename that keeps failing must not hold the item.
+    if ((await findOwner(deps, to, signal)) === undefined) {
+      if ((await disks.listSnapshots(pool, to, signal)).length === 0)
+        await commitStatus(deps, resource, stored, { nextDisk: undefined }, signal);
+      else disks.changeSnapshot(pool, { action: 'renameVolume', volume: to, to: volume }, request);
+      return soon;
+    }
     const isPacked = (await disks.listSnapshots(pool, volume, signal)).includes(contentSnapshot);
     const step = isPacked
       ? ({ action: 'deleteSnapshot', volume, snapshot: contentSnapshot } as const)
       : ({ action: 'renameVolume', volume, to } as const);
-    disks.changeSnapshot(pool, step, { doing: 'restoring it from the trash', wake: () => deps.wake(stored) });
+    disks.changeSnapshot(pool, step, request);
     return soon;
   }
   // A move that the deletion interrupted may have left transfer data under the former name.
@@ -123,12 +140,19 @@ async function erase(
     stored.metadata.resourceVersion
   )
     return soon;
-  const isRestored =
+  const isDeleted = owner?.metadata.deletionTimestamp !== undefined;
+  // A restore is under way, or is being undone.
+  if (
     owner !== undefined &&
-    (stored.status?.disk !== undefined || owner.metadata.deletionTimestamp === undefined);
-  // A restore is under way, and may still fail.
-  if (isRestored && owner.status?.member === undefined) return soon;
-  if (!isRestored) {
+    stored.status?.disk !== undefined &&
+    (isDeleted || owner.status?.member === undefined)
+  )
+    return soon;
+  // An interrupted restore leaves its item, and the restored object may have been deleted since.
+  const isNamedAgain = deps.items
+    .list()
+    .some((one) => one.metadata.deletionTimestamp === undefined && readTrashDisk(one) === volume);
+  if ((owner === undefined || isDeleted) && !isNamedAgain) {
     const scope = {
       isForAll: true,
       isPurge: true,

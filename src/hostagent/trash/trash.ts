@@ -50,9 +50,11 @@ export class Trash {
     this.#deps = deps;
   }
 
-  has(volume: string): boolean {
-    const { clock, trash } = this.#deps;
+  has(volume: string, pool: string): boolean {
+    const { clock, memberName, trash } = this.#deps;
     const isNamed = ({ spec, status }: TrashItem): boolean =>
+      spec.pool === pool &&
+      (spec.member ?? memberName) === memberName &&
       [spec.disk, status?.disk, status?.nextDisk].includes(volume);
     return clock.monotonicMs() < (this.#expectedUntilMs.get(volume) ?? 0) || trash.list().some(isNamed);
   }

@@ -142,11 +142,13 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   const path = isMereCopy(record, stored) ? undefined : await disks.find(pool, id, signal);
   if (path !== undefined && movesAlone(stored)) return releaseVolume(deps, stored, path, signal);
   const restore = findRestore(stored, record);
-  if (path !== undefined && restore !== undefined && record !== undefined) {
+  // A crash during a restore can leave the volume renamed for the trash, and not replaced yet.
+  const restoredPath = path ?? (isMereCopy(record, stored) ? undefined : stored.status?.path);
+  if (restoredPath !== undefined && restore !== undefined && record !== undefined) {
     const wake = (): void => {
       deps.wake(keyOf(stored));
     };
-    const order = { stored, id, path, record, restore, wake };
+    const order = { stored, id, path: restoredPath, record, restore, wake };
     await report(deps, stored, await restoreVolume(deps, order, signal), signal);
     return { recheckMs: restoreRecheckMs };
   }

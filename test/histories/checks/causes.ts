@@ -60,6 +60,15 @@ export const causes: readonly Cause[] = [
     isTrue: ({ observer, object }) =>
       listVolumes(object).some((name) => isElsewhere(observer, name, object) || isMissing(observer, name)),
   },
+  // maintenance.md: a volume whose move has failed stays on the evacuated member.
+  {
+    says: /^Instance NoSuitableMember: .* is evacuated/,
+    isTrue: ({ observer, object }) =>
+      listVolumes(object).some(
+        (name) =>
+          findCondition(observer.get(kinds.storageVolumes, name)?.status, 'Placed')?.reason === 'CannotMove',
+      ),
+  },
   // healing.md: a stray keeps its name from being used, and its member from the instance, until it is discarded.
   {
     says: /^(Instance|StorageVolume) \w+: .*\bstray\b/,

@@ -32,7 +32,7 @@ export interface InstanceDisksDeps {
   /** Whether this member may break another's lock on the volume. */
   readonly isLockStale?: (volume: string, signal: AbortSignal) => Promise<boolean>;
   /** Whether the volume belongs to a TrashItem. */
-  readonly isInTrash?: (volume: string) => boolean;
+  readonly isInTrash?: (volume: string, pool: string) => boolean;
   /** False while the cluster has members of a release that does not know raw disks. */
   readonly allowsRawDisks?: () => boolean;
   /** Called when a job of this volume has ended. */
@@ -175,12 +175,12 @@ export function createInstanceDisks({
 
   async function listVolumes(signal: AbortSignal): Promise<readonly string[]> {
     const { reached } = await lookAround(await records.list(), signal);
-    const all = reached.flatMap(({ driver, pool, observed }) =>
-      isSharedDriver(driver.name)
+    return reached.flatMap(({ driver, pool, observed }) =>
+      (isSharedDriver(driver.name)
         ? listTraces(observed).filter((name) => isOrphan?.(pool.name, name) === true)
-        : [...observed.volumes.map(({ name }) => name), ...(observed.inTransfer ?? [])],
+        : [...observed.volumes.map(({ name }) => name), ...(observed.inTransfer ?? [])]
+      ).filter((name) => !isInTrash(name, pool.name)),
     );
-    return all.filter((name) => !isInTrash(name));
   }
 
   return {
@@ -317,6 +317,11 @@ export function createInstanceDisks({
     has: async (pool, volume, signal) =>
       (await look(await requirePlace(pool), signal)).volumes.some(({ name }) => name === volume),
 
+    async locate(volume, signal) {
+      const { reached } = await lookAround(await records.list(), signal);
+      return reached.find(({ observed }) => observed.volumes.some(({ name }) => name === volume))?.pool.name;
+    },
+
     async measure(name, signal) {
       const { driver, pool } = await requirePlace(name);
       return driver.measure(pool, signal);
@@ -330,7 +335,6 @@ export function createInstanceDisks({
     },
 
     async remove(volume, poolName, signal, { isForAll, isForsaken, isPurge } = { isForAll: false }) {
-      if (isInTrash(volume) && isPurge !== true) return 'Done';
       const removal = { on: volume, doing: removing, wake: () => onEnd?.(volume) };
       // The volume's name may already be gone while its data is still being removed.
       if (jobs.find(removal) !== undefined) return 'UnderWay';
@@ -342,15 +346,21 @@ export function createInstanceDisks({
       const { reached, isComplete } = await lookAround(names, signal);
       const shared = reached.filter(({ driver }) => isSharedDriver(driver.name));
       for (const { pool } of shared) await apply(pool.name, { action: 'detachVolume', name: volume }, signal);
+      const kept = reached.filter(({ pool }) => isPurge !== true && isInTrash(volume, pool.name));
       const work = reached
-        .filter((place) => isForAll || !shared.includes(place))
+        .filter((place) => (isForAll || !shared.includes(place)) && !kept.includes(place))
         .flatMap(({ driver, pool, observed }) =>
           planVolumeRemoval(volume, observed).map((step) => ({ driver, pool, step })),
         );
       // The volume's IDs are allocated before its creation and released after its removal, so a crash can leave them behind.
-      if (work.length === 0 && isComplete) await ids?.release(volume);
-      if (work.length === 0) return isComplete ? 'Done' : 'Unreachable';
+      if (work.length === 0 && isComplete && kept.length === 0) await ids?.release(volume);
+      const isLeft =
+        !isComplete && (isPurge === true || poolName === undefined || !isInTrash(volume, poolName));
+      if (work.length === 0) return isLeft ? 'Unreachable' : 'Done';
+      // The disk in the trash has the same IDs as its copy in another pool.
+      const isHeld = kept.length > 0;
       jobs.ensure(removal, async (_report, until) => {
+        using _ = isHeld ? ids?.hold(volume) : undefined;
         for (const { driver, pool, step } of work) {
           await driver.apply(pool, step, until).catch(async (error: unknown) => {
             if (isForsaken !== true || !isHostError(error, 'InUse')) throw error;

@@ -57,6 +57,8 @@ export interface InstanceDisks {
   ): Promise<DiskRemoval>;
   /** Whether the pool has the volume. Does not attach it. */
   has(pool: string, volume: string, signal: AbortSignal): Promise<boolean>;
+  /** Returns the reachable pool that has the volume. */
+  locate(volume: string, signal: AbortSignal): Promise<string | undefined>;
   measure(pool: string, signal: AbortSignal): Promise<PoolUsage>;
   isShared(pool: string): Promise<boolean>;
   /** Whether this host has created the pool, even if it is now missing. */

@@ -1,7 +1,9 @@
 import { join } from 'node:path';
 import type { PoolRef } from '../driver.ts';
 import { volumesOf } from '../pool-files.ts';
-import type { TreeDriverDeps } from './trees.ts';
+import { withDraft } from './tree-entries.ts';
+import { sharedIds } from './tree-owners.ts';
+import type { TreeDriver } from './trees.ts';
 
 interface Replacement {
   /** The path of the complete new content. */
@@ -13,25 +15,27 @@ interface Replacement {
 
 /** Gives a volume the content of a draft, and deletes or keeps its former content. */
 export async function replaceTree(
-  { files, ids, trees }: TreeDriverDeps,
+  deps: TreeDriver,
   pool: PoolRef,
   { draft, volume, keepAs, entries }: Replacement,
   signal: AbortSignal,
 ): Promise<void> {
+  const { files, ids, trees } = deps;
   const directory = join(volumesOf(pool), volume);
   // Once the first rename is done, a cancellation would leave the volume without content.
   const move = (from: string, to: string) =>
     files.run('mv', ['-T', '--', from, to], new AbortController().signal);
   signal.throwIfAborted();
   if (!entries.includes(volume)) await move(draft, directory);
-  else if (keepAs === undefined || entries.includes(keepAs)) {
+  else if (keepAs === undefined || entries.includes(keepAs) || trees.areShared === true) {
+    // On CephFS the volume's directory holds its snapshots, so it cannot be renamed without them.
+    if (keepAs !== undefined && !entries.includes(keepAs))
+      await withDraft(deps, pool, { name: keepAs, entries }, signal, async (copy) => {
+        await trees.copy(directory, copy, sharedIds, signal);
+        await move(copy, join(volumesOf(pool), keepAs));
+      });
     await files.exchange(draft, directory, signal);
     await trees.remove(draft, signal);
-  } else if (trees.areShared === true) {
-    // On CephFS the volume's directory holds its snapshots, so it stays. The exchange leaves the former files in the draft.
-    await files.exchange(draft, directory, signal);
-    await move(join(draft, 'former'), join(draft, 'rootfs'));
-    await move(draft, join(volumesOf(pool), keepAs));
   } else {
     await ids.share(volume, keepAs);
     // Not an exchange: after a crash, a retry could not tell which of the two has the former content.

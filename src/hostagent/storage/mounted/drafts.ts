@@ -40,9 +40,16 @@ export async function withDraft(
 }
 
 export async function place(turn: Turn, draft: Disk, name: string): Promise<void> {
-  const isTaken = findDisk(turn, name) !== undefined;
+  const [former, { keepAs }] = [findDisk(turn, name), turn];
   await unmount(turn, draft.name, draft);
   await unmount(turn, name);
+  if (former !== undefined && keepAs !== undefined && findDisk(turn, keepAs) === undefined) {
+    turn.signal.throwIfAborted();
+    // There is no successor, because any step that finds one after a crash deletes the former disk.
+    await turn.fileSystems.rename(turn.pool, former, keepAs, regardless(turn).signal);
+    return place({ ...(await look(regardless(turn))), keepAs: undefined }, draft, name);
+  }
+  const isTaken = former !== undefined;
   const next = isTaken ? nameSuccessor(name) : name;
   // An earlier attempt may have renamed only the draft's raw disk, which is removed here.
   const stale = findDisk(turn, nameRawDisk(next));
@@ -58,7 +65,11 @@ export async function placeClone(turn: Turn, from: Disk, name: string, how?: Clo
   const isTaken = findDisk(turn, name) !== undefined;
   const next = isTaken ? nameSuccessor(name) : name;
   const hasRawDisk = (from.raw ?? findDisk(turn, nameRawDisk(next))) !== undefined;
-  if (hasRawDisk || turn.fileSystems.areClonesAtomic?.(turn.pool, { isReplacement: isTaken }) !== true)
+  if (
+    hasRawDisk ||
+    turn.keepAs !== undefined ||
+    turn.fileSystems.areClonesAtomic?.(turn.pool, { isReplacement: isTaken }) !== true
+  )
     return withDraft(turn, name, (draft) => clone(turn, from, draft, how));
   await discard(turn, nameDraft(turn.pool, subjectOf(name)));
   // Unmounts the volume before cloning, because the clone that replaces it counts as the volume at once.
@@ -71,13 +82,7 @@ export async function placeClone(turn: Turn, from: Disk, name: string, how?: Clo
 async function succeed(turn: Turn, volume: string): Promise<boolean> {
   const successor = findDisk(turn, nameSuccessor(volume));
   if (successor === undefined) return false;
-  const [former, { keepAs }] = [findDisk(turn, volume), turn];
-  if (former === undefined || keepAs === undefined || findDisk(turn, keepAs) !== undefined)
-    await discard(turn, volume);
-  else {
-    await unmount(turn, volume);
-    await turn.fileSystems.rename(turn.pool, former, keepAs, turn.signal);
-  }
+  await discard(turn, volume);
   await turn.fileSystems.rename(turn.pool, successor, volume, turn.signal);
   return true;
 }

@@ -47,7 +47,13 @@ async function apply(turn: Turn, name: string, step: VolumeStep): Promise<void> 
       await detach(turn, name);
       return turn.ids.release(name);
     case 'rebuildVolume':
-      return fillLike(turn, name, name, step.from);
+      // An interrupted attempt may have renamed the volume already.
+      return fillLike(
+        turn,
+        findDisk(turn, name) === undefined ? (step.keepAs ?? name) : name,
+        name,
+        step.from,
+      );
     case 'renameVolume':
       return rename(turn, name, step.to);
     case 'limitVolume':

@@ -26,8 +26,9 @@ export function createStaleLockCheck(deps: Deps): (volume: string, signal: Abort
     const { firstMs = nowMs } = refusals.get(volume) ?? {};
     refusals.set(volume, { firstMs, lastMs: nowMs });
     if (nowMs - firstMs < patienceMs || !(await isForsaken(deps, volume, signal))) return false;
-    const { member, move } = (await findOwner(deps, volume, signal))?.status ?? {};
-    return member === deps.memberName && move === undefined;
+    const { status = {} } = (await findOwner(deps, volume, signal)) ?? {};
+    // A volume's former member may be unable to release it, and still have unflushed writes.
+    return status.member === deps.memberName && status.move === undefined && !('formerMembers' in status);
   };
 }
 
