@@ -13,7 +13,7 @@ import { outlastElection } from '../../runtime/outlast-election.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { Contents, Item } from './read-contents.ts';
 import { remove, type Job } from './restore-job.ts';
-import { type Facts, type PlannedDisk, type RestorePlan } from './restore-plan.ts';
+import { isOnline, type Facts, type PlannedDisk, type RestorePlan } from './restore-plan.ts';
 import type { Source } from './supply-content.ts';
 import { canHandOver, checkSnapshots, handOverDisk } from './take-from-trash.ts';
 
