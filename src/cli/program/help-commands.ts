@@ -10,7 +10,7 @@ const headings = [
     'Instances:',
     'list launch create compose info top start stop freeze unfreeze restart delete config device rollout',
   ],
-  ['Instance disks:', 'snapshot restore publish export import copy move rename rebuild'],
+  ['Instance disks:', 'snapshot restore publish export import copy move rename rebuild trash'],
   ['Inside instances:', 'exec shell log console file'],
   ['Resources:', 'project storage volume network image remote profile'],
   ['Access:', 'auth audit ui kubeconfig'],

@@ -57,6 +57,7 @@ const kinds: Readonly<Record<string, Least>> = {
   storagepools: ofAll('manager'),
   storagevolumes: workload,
   transfers: workload,
+  trashitems: ['viewer', 'nobody', 'viewer', 'operator'],
 };
 
 describe('apiserver/authz: the ready-made roles', () => {
