@@ -102,6 +102,19 @@ describe('cluster: what earlier commits have stored', function () {
     }
   });
 
+  it('restores a volume and its snapshot from the trash of 25d4bd6e', async () => {
+    await host.run(
+      `tar --numeric-owner --xattrs --xattrs-include='*' -xf 25d4bd6e/member.tar.xz; start_member`,
+    );
+    await eventually('the restore', 60_000, () => host.run('muster trash restore --volume erased'));
+    await host.run('muster volume copy local/erased/first local/earlier');
+    for (const name of ['erased', 'earlier'])
+      assert.equal(
+        await host.run(`cat "$(kubectl get storagevolume ${name} -o jsonpath={.status.path})/note"`),
+        'in the trash\n',
+      );
+  });
+
   it('restores muster-backup/1', async () => {
     await host.run(`
       gunzip 3efc411a/backup.tar.gz

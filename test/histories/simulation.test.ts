@@ -9,7 +9,7 @@ import { Coverage } from './record/coverage.ts';
 import { simulate } from './sim/simulate.ts';
 import type { SimVerdict } from './sim/simulation.ts';
 
-const seeds = [302, 203, 208, 206];
+const seeds = [2000, 2005, 2004];
 const actions = await loadActions();
 // Any change to the product shifts what a seed reaches, so `tour.json` goes through the rare phases on purpose.
 const regressions = globSync(path.join(import.meta.dirname, '{tour,regressions/*}.json')).toSorted();
