@@ -1,4 +1,11 @@
-import { cephDisks, instances, members, networks, storagePools } from '../api/generated/resources.ts';
+import {
+  cephDisks,
+  instances,
+  members,
+  networks,
+  storagePools,
+  trashItems,
+} from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { cloudNames } from '../api/names.ts';
 import { parseKey } from '../api/resource.ts';
@@ -8,8 +15,11 @@ import type { DecommissionDeps } from '../reconcilers/member/decommission.ts';
 import type { ControllerTools } from './controller.ts';
 import type { World } from './views/world.ts';
 
+/** A member that is offline erases nothing, and must not wait forever. */
+const erasureMs = 60_000;
+
 /** What the removal of a member does to other objects. */
-export function createRemovalActions({ informers }: World, { clusterApi }: ControllerTools) {
+export function createRemovalActions({ informers }: World, { clock, clusterApi, events }: ControllerTools) {
   const cephDisksOn = (member: string) =>
     informers.cephDisks.list().filter(({ spec }) => spec.member === member);
   return {
@@ -19,6 +29,21 @@ export function createRemovalActions({ informers }: World, { clusterApi }: Contr
     async deleteCephDisks(member, signal) {
       for (const { metadata } of cephDisksOn(member))
         if (!isDeleting(metadata)) await clusterApi.delete(cephDisks, metadata, {}, signal);
+    },
+    async emptyTrash(member, signal) {
+      const items = informers.trashItems.list().filter(({ spec }) => spec.member === member);
+      for (const item of items.filter(({ metadata }) => !isDeleting(metadata))) {
+        await clusterApi.delete(trashItems, item.metadata, {}, signal);
+        events.record(
+          item,
+          'Warning',
+          'Dropped',
+          `${item.spec.of.name} cannot be restored any more: member ${member} is removed`,
+        );
+      }
+      return items.every(
+        ({ metadata }) => clock.now() - Date.parse(metadata.deletionTimestamp ?? '') > erasureMs,
+      );
     },
     async dropCloudEntries(member, signal) {
       for (const [resource, object] of [

@@ -43,6 +43,8 @@ export interface RemovalDeps extends RemovalFacts {
   readonly findCephLack: (member: string) => string | undefined;
   /** A CephDisk's own finalizer keeps it until its data has moved. */
   readonly deleteCephDisks: (member: string, signal: AbortSignal) => Promise<void>;
+  /** Deletes the trash items in its local pools. Returns false while it may still erase their disks. */
+  readonly emptyTrash: (member: string, signal: AbortSignal) => Promise<boolean>;
   /** Takes `namespace/name`. Succeeds if the instance is already gone. */
   readonly deleteInstance: (key: string, signal: AbortSignal) => Promise<void>;
 }
@@ -88,6 +90,13 @@ async function letGo({ metadata }: Member, deps: RemovalDeps, signal: AbortSigna
   else await deps.deleteCephDisks(name, signal);
   const [draining] = isForced ? [] : listObstacles(name, deps);
   if (draining !== undefined) return draining;
+  if (!isForced && !(await deps.emptyTrash(name, signal)))
+    return {
+      kind: 'waiting',
+      reason: 'Leaving',
+      message: 'it is erasing the disks in its trash',
+      recheckMs: votesRecheckMs,
+    };
   await deps.revokeJoinTokens(name, signal);
   await deps.removeFromDatabase(name, { isForced, isCompromised }, signal);
   return { kind: 'settled', status: 'False', reason: 'Leaving', message: 'it is leaving the cluster' };

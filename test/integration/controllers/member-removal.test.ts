@@ -1,8 +1,20 @@
 import assert from 'node:assert/strict';
 import { findCondition } from '../../../src/api/conditions.ts';
-import { cephClusters, cephDisks, members, storagePools } from '../../../src/api/generated/resources.ts';
+import {
+  cephClusters,
+  cephDisks,
+  members,
+  storagePools,
+  trashItems,
+} from '../../../src/api/generated/resources.ts';
 import { forceRemovalAnnotation } from '../../../src/api/names.ts';
-import { buildCeph, buildCephDisk, buildMember, buildPool } from '../../support/build-objects.ts';
+import {
+  buildCeph,
+  buildCephDisk,
+  buildMember,
+  buildPool,
+  buildTrashItem,
+} from '../../support/build-objects.ts';
 import {
   startControllerCluster,
   type ControllerCluster,
@@ -64,6 +76,26 @@ describe('controllers: the removal of a member with Ceph disks', function () {
     await untilReported('c', /Ceph data is moving/);
     assert.deepEqual([await listDeleting(), await listEntries()], [['c1'], ['a', 'd']]);
     await finishDraining();
+    await untilOutOfDatabase('c');
+  });
+
+  it('keeps its trash while the removal is blocked, and has it erased before the member leaves', async () => {
+    const item = buildTrashItem('web', { member: 'c' });
+    await cluster.createAsController(trashItems, {
+      ...item,
+      metadata: { ...item.metadata, finalizers: ['muster.dev/trash'] },
+    });
+    const isErased = async () =>
+      (await cluster.get(trashItems, 'web'))?.metadata.deletionTimestamp !== undefined;
+    await cluster.delete(members, 'c');
+    await untilReported('c', /Ceph keeps 3 copies/);
+    assert(!(await isErased()));
+    await reportOsds(2, 'a1', 'b1', 'c1');
+    await waitUntil(async () => assert((await listDeleting()).includes('c1')));
+    await finishDraining();
+    await untilReported('c', /erasing the disks in its trash/);
+    assert((await isErased()) && cluster.nodes.has('c'));
+    await cluster.patch(trashItems, 'web', { metadata: { finalizers: null } });
     await untilOutOfDatabase('c');
   });
 

@@ -93,8 +93,12 @@ export function describeRawDisk(title: string, open: () => TransferEnd, openFile
       await apply({ action: 'growDisk', name, sizeBytes: 16 * mib });
       await use(name, 'write -P 3 11M 5M');
       await runInVolume(open(), name, 'echo second >uefi.vars');
-      await apply({ action: 'restoreSnapshot', ...first });
+      await apply({ action: 'restoreSnapshot', ...first, keepAs: other });
       assert.equal(await use(name, 'read -P 2 11M 1M'), 12);
+      assert.equal(await use(other, 'read -P 3 11M 5M'), 16);
+      assert.equal(await runInVolume(open(), other, 'cat uefi.vars'), 'second\n');
+      await remove(other);
+      await apply({ action: 'restoreSnapshot', ...first });
       await apply({ action: 'renameVolume', volume: name, to: other });
       await create(name, { kind: 'snapshot', ...first, volume: other }, disk);
       await use(other, 'write -P 4 11M 1M');

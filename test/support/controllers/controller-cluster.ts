@@ -7,6 +7,7 @@ import {
   storagePools,
 } from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
+import { controllersGroup, mastersGroup } from '../../../src/api/names.ts';
 import type { ObjectName, Resource } from '../../../src/api/resource.ts';
 import { resourcePath } from '../../../src/api/resource.ts';
 import { compilePlacementExpression } from '../../../src/apiserver/cel/placement-expression.ts';
@@ -33,6 +34,8 @@ import {
 /** Real controllers over a real API server. The test plays the host agents and the database. */
 export interface ControllerCluster {
   readonly clusterApi: ClusterApiConnection;
+  /** For kinds that not even an administrator may create. */
+  createAsController<T extends KubernetesObject>(resource: Resource<T>, object: T): Promise<void>;
   /** Milliseconds since each member was last heard; who is not in it never was. */
   readonly heard: Map<string, number>;
   /** Who has which database role; the controllers change it. */
@@ -95,6 +98,12 @@ export async function startControllerCluster(): Promise<ControllerCluster> {
     nodes,
     async create(resource, object) {
       await clusterApi.create(resource, object, signal);
+    },
+    async createAsController(resource, object) {
+      const connectInside = () =>
+        api.server.connectInside({ name: 'controller', groups: [controllersGroup, mastersGroup] });
+      using own = createClusterApi({ server: api.url, ...api.adminTls, connectInside });
+      await own.create(resource, object, signal);
     },
     get: (resource, name) => clusterApi.get(resource, nameIn(resource, name), signal),
     async getRow(resource, name) {

@@ -14,6 +14,7 @@ const noCeph = {
   cephDisksOn: () => [],
   findCephLack: () => undefined,
   deleteCephDisks: () => Promise.resolve(),
+  emptyTrash: () => Promise.resolve(true),
 };
 
 describe('reconcilers/member/removal', () => {
