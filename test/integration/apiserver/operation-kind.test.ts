@@ -58,7 +58,7 @@ describe('apiserver: the kind Operation', () => {
     [{ action: 'Restart', snapshot: 'web.a' }, /spec\.snapshot: .*Restart does not use it/],
     [{ action: 'Copy' }, /spec\.to: Required/],
     [{ action: 'Copy', to: { name: 'b', replace: true } }, /spec\.to\.replace: .*Copy does not use it/],
-    [{ action: 'Restart', of: data }, /volumes support only Restore, Copy and RestoreBackup/],
+    [{ action: 'Restart', of: data }, /volumes support only Restore, Copy, RestoreBackup and RestoreTrash/],
     [{ action: 'Restart', of: { ...web, name: 'gone' } }, /instance \\"gone\\" not found/],
   ] as const;
   for (const [spec, message] of refusals) {

@@ -3,7 +3,7 @@ import { globSync } from 'node:fs';
 import path from 'node:path';
 import { provideImage } from '../../../scripts/demo/demo-lab.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
-import { images, members } from '../../../src/api/generated/resources.ts';
+import { images, members, clusters } from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { Resource } from '../../../src/api/resource.ts';
 import { listDirectory } from '../../../src/hostagent/exec/list-directory.ts';
@@ -39,6 +39,8 @@ export class SimMembers {
     }
     const started = new SimMembers(daemons);
     await started.create(images, 'busybox', { source: { file: 'busybox.tar.xz', member: 'n1' } });
+    // So that a test can check that nothing is left.
+    await started.patch(clusters, 'cluster', { spec: { trash: null } });
     return started;
   }
 

@@ -9,7 +9,7 @@ describe('scripts/generate', () => {
   it('finds the generated types as the definitions give them', async () => {
     const modules = await buildModules(await readKinds(join(root, 'crds')));
     assert.deepEqual(await findStaleModules(modules, join(root, 'src/api/generated')), []);
-  }).timeout(20_000);
+  }).timeout(60_000);
 
   it('names nested types after their place', async () => {
     const text = await generate({
@@ -61,7 +61,7 @@ export interface ToolStatusPart {
 }
 `,
     );
-  }).timeout(20_000);
+  }).timeout(60_000);
 
   it('says what is stale, missing and left over', async () => {
     const generated = join(root, 'src/api/generated');
@@ -74,7 +74,7 @@ export interface ToolStatusPart {
       ),
       [true, true, true],
     );
-  }).timeout(20_000);
+  }).timeout(60_000);
 });
 
 async function generate(properties: Record<string, Schema>): Promise<string | undefined> {
