@@ -48,7 +48,7 @@ describe('cluster: what earlier commits have stored', function () {
   async function expectInstanceFiles(): Promise<void> {
     await host.run(`
       kubectl wait --for=jsonpath={.status.state}=Stopped instance/web --timeout=60s
-      cp /bin/busybox "$DIR"/pools/local/instances/default_web_????????????/rootfs/bin
+      for disk in "$DIR"/pools/local/instances/default_web_????????????; do cp /bin/busybox "$disk/rootfs/bin"; done
       muster start web`);
     const look = 'cat /kept/soft; stat -c "%u:%g %a %h" /kept/file; stat -c %u /bin; echo new >/kept/new';
     assert.equal(await host.run(`muster exec web -- sh -ec '${look}'`), 'precious\n1000:50 4750 2\n0\n');
