@@ -153,7 +153,13 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
           'snapshots/status',
           'storagepools/status',
           'storagevolumes/status',
+          'trashitems/status',
         ],
+      },
+      {
+        verbs: ['create', 'delete', 'patch', 'update'],
+        apiGroups: ['muster.dev'],
+        resources: ['trashitems'],
       },
       // Removing a finalizer changes metadata, so it needs permission on the object itself.
       {
