@@ -24,6 +24,7 @@ import {
   neverAborted as signal,
 } from '../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
+import { noTrash } from '../../support/no-trash.ts';
 
 const ignore = () => undefined;
 const at = '2026-01-01T00:00:00Z';
@@ -76,6 +77,7 @@ describe('hostagent: snapshots that a tenant misuses', () => {
 
   async function fetchFrom(found: Snapshot): Promise<void> {
     const deps = {
+      trash: noTrash,
       ...(await openMember()),
       clusterApi: new MemoryClusterApi([found]),
       records: createRecordStore<StandbyRecord>(join(directory, 'standby')),
@@ -98,6 +100,7 @@ describe('hostagent: snapshots that a tenant misuses', () => {
 
   it('does not count on the limit of a volume after a restore has failed', async () => {
     const deps = {
+      trash: noTrash,
       ...(await openMember()),
       ...{ snapshots: cacheOf(snapshot), volumes: cacheOf(volume) },
       ...{ placed: { get: ignore, list: () => [] }, leaving: { list: () => [] } },

@@ -14,6 +14,7 @@ import { createRecordStore } from '../../../src/hostagent/record-store.ts';
 import type { PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
 import { createSimStorageDriver } from '../../../src/hostagent/storage/sim/sim-storage-driver.ts';
 import { buildInstance, neverAborted as signal } from '../../support/build-objects.ts';
+import { noTrash } from '../../support/no-trash.ts';
 
 const ignore = () => undefined;
 const volume = volumeName('default_web', 'u1');
@@ -52,6 +53,7 @@ describe('hostagent/instance/prepare-disk: a wish that changes while its job is 
       jobs,
     });
     const deps = {
+      trash: noTrash,
       isDraining: () => Promise.resolve(false),
       ...{ disks, wake: ignore, events: { record: ignore }, driver: { observe: ignore } },
       records: createInstanceRecords(directory, { warn: ignore }),

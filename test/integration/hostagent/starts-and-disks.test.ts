@@ -27,6 +27,7 @@ import {
 } from '../../support/build-objects.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
+import { noTrash } from '../../support/no-trash.ts';
 
 const ignore = () => undefined;
 const name = 'default_web';
@@ -93,6 +94,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       },
     };
     const deps = {
+      trash: noTrash,
       ...{ clock, driver, instances: driver, memberName: 'a', wake: ignore, findHeirObstacle: ignore },
       disks: createInstanceDisks({ drivers: { dir: storage, btrfs: storage }, records: pools, store, jobs }),
       clusterApi: new MemoryClusterApi([volume, snapshot, web]),
