@@ -19,8 +19,9 @@ describe('crds: settings', () => {
       (twin) => read.get(twin) === true,
     );
 
-  // A Session is no request: members write it, and the API refuses all of it from anybody else.
-  for (const { kind } of readDefinitions().filter((one) => one.kind.kind !== 'Session')) {
+  // These are records and not requests: members write them, and the API refuses them from other users.
+  const records = ['Session', 'TrashItem'];
+  for (const { kind } of readDefinitions().filter((one) => !records.includes(one.kind.kind))) {
     it(`of ${kind.kind} are acted upon or refused by name`, () => {
       const settings = listSettings(kind.schema.properties?.['spec'] ?? {}, `${kind.kind}.spec`);
       assert.ok(settings.length > 0);
