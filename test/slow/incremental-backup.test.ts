@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 
@@ -18,8 +19,8 @@ describe('cluster: incremental backups', function () {
   this.bail(true); // each test continues from the previous one
   const cluster = useTestCluster({
     ...{ name: 'increm', subnet: 81, members: 2, prepare: applyImage },
-    // Gives each member another directory at /proc/self/cwd, as if they were separate hosts.
-    runtime: ({ dataDirectory }) => ({ launcher: ['env', '-C', dataDirectory] }),
+    // Gives each member its own mounts, as if they were separate hosts.
+    runtime: () => ({ launcher: ['unshare', '--mount', '--propagation=slave'] }),
   });
   const muster = (...words: readonly string[]) => runMuster(cluster(), words);
   const place = (): string => path.join(cluster().directory, 'backups');
@@ -79,19 +80,13 @@ describe('cluster: incremental backups', function () {
   });
 
   it('relays the disks of a member that does not see the directory, and follows a selector', async () => {
-    const own = path.join(cluster().lab.member(1).dataDirectory, 'import', 'backups');
-    mkdirSync(own);
+    const [own, seen] = [path.join(cluster().directory, 'own'), path.join(cluster().directory, 'seen')];
+    for (const directory of [own, seen]) mkdirSync(directory);
+    // Only in the mount namespace of n1, with which the mount ends.
+    const { pid } = await cluster().pidOf(cluster().lab.member(1));
+    execFileSync('nsenter', ['--target', `${pid}`, '--mount', 'mount', '--bind', own, seen]);
     await muster('launch', 'busybox', 'other');
-    await muster(
-      'backup',
-      'create',
-      'db',
-      '/proc/self/cwd/import/backups',
-      '--member',
-      'n1',
-      '-l',
-      'tier=db',
-    );
+    await muster('backup', 'create', 'db', seen, '--member', 'n1', '-l', 'tier=db');
     await cluster().kubectl(['label', 'instance', 'web', 'tier=db']);
     assert.match(await muster('backup', 'run', 'db'), /is complete: the store and 2 disks and images/);
     assert.equal(hasRelayed(), true);
