@@ -288,10 +288,12 @@ spec:
                         description: The name of a group.
                         type: string
                 member:
-                  description: With spec.of, the member that carries out the restore.
+                  description: The member that carries out the restore.
                   type: string
                 attempts:
-                  description: How often the restore has started. After an interruption it is undone, and starts again up to twice.
+                  description: >-
+                    How often the restore has started. With spec.of, it is undone after an interruption, and starts again up to
+                    twice. With spec.items, it continues.
                   type: integer
                 upload:
                   description: The content that a client is asked to upload now.

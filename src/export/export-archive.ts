@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { apiError } from '../api/api-error.ts';
 import { carryMarks } from '../api/carry-marks.ts';
-import { isTrue } from '../api/conditions.ts';
+import { findCondition, isTrue } from '../api/conditions.ts';
 import { diskEntry, snapshotEntry, type ExportIndex } from '../api/formats/export-index.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
@@ -12,9 +12,16 @@ import { nameSnapshotOf, selectSnapshots, shortNameOf } from '../api/storage/sna
 import { nameSource } from '../api/storage/snapshot-source.ts';
 import { systemClock } from '../base/clock.ts';
 import { tarEnd } from '../base/tar/header.ts';
+import { describeState, isReady, read, temporaryMs, waitUntil, type Client } from '../restore/client.ts';
+import {
+  createMarked,
+  ignoreCancellation,
+  listTouched,
+  remove,
+  startJob,
+  type Job,
+} from '../restore/restore-job.ts';
 import { outlastElection } from '../runtime/outlast-election.ts';
-import { read, temporaryMs, waitUntilReady, type Client } from './client.ts';
-import { CreatedObjects } from './created-objects.ts';
 import { exportDisk } from './export-disk.ts';
 import { formatIndex } from './index-entry.ts';
 
@@ -34,9 +41,9 @@ export async function* exportArchive(
 ): AsyncGenerator<Buffer, void> {
   const subject = await readSubject(client, of);
   const taken = withSnapshots ? await listTaken(client, of) : [];
-  const created = new CreatedObjects(client);
+  const job = startJob(client, 'export');
   try {
-    const now = await takeTemporary(client, created, of);
+    const now = await takeTemporary(job, of);
     const exported = [];
     for (const one of taken) {
       const [name, { expiresAt, description }] = [shortNameOf(one), one.spec];
@@ -47,7 +54,9 @@ export async function* exportArchive(
     yield formatIndex({ ...withIdCount(subject, idCount), disk, snapshots: exported }, systemClock.now());
     yield tarEnd;
   } finally {
-    await created.deleteAll();
+    // If this fails, the snapshot expires.
+    for (const one of await listTouched(ignoreCancellation(job), snapshots).catch(() => []))
+      await remove(job.own, snapshots, one).catch(() => undefined);
   }
 }
 
@@ -83,14 +92,16 @@ async function listTaken(
   );
 }
 
-async function takeTemporary(client: Client, created: CreatedObjects, of: SnapshotOf): Promise<Snapshot> {
+async function takeTemporary(job: Job, of: SnapshotOf): Promise<Snapshot> {
   const { apiVersion, kind } = snapshots;
   const name = nameSnapshotOf(of, `export-${randomBytes(3).toString('hex')}`);
-  const metadata = { name, namespace: client.namespace, annotations: { [exportedAnnotation]: 'true' } };
+  const metadata = { name, namespace: job.user.namespace, annotations: { [exportedAnnotation]: 'true' } };
   const spec = { of, expiresAt: formatTimestamp(systemClock.now() + temporaryMs) };
-  const snapshot = await created.create(snapshots, { apiVersion, kind, metadata, spec });
-  return waitUntilReady(client, snapshots, snapshot, (state, reason) => {
-    if (reason === 'MemberOffline') throw apiError('ServiceUnavailable', state);
+  const snapshot = await createMarked(job, snapshots, { apiVersion, kind, metadata, spec });
+  return waitUntil(job.user, snapshots, snapshot, (seen) => {
+    if (findCondition(seen.status, 'Ready')?.reason === 'MemberOffline')
+      throw apiError('ServiceUnavailable', describeState(seen));
+    return isReady(seen);
   });
 }
 

@@ -11,7 +11,7 @@ import { openNamelessFile, readRange } from '../base/nameless-file.ts';
 import { streamFile } from '../base/tar/plain-files.ts';
 import { outlastElection } from '../runtime/outlast-election.ts';
 import { sendContent } from '../runtime/send-content.ts';
-import type { Client } from './client.ts';
+import type { Client } from '../restore/client.ts';
 
 const mebibyte = 1024 ** 2;
 /** The database may be on the same file system. */

@@ -6,7 +6,7 @@ import type { RestrictionSpec } from '../api/generated/restriction.ts';
 import type { StoragePool } from '../api/generated/storage-pool.ts';
 import type { Clock } from '../base/clock.ts';
 import type { JsonObject } from '../base/json-object.ts';
-import type { Client } from '../export/client.ts';
+import type { Client } from '../restore/client.ts';
 import type { Body } from './body.ts';
 import type { Reply } from './reply.ts';
 

@@ -13,9 +13,9 @@ import type { Clock } from '../base/clock.ts';
 import { createDeadline } from '../base/deadline.ts';
 import { describeError } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
-import { temporaryMs, type Client } from '../export/client.ts';
+import { temporaryMs, type Client } from '../restore/client.ts';
 import { exportArchive } from '../export/export-archive.ts';
-import { importArchive } from '../export/import-archive.ts';
+import { importArchive } from '../restore/run-import.ts';
 import { createClusterApi } from '../runtime/create-cluster-api.ts';
 
 export interface ExportImportDeps {

@@ -11,7 +11,7 @@ import { images, instances, snapshots, storageVolumes } from '../../src/api/gene
 import { formatTarEntry, tarEnd } from '../../src/base/tar/header.ts';
 import { parseTar } from '../../src/base/tar/plain-files.ts';
 import { exportArchive } from '../../src/export/export-archive.ts';
-import { importArchive } from '../../src/export/import-archive.ts';
+import { importArchive } from '../../src/restore/run-import.ts';
 import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
 import { openApiConnection } from '../../src/runtime/api-connection.ts';
 import { runMuster } from '../support/clients/run-muster.ts';

@@ -1,5 +1,6 @@
 import type { BackupRestore, BackupRestoreStatusItem } from '../generated/backup-restore.ts';
 import type { BackupSchedule } from '../generated/backup-schedule.ts';
+import type { Operation } from '../generated/operation.ts';
 
 /** The endpoint that returns a backup of the whole cluster. Any member serves it. */
 export const backupPath = '/muster/v1/backup';
@@ -63,7 +64,7 @@ export const restoredFromAnnotation = 'muster.dev/restored-from';
 /** The reason of a BackupRestore that failed after `status.committed`. Nothing was undone. */
 export const restoreNotStartedReason = 'NotStarted';
 
-export function isRestoreFinished({ status }: BackupRestore): boolean {
+export function isRestoreFinished({ status }: BackupRestore | Operation): boolean {
   return ['Succeeded', 'Failed', 'Cancelled'].includes(status?.phase ?? '');
 }
 

@@ -181,11 +181,11 @@ export interface BackupRestoreStatus {
   progress?: string | undefined;
   requester?: BackupRestoreStatusRequester | undefined;
   /**
-   * With spec.of, the member that carries out the restore.
+   * The member that carries out the restore.
    */
   member?: string | undefined;
   /**
-   * How often the restore has started. After an interruption it is undone, and starts again up to twice.
+   * How often the restore has started. With spec.of, it is undone after an interruption, and starts again up to twice. With spec.items, it continues.
    */
   attempts?: number | undefined;
   upload?: BackupRestoreStatusUpload | undefined;

@@ -24,13 +24,13 @@ export const admitBackupRestore: AdmissionRule = (request, { authorizer }) => {
   // A restore assigns members and supplies disks in any namespace.
   for (const resource of ['instances', 'storagevolumes', 'images', 'storagepools'])
     checkRight(authorizer, user, { verb: 'patch', group: musterGroup, resource, subresource: 'status' });
-  if (spec.of === undefined) return undefined;
+  const finalizers = [...new Set([...(metadata.finalizers ?? []), restoreFinalizer])];
+  if (spec.of === undefined) return { object: { ...after, metadata: { ...metadata, finalizers } } };
   if (!user.groups.includes(controllersGroup)) {
     // A backup has the data of all namespaces. These Secrets hold its key, or receive the objects that a client uploads.
     checkRight(authorizer, user, { verb: 'get', group: '', resource: 'secrets', namespace: systemNamespace });
     if (spec.user !== undefined) checkMayActAs(user, spec.user, authorizer);
   }
-  const finalizers = [...new Set([...(metadata.finalizers ?? []), restoreFinalizer])];
   const { name, groups } = spec.user ?? user;
   const status = { observedGeneration: -1, phase: 'Pending', requester: { name, groups } };
   return { object: { ...after, metadata: { ...metadata, finalizers }, status } };

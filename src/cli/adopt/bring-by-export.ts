@@ -1,15 +1,16 @@
 import { randomBytes } from 'node:crypto';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
-import { snapshots } from '../../api/generated/resources.ts';
+import { images, snapshots } from '../../api/generated/resources.ts';
 import { systemClock } from '../../base/clock.ts';
-import { CreatedObjects } from '../../export/created-objects.ts';
-import { stageDisk } from '../../export/stage-disk.ts';
-import { asClient } from '../shared/export-routes.ts';
+import { releaseImage, stageDisk, uploadDisk } from '../../restore/apply/stage-disk.ts';
+import { listTouched, startJob } from '../../restore/restore-job.ts';
 import type { FittedSnapshot } from '../import/fit-snapshots.ts';
 import { openBackup } from '../import/open-backup.ts';
 import { readBackup } from '../import/read-backup.ts';
 import { openSpool } from '../import/scratch-file.ts';
 import { waitForSnapshot } from '../instance/shared/snapshot-access.ts';
+import { asClient } from '../shared/export-routes.ts';
+import { waitAtMost } from '../shared/wait-at-most.ts';
 import { waitUntil } from '../shared/wait-until-ready.ts';
 import { describeDisk } from './choose-groups.ts';
 import { download } from './download.ts';
@@ -18,7 +19,6 @@ import { pathOf } from './old-side.ts';
 import type { Adoption } from './open-adoption.ts';
 import { isInstance, type Disk } from './plan.ts';
 import { nameSnapshotOf, snapshotOf } from './snapshots.ts';
-import { waitAtMost } from '../shared/wait-at-most.ts';
 
 // The expiry, after which the daemon deletes the leftovers of a killed run.
 const keptMs = 24 * 3_600_000;
@@ -70,9 +70,11 @@ async function bring(adoption: Adoption, disk: Disk, wanted: readonly FittedSnap
   const client = asClient(connection);
   for (const { was, name, expiresAt, description } of wanted) {
     const { described, read } = await findDisk(was);
-    const temporary = new CreatedObjects(client);
+    const job = startJob(client, 'import');
     try {
-      const image = await stageDisk(client, temporary, { ...described, member, content: read() });
+      const image = await stageDisk(job, described, member, (empty) =>
+        uploadDisk(client, empty, described.metadataBytes, read()),
+      );
       const { apiVersion, kind } = snapshots;
       const metadata = nameSnapshotOf(disk, name);
       const spec = { of: snapshotOf(disk), image: image.metadata.name, expiresAt, description };
@@ -81,7 +83,8 @@ async function bring(adoption: Adoption, disk: Disk, wanted: readonly FittedSnap
         waitForSnapshot(bounded, created),
       );
     } finally {
-      await temporary.deleteAll();
+      // If this fails, the Image expires.
+      for (const image of await listTouched(job, images).catch(() => [])) await releaseImage(job, image);
     }
   }
 }

@@ -1,33 +1,26 @@
 import { ignoreReasons } from '../../api/api-error.ts';
 import { secrets } from '../../api/builtin.ts';
-import { isRestoreFinished } from '../../api/cluster/backup.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { wantsRunning } from '../../api/defaults.ts';
-import type {
-  BackupRestore,
-  BackupRestoreOf,
-  BackupRestoreSpec,
-} from '../../api/generated/backup-restore.ts';
+import type { BackupRestoreOf } from '../../api/generated/backup-restore.ts';
 import { backupRestores, instances } from '../../api/generated/resources.ts';
 import { evaluateRunning } from '../../api/instance/instance-progress.ts';
-import { readyCondition } from '../../api/report-condition.ts';
 import { listBackups, splitBackupDirectory } from '../../backup/catalog.ts';
 import { openBackupStore, readBucketAccess } from '../../backup/open-backup-store.ts';
 import { openBackup, type BackupChoice, type OpenedBackup } from '../../backup/open-backup.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import {
   describeOf,
   hasSubject,
   nameContentsSecret,
   packContents,
   readContents,
-} from '../../backup/restore/read-contents.ts';
+} from '../../restore/sources/read-contents.ts';
 import { outlastElection } from '../../runtime/outlast-election.ts';
-import { watchUntil } from '../../runtime/watch-until.ts';
-import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { instanceCommandMs, waitForInstance } from '../instance/shared/wait-for-instance.ts';
 import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
-import { UsageError } from '../../base/usage-error.ts';
-import { requestRestore, uploadItem } from './follow-restore.ts';
+import { instanceCommandMs, waitForInstance } from '../instance/shared/wait-for-instance.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { followRestore, requestRestore } from './follow-restore.ts';
 
 export interface RestoreIntoFlags extends BackupChoice {
   readonly instance?: string;
@@ -83,10 +76,7 @@ export async function restoreInto(
   const backup = await openNewestWith(place, of, flags, signal);
   const { overwrite, keepVolumes, isolated } = flags;
   const to = { name: flags.as, namespace: flags.targetProject, member: flags.target, pool: flags.storage };
-  // Without the undefined fields, as the API returns it.
-  const spec = JSON.parse(
-    JSON.stringify({ backup: backup.label.id, of, to, overwrite, keepVolumes, isolated }),
-  ) as BackupRestoreSpec;
+  const spec = { backup: backup.label.id, of, to, overwrite, keepVolumes, isolated };
   const data = { contents: packContents(await readContents(backup, of, spec, signal)) };
   const restore = await requestRestore(connection, spec);
   const { name, uid = '' } = restore.metadata;
@@ -96,7 +86,7 @@ export async function restoreInto(
     clusterApi.create(secrets, { apiVersion: 'v1', kind: 'Secret', metadata, data }, signal),
   ).catch(ignoreReasons('AlreadyExists'));
   const namespace = to.namespace ?? of.namespace;
-  const { status } = await follow({ ...connection, namespace }, restore, backup);
+  const { status } = await followRestore(connection, restore, backup);
   if (status?.phase !== 'Succeeded')
     throw new Error(`the restore failed: ${findCondition(status, 'Failed')?.message ?? ''}`);
   for (const note of status.notes ?? []) console.error(`Note: ${note}`);
@@ -138,31 +128,6 @@ async function openNewestWith(
     return backup;
   }
   throw new Error(`no backup in ${place} contains ${describeOf(of)}; ${advice}`);
-}
-
-/** Prints the progress and uploads what the status asks for. Returns the finished restore. */
-async function follow(
-  connection: ClusterConnection,
-  { metadata }: BackupRestore,
-  backup: OpenedBackup,
-): Promise<BackupRestore> {
-  const { namespace } = connection;
-  using stack = new DisposableStack();
-  const uploads = stack.adopt(new AbortController(), (one) => one.abort());
-  const last = { image: '', message: '' };
-  return await watchUntil(connection, backupRestores, metadata, (seen) => {
-    if (seen === undefined) throw new Error(`the restore was cancelled: ${metadata.name} was deleted`);
-    if (isRestoreFinished(seen)) return seen;
-    const { message = '' } = findCondition(seen.status, readyCondition) ?? {};
-    if (message !== last.message && /^(?:overwriting|stopping|undoing|unpacking)/.test(message))
-      console.error(message);
-    const { uid, image = '' } = seen.status?.upload ?? {};
-    const item = backup.index.items.find((one) => one.uid === uid);
-    if (item !== undefined && image !== last.image)
-      void uploadItem({ ...connection, signal: uploads.signal }, { namespace, name: image }, backup, item);
-    Object.assign(last, { image, message });
-    return undefined;
-  });
 }
 
 async function waitForStart(

@@ -1,8 +1,10 @@
+import { restoreRejectedReason } from '../../api/cluster/backup.ts';
+import { findCondition } from '../../api/conditions.ts';
 import { backupSchedules } from '../../api/generated/resources.ts';
 import { openBackup } from '../../backup/open-backup.ts';
-import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
+import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { followRestore, requestRestore } from './follow-restore.ts';
 import { restoreInto, selectSubject, type RestoreIntoFlags } from './restore-into.ts';
 import { restoreFromPoint } from './restore-points.ts';
@@ -57,10 +59,13 @@ async function restoreDisks(
       name,
       uid,
       digest,
-      ...(type && { type }),
+      type,
     }));
     const spec = { backup: backup.label.id, items, replace, newPools: [...flags.newPool] };
-    const { status } = await followRestore(connection, await requestRestore(connection, spec), backup, part);
+    const { status } = await followRestore(connection, await requestRestore(connection, spec), backup);
+    const { reason, message = '' } = findCondition(status, 'Failed') ?? {};
+    if (reason === restoreRejectedReason) throw new UsageError(message);
+    if (status?.phase === 'Cancelled') throw new Error(`the restore was cancelled: ${message}`);
     states.push(...part.map((_item, index) => status?.items?.[index]?.state ?? 'Failed'));
   } while (states.length < all.length);
   const count = (state: string): number => states.filter((one) => one === state).length;

@@ -12,7 +12,7 @@ import { systemClock } from '../../base/clock.ts';
 import { showText } from '../../base/tar/entry.ts';
 import { tarEnd } from '../../base/tar/header.ts';
 import { streamFile } from '../../base/tar/plain-files.ts';
-import { importArchive } from '../../export/import-archive.ts';
+import { importArchive } from '../../restore/run-import.ts';
 import { formatIndex } from '../../export/index-entry.ts';
 import { withQuery } from '../../runtime/request.ts';
 import { sendContent } from '../../runtime/send-content.ts';

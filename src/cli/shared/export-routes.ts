@@ -3,7 +3,7 @@ import type { SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { resourcePath, type Resource } from '../../api/resource.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
-import type { Client } from '../../export/client.ts';
+import type { Client } from '../../restore/client.ts';
 import { requestOnce } from '../../runtime/request.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';

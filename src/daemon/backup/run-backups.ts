@@ -4,7 +4,7 @@ import { createDirectoryProbe } from '../../backup/directory-probe.ts';
 import { reconcileDrills } from '../../backup/drill/reconcile-drills.ts';
 import { reconcilePoints } from '../../backup/points/reconcile-points.ts';
 import { reconcileBackups, type BackupDeps } from '../../backup/reconcile-backups.ts';
-import { reconcileRestores, type RestoreDeps } from '../../backup/restore/reconcile-restores.ts';
+import { reconcileRestores, type RestoreDeps } from '../../restore/reconcile-restores.ts';
 import { oneAtATime } from '../../base/turns.ts';
 import type { Membership } from '../../consensus/membership/membership.ts';
 import type { Store } from '../../consensus/store/store.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { restoredByAnnotation } from '../../../src/api/cluster/backup.ts';
-import type { Job } from '../../../src/backup/restore/restore-job.ts';
-import { undoRestore } from '../../../src/backup/restore/undo-restore.ts';
+import type { Job } from '../../../src/restore/restore-job.ts';
+import { undoRestore } from '../../../src/restore/undo-restore.ts';
 import { buildCondition, buildInstance } from '../../support/build-objects.ts';
 import { answerWith } from '../../support/controllers/answer-with.ts';
 

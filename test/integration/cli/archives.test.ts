@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import { apiError } from '../../../src/api/api-error.ts';
 import { buildIndex } from '../../../src/api/formats/export-index.ts';
 import { openExport } from '../../../src/cli/import/open-export.ts';
-import { explainDamage } from '../../../src/export/explain-damage.ts';
+import { explainDamage } from '../../../src/restore/sources/export-source.ts';
 
 describe('cli: archives', () => {
   let directory: string;

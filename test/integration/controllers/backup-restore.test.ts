@@ -8,6 +8,9 @@ import {
   members,
   storagePools,
 } from '../../../src/api/generated/resources.ts';
+import { systemClock } from '../../../src/base/clock.ts';
+import { silentLogger } from '../../../src/base/logger.ts';
+import { reconcileRestores, type RestoreDeps } from '../../../src/restore/reconcile-restores.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { buildCondition, buildInstance, buildPool, neverAborted } from '../../support/build-objects.ts';
 import {
@@ -21,11 +24,19 @@ const digest = `sha256:${'1'.repeat(64)}`;
 describe('controllers: a BackupRestore', function () {
   this.timeout(60_000);
   let cluster: ControllerCluster;
+  let engine: Promise<void>;
+  const ended = new AbortController();
   const getRestore = async (name: string) => (await cluster.get(backupRestores, name)) ?? assert.fail(name);
   const getInstance = async (name: string) => (await cluster.get(instances, name)) ?? assert.fail(name);
   const listUploads = async () =>
     (await cluster.list(images)).filter(({ metadata }) => metadata.name !== 'busybox');
-  const untilNoUploads = () => waitUntil(async () => assert.deepEqual(await listUploads(), []));
+  /** Plays the member, which drops the content of a deleted Image. */
+  const untilNoUploads = () =>
+    waitUntil(async () => {
+      await reportUploads({ members: null }, true);
+      assert.deepEqual(await listUploads(), []);
+    });
+  const finishUpload = () => reportUploads({ digest, members: [{ name: 'a', state: 'Ready' }] }, false);
   const untilPhase = (name: string, phase: string) =>
     waitUntil(async () => assert.equal((await getRestore(name)).status?.phase, phase));
   const untilStates = (name: string, ...states: string[]) =>
@@ -78,8 +89,24 @@ describe('controllers: a BackupRestore', function () {
     );
   }
 
-  async function awaitUpload(name: string, more: BackupRestoreItem[] = []): Promise<BackupRestoreItem> {
-    const item = await place(name, 'a');
+  async function reportUploads(status: object, isDeleted: boolean): Promise<void> {
+    for (const { metadata } of await listUploads())
+      if (isDeleted === (metadata.deletionTimestamp !== undefined))
+        await cluster.clusterApi.mergePatch(
+          images,
+          metadata,
+          { status },
+          { subresource: 'status' },
+          neverAborted,
+        );
+  }
+
+  async function awaitUpload(
+    name: string,
+    more: BackupRestoreItem[] = [],
+    member = 'a',
+  ): Promise<BackupRestoreItem> {
+    const item = await place(name, member);
     await restore(name, [item, ...more]);
     await answer(name, false);
     await waitUntil(async () =>
@@ -90,10 +117,18 @@ describe('controllers: a BackupRestore', function () {
 
   before(async () => {
     cluster = await startControllerCluster();
+    const { clusterApi, endpoint } = cluster;
+    const tools = { clock: systemClock, random: Math.random, logger: silentLogger };
+    const deps = { ...tools, clusterApi, endpoint, memberName: 'a' } as RestoreDeps; // a refill reads no backup
+    engine = reconcileRestores(deps, ended.signal);
     await cluster.furnish();
     for (const name of ['a', 'b', 'c']) await setOnline(name, true);
   });
-  after(() => cluster.close());
+  after(async () => {
+    ended.abort();
+    await engine;
+    await cluster.close();
+  });
 
   it('asks only for the disks that are missing, and removes its Image', async () => {
     const kept = await place('kept', 'a');
@@ -102,6 +137,7 @@ describe('controllers: a BackupRestore', function () {
     await untilStates('lost', 'AwaitingUpload', 'Unchanged', 'Absent');
     const uploads = (await listUploads()).map(({ spec }) => [spec.source.member, spec.digest]);
     assert.deepEqual(uploads, [['a', digest]]);
+    await finishUpload();
     await answer('lost', true);
     await untilPhase('lost', 'Succeeded');
     await untilStates('lost', 'Restored', 'Unchanged', 'Absent');
@@ -110,6 +146,36 @@ describe('controllers: a BackupRestore', function () {
       [status?.progress, isTrue(status, 'Complete'), isTrue(status, 'Ready')],
       ['3/3', true, true],
     );
+    await untilNoUploads();
+  });
+
+  it('skips an object that was recreated after the backup, and says so', async () => {
+    assert.match((await getRestore('lost')).status?.items?.[2]?.message ?? '', /recreated after the backup/);
+  });
+
+  it('continues with the same Image after more interruptions than a restore of single objects survives', async () => {
+    await awaitUpload('resumed');
+    const before = (await listUploads()).map(({ metadata }) => metadata.uid);
+    await cluster.report(backupRestores, 'resumed', { attempts: 5 });
+    await waitUntil(async () => assert.equal((await getRestore('resumed')).status?.attempts, 6));
+    assert.deepEqual(
+      (await listUploads()).map(({ metadata }) => metadata.uid),
+      before,
+    );
+    await answer('resumed', true);
+    await finishUpload();
+    await untilStates('resumed', 'Restored');
+    await untilNoUploads();
+  });
+
+  it('waits for a member that dies during an upload only as for an offline one', async () => {
+    await awaitUpload('dying', [], 'b');
+    await reportUploads({ members: [{ name: 'b', state: 'Fetching' }] }, false);
+    await untilStates('dying', 'Uploading');
+    await setOnline('b', false);
+    await untilStates('dying', 'Waiting');
+    await setOnline('b', true);
+    await cluster.delete(backupRestores, 'dying');
     await untilNoUploads();
   });
 
@@ -134,6 +200,7 @@ describe('controllers: a BackupRestore', function () {
     await awaitUpload('abandoned', [image]);
     const [entry] = (await getRestore('abandoned')).status?.items ?? [];
     await cluster.report(backupRestores, 'abandoned', {
+      attempts: 2, // the running attempt ends, and the next one continues from the status
       items: [{ ...entry, since: '2020-01-01T00:00:00Z' }],
     });
     await untilPhase('abandoned', 'Failed');
@@ -159,7 +226,9 @@ describe('controllers: a BackupRestore', function () {
     await untilStates('first', 'AwaitingUpload');
     await restore('second', [item]);
     await untilPhase('first', 'Cancelled');
+    assert.equal((await getRestore('first')).status?.progress, '1/1');
     await untilStates('second', 'AwaitingUpload');
+    await finishUpload();
     await answer('first', true);
     await untilPhase('second', 'Succeeded');
   });

@@ -18,6 +18,7 @@ import { createControllers } from '../../../src/controllers/create-controllers.t
 import { createControllerInformers } from '../../../src/controllers/informers.ts';
 import type { DatabaseControl, DatabaseNode } from '../../../src/controllers/views/database-view.ts';
 import { ovnSigner } from '../../../src/membership/pki/ovn-signer.ts';
+import type { ApiEndpoint } from '../../../src/runtime/api-connection.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
 import type { Informer } from '../../../src/runtime/informer.ts';
 import { createTestClient } from '../apiserver/api-client.ts';
@@ -34,6 +35,7 @@ import {
 /** Real controllers over a real API server. The test plays the host agents and the database. */
 export interface ControllerCluster {
   readonly clusterApi: ClusterApiConnection;
+  readonly endpoint: ApiEndpoint;
   /** For kinds that not even an administrator may create. */
   createAsController<T extends KubernetesObject>(resource: Resource<T>, object: T): Promise<void>;
   /** Milliseconds since each member was last heard; who is not in it never was. */
@@ -61,7 +63,8 @@ export const memberNames = ['a', 'b', 'c'] as const;
 export async function startControllerCluster(): Promise<ControllerCluster> {
   const api = await startTestApiServer();
   const client = createTestClient(api.url, api.adminTls);
-  const clusterApi = createClusterApi({ server: api.url, ...api.adminTls });
+  const endpoint = { server: api.url, ...api.adminTls };
+  const clusterApi = createClusterApi(endpoint);
   const ended = new AbortController();
   const options = { clusterApi, clock: systemClock, random: Math.random, logger: silentLogger };
   const informers = createControllerInformers(options);
@@ -94,6 +97,7 @@ export async function startControllerCluster(): Promise<ControllerCluster> {
 
   const cluster: ControllerCluster = {
     clusterApi,
+    endpoint,
     heard,
     nodes,
     async create(resource, object) {

@@ -1,0 +1,119 @@
+import { ignoreReasons } from '../../api/api-error.ts';
+import { wantsRunning } from '../../api/defaults.ts';
+import type { InstanceSet } from '../../api/generated/instance-set.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { images, instances, instanceSets, storageVolumes } from '../../api/generated/resources.ts';
+import {
+  buildReplica,
+  findOwningSet,
+  hasReplica,
+  instanceSetLabel,
+  restartedAnnotation,
+  templateHashLabel,
+} from '../../api/instance/instance-set.ts';
+import { buildRunPatch } from '../../api/instance/run-patch.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { referToTarget } from '../../api/operation.ts';
+import { nameSource } from '../../api/storage/snapshot-source.ts';
+import { mergeDiff } from '../../runtime/commit.ts';
+import { read, tryCreate } from '../client.ts';
+import { findResource } from '../kinds.ts';
+import { comesWithNamespace } from '../plan/plan-restore.ts';
+import type { RestorePlan } from '../plan/restore-plan.ts';
+import { createMarked, ignoreCancellation, patch, type Job } from '../restore-job.ts';
+import type { Source } from '../sources/source.ts';
+import { releaseClaims } from './claim-instances.ts';
+import { createDisk } from './create-disks.ts';
+import { nameFormerSnapshot, overwriteDisks, replaceSpec } from './overwrite-disks.ts';
+import { supplyImage } from './stage-disk.ts';
+
+const maxNotes = 100;
+
+/** Dry-runs the disks' objects as the requester, so that the API checks permissions, quotas and restrictions. */
+export async function tryPlan(job: Job, plan: RestorePlan): Promise<void> {
+  // The dry run is skipped if the disks depend on objects that the restore has yet to create, because
+  // the API would reject them.
+  if (plan.first.length > 0) return;
+  for (const { object, existing } of [...plan.volumes, ...plan.instances])
+    if (existing === undefined) await tryCreate(job.user, findResource(object), object);
+  for (const planned of plan.instances) await replaceSpec(job, planned, true);
+}
+
+/** Nothing starts before every disk is in place. Returns the message of success. */
+export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Promise<string> {
+  const disks = [...plan.volumes, ...plan.instances];
+  const kept = disks
+    .filter(({ existing }) => existing !== undefined)
+    .map(({ object }) => referToTarget(object))
+    .map((of) => `the former disk of ${of.name} is kept as Snapshot ${nameFormerSnapshot(job, of)}`);
+  await job.report('creating objects', {
+    notes: [...kept, ...plan.notes].slice(0, maxNotes),
+  });
+  for (const object of plan.first) await createDependency(job, object);
+  for (const { object, item } of plan.images) {
+    await job.report(`restoring image ${object.metadata.name}`);
+    await supplyImage(job, object, (image) => source.fill(image, item));
+  }
+  for (const [done, planned] of disks.filter(({ existing }) => existing === undefined).entries()) {
+    await job.report(`restoring ${nameSource(referToTarget(planned.object))}`, {
+      progress: `${done}/${disks.length}`,
+    });
+    await createDisk(job, source, planned);
+  }
+  await overwriteDisks(job, source, plan);
+  for (const planned of plan.instances) await replaceSpec(job, planned, false);
+  for (const object of plan.last) await createDependency(job, object);
+  for (const { object, specAfterwards } of plan.images)
+    await patch(job.user, images, object, { spec: specAfterwards });
+  // An undo would now destroy what the instances write, so neither a failure nor a cancellation causes one.
+  await job.report('starting', { progress: `${disks.length}/${disks.length}`, committed: true });
+  const committed = ignoreCancellation(job);
+  await source.finish?.(committed);
+  for (const { object, original, staged } of plan.instances)
+    if (staged === undefined) await release(committed, object, original);
+  await releaseClaims(committed);
+  const count = (length: number, { kind }: { readonly kind: string }): string =>
+    `${length} ${kind}${length === 1 ? '' : 's'}`;
+  return `restored ${count(plan.instances.length, instances)} and ${count(plan.volumes.length, storageVolumes)}`;
+}
+
+async function createDependency(job: Job, object: KubernetesObject): Promise<void> {
+  const resource = findResource(object);
+  const created = await createMarked(job, resource, object).catch(ignoreReasons('AlreadyExists'));
+  if (created !== undefined || !comesWithNamespace(object)) return;
+  const specOf = (one: KubernetesObject | undefined): unknown => (one && 'spec' in one ? one.spec : {});
+  const spec = mergeDiff(specOf(await read(job.own, resource, object.metadata.name)), specOf(object));
+  await patch(job.user, resource, object, { metadata: object.metadata, spec });
+}
+
+/** Starts the instance if it was running, and returns a replica to its set. */
+async function release(job: Job, { metadata, spec }: Instance, original: Instance): Promise<void> {
+  const current = await read(job.own, instances, metadata.name);
+  if (current === undefined) throw new Error(`instance ${metadata.name} was deleted meanwhile`);
+  if (wantsRunning(spec)) {
+    // `spec.running` gets the backup's own value, which is usually none.
+    const start: { readonly spec?: object } = buildRunPatch(current, true);
+    await patch(job.user, instances, current, {
+      ...start,
+      spec: { ...start.spec, running: spec.running ?? null },
+    });
+  }
+  const setName =
+    job.restore.spec.isolated === true ? undefined : original.metadata.labels?.[instanceSetLabel];
+  if (setName === undefined || findOwningSet(current) !== undefined) return;
+  const marks = markAsReplica(await read(job.own, instanceSets, setName), metadata.name, original);
+  if (marks !== undefined) await patch(job.user, instances, current, { metadata: marks });
+}
+
+/** Returns the metadata that makes the instance a replica now, or once a set with that many replicas adopts it. */
+function markAsReplica(set: InstanceSet | undefined, name: string, original: Instance): object | undefined {
+  // The replica gets the set's current template hash, because the set would otherwise replace the restored disk at once.
+  const replica = set === undefined ? original : buildReplica(set, name);
+  if (set !== undefined && hasReplica(set, name)) return replica.metadata;
+  if (name !== original.metadata.name) return undefined;
+  const { labels = {}, annotations = {} } = replica.metadata;
+  return {
+    labels: { [instanceSetLabel]: labels[instanceSetLabel], [templateHashLabel]: labels[templateHashLabel] },
+    annotations: { [restartedAnnotation]: annotations[restartedAnnotation] },
+  };
+}

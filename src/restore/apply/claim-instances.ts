@@ -1,0 +1,130 @@
+import { findCondition } from '../../api/conditions.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { instances } from '../../api/generated/resources.ts';
+import {
+  describeClaim,
+  findClaim,
+  findOverwrite,
+  isFinalClaim,
+  type Claim,
+} from '../../api/instance/claim.ts';
+import { evaluateRunning } from '../../api/instance/instance-progress.ts';
+import { buildRunPatch } from '../../api/instance/run-patch.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
+import { heldReason } from '../../api/link/replica.ts';
+import { isHeirOf } from '../../api/placement/is-heir-of.ts';
+import { systemClock } from '../../base/clock.ts';
+import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
+import { poll, waitUntil } from '../client.ts';
+import {
+  listPresent,
+  listTouched,
+  patch,
+  patchIfUnchanged,
+  reread,
+  update,
+  type Job,
+} from '../restore-job.ts';
+
+/** The limit of one attempt at a restore, and so of its claims. */
+export const longestRunMs = 7 * 24 * 3_600_000;
+/** How long a restore waits for another disruption to end, and for a shutdown. */
+const patienceMs = 15 * 60_000;
+const usualShutdownMs = 30_000;
+const releaseMs = 20_000;
+
+export function isClaimedBy({ restore }: Pick<Job, 'restore'>, instance: Instance): boolean {
+  return findOverwrite(instance)?.uid === restore.metadata.uid;
+}
+
+/** Takes the instance's claim once it is free. The instance keeps running. */
+export async function claimInstance(job: Job, instance: Instance): Promise<void> {
+  const { own, restore } = job;
+  const { name } = instance.metadata;
+  const findOther = (seen: Instance): Claim | undefined =>
+    isClaimedBy(job, seen) ? undefined : findClaim(seen);
+  await retryOnConflict(async () => {
+    const current = await reread(own, instances, instance);
+    const first = findOther(current);
+    if (first !== undefined) await job.report(`instance ${name}: ${describeClaim(first)}`);
+    const endMs = systemClock.monotonicMs() + patienceMs;
+    const isFree = (seen: Instance): boolean => {
+      const other = findOther(seen);
+      if (other !== undefined && (isFinalClaim(other) || systemClock.monotonicMs() > endMs))
+        throw new Error(`instance ${name} is claimed by ${other.holder}`);
+      return other === undefined;
+    };
+    const free = isFree(current)
+      ? current
+      : await job.whileIdle(() => waitUntil(own, instances, instance, isFree));
+    if (isClaimedBy(job, free)) return;
+    const nowMs = systemClock.now();
+    const claim: Claim = {
+      action: 'Overwrite',
+      holder: `BackupRestore ${restore.metadata.name}`,
+      uid: restore.metadata.uid,
+      keepsStopped: false,
+      since: formatTimestamp(nowMs),
+      deadline: formatTimestamp(nowMs + longestRunMs),
+    };
+    await patchIfUnchanged(own, instances, free, { status: { claim } });
+  });
+  // A rename that is already waiting would give the restored disk the spec from before. Later ones are refused.
+  const heir = (await listPresent(job, instances)).find((one) => isHeirOf(one, instance));
+  if (heir !== undefined) throw new Error(`instance ${name} is being renamed to ${heir.metadata.name}`);
+}
+
+/**
+ * Stops the instance, and returns it as it is then. Below feature level 5 it has no claim, and is stopped through its spec,
+ * which another client can change back.
+ */
+export async function keepStopped(job: Job, instance: Instance): Promise<Instance> {
+  const { own, user } = job;
+  const stopping = await retryOnConflict(async () => {
+    const current = await reread(own, instances, instance);
+    if (isClaimedBy(job, current))
+      return patchIfUnchanged(own, instances, current, { status: { claim: { keepsStopped: true } } });
+    return shouldRun(current) ? patch(user, instances, current, buildRunPatch(current, false)) : current;
+  });
+  const hasStopped = (seen: Instance): boolean => {
+    requireKeptStopped(job, stopping, seen);
+    if (!isClaimedBy(job, seen)) return evaluateRunning(seen, false).kind === 'done';
+    // Only this reason shows that the member has seen the claim, and has no start under way.
+    return seen.status?.member === undefined || findCondition(seen.status, 'Running')?.reason === heldReason;
+  };
+  // The worker is kept through an ordinary shutdown, because waiting for another would prolong the downtime.
+  const endMs = systemClock.monotonicMs() + usualShutdownMs;
+  const isOver = (seen: Instance): boolean => hasStopped(seen) || systemClock.monotonicMs() > endMs;
+  const seen = await waitUntil(own, instances, instance, isOver);
+  return hasStopped(seen)
+    ? seen
+    : job.whileIdle(() => waitUntil(own, instances, instance, hasStopped, patienceMs));
+}
+
+/** Throws unless the instance cannot have run since `keepStopped` returned it as `stopped`. */
+export function requireKeptStopped(job: Job, stopped: Instance, now: Instance): void {
+  const isKept = isClaimedBy(job, stopped)
+    ? isClaimedBy(job, now)
+    : now.metadata.generation === stopped.metadata.generation;
+  if (!isKept)
+    throw new Error(
+      `instance ${now.metadata.name} was started or changed during the restore; suspend what manages it, and try again`,
+    );
+}
+
+export async function listClaimed(job: Job): Promise<readonly Instance[]> {
+  return (await listTouched(job, instances)).filter((one) => isClaimedBy(job, one));
+}
+
+/** Lifts the stop first, and waits for the members: the next holder would take their old report for a lasting hold. */
+export async function releaseClaims(job: Job): Promise<void> {
+  const setAll = async (claim: Partial<Claim> | null): Promise<void> => {
+    for (const instance of await listClaimed(job))
+      await update(job.own, instance, (seen) => (isClaimedBy(job, seen) ? { status: { claim } } : undefined));
+  };
+  const isHeld = ({ status }: Instance): boolean => findCondition(status, 'Running')?.reason === heldReason;
+  await setAll({ keepsStopped: false });
+  await poll(job.own, releaseMs, async () => !(await listClaimed(job)).some(isHeld));
+  await setAll(null);
+}

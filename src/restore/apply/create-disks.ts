@@ -1,0 +1,125 @@
+import { instanceProfiles } from '../../api/defaults.ts';
+import type { Image } from '../../api/generated/image.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { images, instances, snapshots, storagePools, storageVolumes } from '../../api/generated/resources.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { referToTarget } from '../../api/operation.ts';
+import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
+import { nameSource } from '../../api/storage/snapshot-source.ts';
+import { systemClock } from '../../base/clock.ts';
+import { isReady, poll, read, waitUntil, type Client } from '../client.ts';
+import { findResource } from '../kinds.ts';
+import {
+  isInstance,
+  withImage,
+  type PlannedDisk,
+  type StagedDisk,
+  type Subject,
+} from '../plan/restore-plan.ts';
+import { createMarked, patch, update, type Job } from '../restore-job.ts';
+import type { Source } from '../sources/source.ts';
+import { deliverDisk, trackProgress } from './deliver-disk.ts';
+import { releaseImage, stageDisk } from './stage-disk.ts';
+
+/** How long to wait for the snapshots of a just-deleted object with the same name to be removed. */
+const namesakeMs = 30_000;
+
+/** Creates a new instance or volume, and waits until its member has the disk. */
+export async function createDisk(job: Job, source: Source, planned: PlannedDisk): Promise<void> {
+  const { object, item, member, staged } = planned;
+  if (staged !== undefined) return createFromImages(job, source, planned, staged);
+  if ((await source.handOver?.(planned)) === true) return;
+  if (item === undefined) {
+    if (isInstance(object)) throw new Error(`the backup lacks the disk of ${object.metadata.name}`);
+    await createMarked(job, storageVolumes, object);
+    return;
+  }
+  const stage = async (on: string | undefined): Promise<Image> => {
+    const image = await stageDisk(job, item, on, (empty) => source.fill(empty, item));
+    await job.report(`unpacking ${nameSource(referToTarget(object))}`);
+    return image;
+  };
+  if (!isInstance(object))
+    return createFromImages(job, source, planned, { image: await stage(member), snapshots: [] });
+  // The instance is created as one that has lost its disk. So it keeps its own Image, and needs no copy of the backup afterwards.
+  const instance = await createUnplaced(job, object);
+  await job.report(`placing instance ${object.metadata.name}`);
+  await place(job, planned, instance, { recovery: { backup: job.restore.spec.backup, digest: item.digest } });
+  const image = await deliverDisk(job.own, instance, stage, trackProgress());
+  if (image !== undefined) await releaseImage(job, image);
+}
+
+/** Creates the instance or volume last, so that this one write commits it. Without it, the snapshots are deleted as abandoned. */
+async function createFromImages(
+  job: Job,
+  source: Source,
+  planned: PlannedDisk,
+  staged: StagedDisk,
+): Promise<void> {
+  const { own } = job;
+  const pending: Snapshot[] = [];
+  for (const { object, image } of staged.snapshots) {
+    const { name } = object.metadata;
+    await awaitFreeName(own, object);
+    // Snapshots are listed by the second of their creation, and then by name.
+    if (name < (pending.at(-1)?.metadata.name ?? '')) await systemClock.sleep(1_000, own.signal);
+    pending.push(
+      await createMarked(job, snapshots, { ...object, spec: { ...object.spec, image: image.metadata.name } }),
+    );
+  }
+  const follow = (seen: Snapshot | Subject): boolean => (source.follow?.(seen), isReady(seen));
+  const subject = await createFrom(job, planned, staged.image.metadata.name);
+  follow(subject);
+  const { member } = (await waitUntil(own, findResource(subject), subject, follow)).status ?? {};
+  for (const [index, snapshot] of pending.entries()) {
+    const { image = staged.image } = staged.snapshots[index] ?? {};
+    // A leader of an earlier release does not send a snapshot's Image to the snapshot's member.
+    await patch(own, images, image, { spec: { source: { member } } }).catch(() => undefined);
+    await waitUntil(own, snapshots, snapshot, follow);
+    await releaseImage(job, image);
+  }
+  // An instance refers to its Image permanently, and needs the templates in it after a copy or a move.
+  await releaseImage(job, staged.image, isInstance(subject));
+}
+
+/** Returns false if a snapshot of a deleted namesake still has the name. */
+export function awaitFreeName(own: Client, { metadata }: Snapshot): Promise<boolean> {
+  return poll(own, namesakeMs, async () => (await read(own, snapshots, metadata.name)) === undefined);
+}
+
+/**
+ * Creates an object whose disk comes from the Image. A volume gets a requested member, because the controller would otherwise
+ * wait for its first user. If it already has a user, the controller places it on that user's member.
+ */
+export async function createFrom(job: Job, { object, member }: PlannedDisk, image: string): Promise<Subject> {
+  const subject = await createMarked(job, findResource(object), withImage(object, image));
+  if (isInstance(subject) || subject.spec.member !== undefined) return subject;
+  if (member === undefined) throw new Error(`no member is available for volume ${subject.metadata.name}`);
+  return update(job.own, subject, ({ status }) =>
+    status?.member === undefined ? { status: { requestedMember: member } } : undefined,
+  );
+}
+
+/** The instance refers to a nonexistent profile until `place`, so that it is not placed and gets no empty disk. */
+export function createUnplaced(job: Job, object: Instance): Promise<Instance> {
+  const profiles = [...instanceProfiles(object.spec), `restore-${job.restore.metadata.uid ?? ''}`];
+  return createMarked(job, instances, { ...object, spec: { ...object.spec, running: false, profiles } });
+}
+
+/** Gives the instance the status of one that has had a disk, and lets the scheduler see it. */
+export async function place(
+  { own, user }: Job,
+  planned: PlannedDisk,
+  instance: Instance,
+  more: object,
+): Promise<void> {
+  const { object, original, pool } = planned as PlannedDisk<Instance>; // the instance was created from it
+  const { rebuildOnImageUpdate, image = '', profiles = null } = object.spec;
+  // Such an instance gets its Image's current digest, because an older digest would trigger a rebuild at once.
+  const followed = rebuildOnImageUpdate === true ? await read(own, images, image) : undefined;
+  const { driver = 'dir' } = (await own.clusterApi.get(storagePools, { name: pool }, own.signal))?.spec ?? {};
+  const imageDigest = followed?.status?.digest ?? original.status?.imageDigest ?? 'none';
+  const sharedPool = isSharedDriver(driver) ? pool : undefined;
+  await patch(own, instances, instance, { status: { imageDigest, sharedPool, ...more } });
+  await patch(user, instances, instance, { spec: { profiles } });
+}

@@ -1,0 +1,97 @@
+// Follows a disk that its member takes from `status.recovery`, with a deadline for each state.
+import { isApiError } from '../../api/api-error.ts';
+import { awaitsBackupReason } from '../../api/cluster/backup.ts';
+import { findCondition } from '../../api/conditions.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import type { BackupRestoreStatusItem as Progress } from '../../api/generated/backup-restore.ts';
+import type { Image } from '../../api/generated/image.ts';
+import { images, members } from '../../api/generated/resources.ts';
+import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { importerOf } from '../../api/image/image-source.ts';
+import { systemClock } from '../../base/clock.ts';
+import { isReady, read, waitFor, waitUntil, type Client } from '../client.ts';
+import { findResource } from '../kinds.ts';
+import type { Subject } from '../plan/restore-plan.ts';
+
+/** Gets each state, and throws once the disk has been in one for too long, or has failed too often. */
+export type Track = (next: Omit<Progress, 'since'>) => Promise<void>;
+
+export const uploadPatienceMs = 5 * 60_000;
+/** The timeout of a wait for a member. It allows a member that has just joined to create its pools and networks. */
+export const placementMs = 2 * 60_000;
+const longestMs: Partial<Record<Progress['state'], number>> = {
+  AwaitingUpload: uploadPatienceMs,
+  Uploading: Infinity,
+  Unpacking: Infinity,
+};
+// A member retries indefinitely, which would block the disks that are queued behind this one.
+const maxFailures = 3;
+export const noUploadMessage = 'no client uploaded it within 5 minutes';
+
+export function trackProgress(first?: Progress, save?: (progress: Progress) => Promise<void>): Track {
+  let before = first;
+  return async (next) => {
+    const { state, message = '' } = next;
+    const since = before?.state === state ? before.since : formatTimestamp(systemClock.now());
+    const isNewFailure = state === 'Retrying' && before?.state !== state;
+    const failures = isNewFailure ? (before?.failures ?? 0) + 1 : before?.failures;
+    before = { image: before?.image, ...next, since, failures };
+    await save?.(before);
+    if (systemClock.now() - Date.parse(since) > (longestMs[state] ?? placementMs) || failures === maxFailures)
+      throw new Error(state === 'AwaitingUpload' ? noUploadMessage : `no progress: ${message}`);
+  };
+}
+
+/** Only the member knows whether it has the disk. If it asks for the content, `stage` sends that to it. */
+export async function deliverDisk(
+  own: Client,
+  subject: Subject,
+  stage: (member: string) => Promise<Image>,
+  track: Track,
+): Promise<Image | undefined> {
+  const follow = (isStaged: boolean): Promise<Subject> =>
+    waitUntil(own, findResource(subject), subject, async ({ status }) => {
+      // An instance that its member still knows is `Prepared` even if its disk could not be created, so `Ready` has the cause.
+      const isPreparing = findCondition(status, 'Prepared')?.status === 'False';
+      const { reason = '', message = '' } = findCondition(status, isPreparing ? 'Prepared' : 'Ready') ?? {};
+      if (status?.recovery === undefined || (reason === awaitsBackupReason && !isStaged)) return true;
+      const busy = ['Making', 'Preparing'].includes(reason) ? 'Unpacking' : 'Waiting';
+      const detail =
+        reason === awaitsBackupReason ? 'it has received the content' : message || 'no status reported';
+      await track({
+        state: reason === 'Failed' ? 'Retrying' : busy,
+        message: status.member === undefined ? detail : `member ${status.member}: ${detail}`,
+      });
+      return false;
+    });
+  const { status } = await follow(false);
+  if (status?.recovery === undefined) return undefined;
+  const image = await stage(status.member ?? '');
+  await follow(true);
+  return image;
+}
+
+/** Waits while a client uploads the content. The client deletes the Image if its upload fails. */
+export async function awaitUpload(own: Client, image: Image, name: string, track: Track): Promise<void> {
+  await waitFor(own, images, image, async (seen) => {
+    if (isReady(seen)) return true;
+    const member = importerOf(seen) ?? '';
+    // A member that has died still seems to be fetching.
+    const isDown = member !== '' && isUnheard(await read(own, members, member));
+    const isUploading = seen.status?.members?.some(({ state }) => state === 'Fetching') === true;
+    const message = `${isUploading ? 'uploading' : 'waiting for an upload'} to ${member || 'a member'}`;
+    const next = {
+      state: isUploading ? 'Uploading' : 'AwaitingUpload',
+      message,
+      image: image.metadata.name,
+    } as const;
+    await track(isDown ? { state: 'Waiting', message: `member ${member} is offline` } : next);
+    return false;
+  }).catch((error: unknown) => {
+    throw isApiError(error, 'Conflict') ? uploadFailed(name) : error;
+  });
+}
+
+export function uploadFailed(name: string): Error {
+  return new Error(`the upload of ${name} failed or was cancelled`);
+}

@@ -1,0 +1,184 @@
+import { randomBytes } from 'node:crypto';
+import { isRestoreFinished, restoredFromAnnotation } from '../../api/cluster/backup.ts';
+import { findCondition } from '../../api/conditions.ts';
+import { wantsRunning } from '../../api/defaults.ts';
+import type { BackupRestoreStatusRestored } from '../../api/generated/backup-restore.ts';
+import type { Image } from '../../api/generated/image.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { images, instances, operations, profiles, snapshots } from '../../api/generated/resources.ts';
+import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { buildOperation, referToTarget } from '../../api/operation.ts';
+import { readDiskID } from '../../api/storage/disk-requests.ts';
+import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
+import { nameSource } from '../../api/storage/snapshot-source.ts';
+import { isJsonObject, parseJson } from '../../base/json-object.ts';
+import { mergeDiff } from '../../runtime/commit.ts';
+import { isReady, read, waitFor, waitUntil, type Client } from '../client.ts';
+import { findObject, findResource, selectKind } from '../kinds.ts';
+import { listVolumeNames, type GetProfile } from '../plan/adapt-spec.ts';
+import { isInstance, type PlannedDisk, type RestorePlan, type Subject } from '../plan/restore-plan.ts';
+import { createMarked, isCreatedBy, listPresent, patch, remove, reread, type Job } from '../restore-job.ts';
+import type { Source } from '../sources/source.ts';
+import { isClaimedBy, keepStopped, requireKeptStopped } from './claim-instances.ts';
+import { releaseImage, stageDisk } from './stage-disk.ts';
+
+/** An annotation on the Snapshot of an overwritten instance, with the instance's former spec as JSON. */
+const formerSpecAnnotation = 'muster.dev/former-spec';
+
+type Entry = BackupRestoreStatusRestored;
+
+/** Returns the instances that must not run while the disks are overwritten: their owners, and the users of the volumes. */
+export function listAffected(
+  present: readonly KubernetesObject[],
+  plan: Pick<RestorePlan, 'instances' | 'volumes'>,
+): readonly Instance[] {
+  const [roots, volumes] = [plan.instances, plan.volumes].map(
+    (disks: readonly PlannedDisk[]) =>
+      new Set(disks.flatMap(({ existing }) => existing?.metadata.name ?? [])),
+  );
+  const getProfile: GetProfile = (name) => findObject(present, profiles, name);
+  return selectKind(present, instances).filter(
+    ({ metadata, spec }) =>
+      roots?.has(metadata.name) === true ||
+      listVolumeNames(spec, getProfile).some((name) => volumes?.has(name)),
+  );
+}
+
+/** Stages all content first, so that the instances stop only once the backup is known to be readable. */
+export async function overwriteDisks(job: Job, source: Source, plan: RestorePlan): Promise<void> {
+  const disks = [...plan.volumes, ...plan.instances];
+  const staged: { readonly subject: Subject; readonly image: Image }[] = [];
+  for (const { existing, item, member } of disks)
+    if (existing && item)
+      staged.push({
+        subject: existing,
+        image: await stageDisk(job, item, member, (image) => source.fill(image, item)),
+      });
+  if (staged.length === 0) return;
+  const entries = disks.map((disk): Entry => {
+    const [of, { existing }] = [referToTarget(disk.object), disk];
+    if (existing === undefined) return of;
+    const running = isInstance(existing) ? wantsRunning(existing.spec) : undefined;
+    return {
+      ...of,
+      former: { snapshot: nameFormerSnapshot(job, of), diskID: readDiskID(existing), running },
+    };
+  });
+  await job.report('stopping what is overwritten', { restored: entries });
+  const stopped: Instance[] = [];
+  for (const instance of await readAffected(job, plan)) stopped.push(await keepStopped(job, instance));
+  for (const { subject } of staged) {
+    const of = referToTarget(subject);
+    await job.report(`taking a snapshot of ${nameSource(of)}`);
+    const annotations = isInstance(subject) ? { [formerSpecAnnotation]: JSON.stringify(subject.spec) } : {};
+    const description = `before the restore of backup ${job.restore.spec.backup}`;
+    await takeSnapshot(job, nameFormerSnapshot(job, of), annotations, { of, description });
+  }
+  for (const { subject, image } of staged) {
+    const of = referToTarget(subject);
+    await job.report(`overwriting ${nameSource(of)}`);
+    const { name, expiresAt } = { ...image.metadata, ...image.spec };
+    const annotations = { [restoredFromAnnotation]: of.name };
+    const spec = { of, image: name, expiresAt };
+    const snapshot = await takeSnapshot(job, nameSnapshotOf(of, name), annotations, spec, image);
+    await requireUnchanged(job, plan, stopped);
+    await restoreSnapshot(job, job.user, subject, snapshot.metadata.name);
+    await remove(job.own, snapshots, snapshot);
+    await releaseImage(job, image);
+  }
+}
+
+async function readAffected(job: Job, plan: RestorePlan): Promise<readonly Instance[]> {
+  return listAffected([...(await listPresent(job, instances)), ...(await listPresent(job, profiles))], plan);
+}
+
+/** The last check before a disk is erased: the safety snapshots have everything only if nothing has run since. */
+async function requireUnchanged(job: Job, plan: RestorePlan, stopped: readonly Instance[]): Promise<void> {
+  for (const now of await readAffected(job, plan)) {
+    const before = stopped.find(({ metadata }) => metadata.uid === now.metadata.uid);
+    if (before === undefined)
+      throw new Error(`instance ${now.metadata.name} began to use an overwritten volume during the restore`);
+    requireKeptStopped(job, before, now);
+  }
+}
+
+/** A claim keeps an instance stopped by itself. */
+function stopUnlessClaimed(job: Job, instance: Instance): { readonly running?: false } {
+  return isClaimedBy(job, instance) ? {} : { running: false };
+}
+
+export function nameFormerSnapshot({ restore }: Job, of: SnapshotOf): string {
+  const { metadata, status } = restore;
+  return nameSnapshotOf(of, `before-restore-${metadata.uid?.slice(0, 5) ?? ''}${status?.attempts ?? 1}`);
+}
+
+/** Gives an overwritten instance the backup's spec, labels and annotations. It stays stopped. */
+export async function replaceSpec(
+  job: Job,
+  { object, existing }: PlannedDisk<Instance>,
+  isDryRun: boolean,
+): Promise<void> {
+  if (existing === undefined) return;
+  const { labels, annotations } = object.metadata;
+  const current = await reread(job.own, instances, existing);
+  const spec = mergeDiff(current.spec, { ...object.spec, ...stopUnlessClaimed(job, current) });
+  await patch(job.user, instances, current, { metadata: { labels, annotations }, spec }, isDryRun);
+}
+
+/** Returns an overwritten disk to its former state, whichever step was reached. The caller deletes the Snapshot. */
+export async function revertDisk(job: Job, { kind, name, former }: Entry): Promise<void> {
+  const { own } = job;
+  const subject = await read(own, findResource<Subject>({ kind }), name);
+  if (former === undefined || subject === undefined) return;
+  const snapshot = await read(own, snapshots, former.snapshot);
+  if (snapshot === undefined || !isCreatedBy(job, snapshot)) return;
+  // There is nothing to revert: only the stop happens before the snapshot is taken, and the snapshot is
+  // deleted only after a revert.
+  if (snapshot.status?.takenAt === undefined || snapshot.metadata.deletionTimestamp !== undefined) return;
+  const isSettled = ({ status }: Subject): boolean => status?.operation?.diskID === undefined;
+  const settled = await waitUntil(own, findResource(subject), subject, isSettled);
+  if (readDiskID(settled) !== former.diskID) {
+    if (isInstance(settled) && !isClaimedBy(job, settled) && shouldRun(settled))
+      throw new Error(
+        `instance ${name} has been started on the disk of the backup, which a revert would erase`,
+      );
+    // A pool with a fault reports the snapshot as not ready. The undo must fail then, because the snapshot is the
+    // only copy of the former disk.
+    await waitUntil(own, snapshots, snapshot, isReady);
+    await restoreSnapshot(job, own, settled, former.snapshot);
+  }
+  const spec = parseJson(snapshot.metadata.annotations?.[formerSpecAnnotation] ?? '');
+  if (isInstance(settled) && isJsonObject(spec))
+    await patch(job.user, instances, settled, {
+      spec: mergeDiff(settled.spec, { ...spec, ...stopUnlessClaimed(job, settled) }),
+    });
+}
+
+async function takeSnapshot(
+  job: Job,
+  name: string,
+  annotations: Record<string, string>,
+  spec: Snapshot['spec'],
+  image?: Image,
+): Promise<Snapshot> {
+  const { apiVersion, kind } = snapshots;
+  const metadata = { name, namespace: job.user.namespace, annotations };
+  const snapshot = await createMarked(job, snapshots, { apiVersion, kind, metadata, spec });
+  return waitUntil(job.own, snapshots, snapshot, async (seen) => {
+    // Without its Image the snapshot would wait for hours, and the instance would stay stopped.
+    if (image !== undefined && !isReady(seen)) await waitFor(job.own, images, image, () => true);
+    return isReady(seen);
+  });
+}
+
+async function restoreSnapshot(job: Job, client: Client, subject: Subject, snapshot: string): Promise<void> {
+  const metadata = { name: `restore-${randomBytes(4).toString('hex')}`, namespace: client.namespace };
+  const wanted = { ...buildOperation(subject, { action: 'Restore', snapshot }), metadata };
+  const operation = await createMarked(job, operations, wanted, client);
+  const { status } = await waitFor(job.own, operations, operation, isRestoreFinished);
+  await remove(job.own, operations, operation);
+  if (status?.phase !== 'Succeeded')
+    throw new Error(`${nameSource(wanted.spec.of)}: ${findCondition(status, 'Ready')?.message ?? ''}`);
+}

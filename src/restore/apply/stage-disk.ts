@@ -1,0 +1,70 @@
+import { randomBytes } from 'node:crypto';
+import { Readable } from 'node:stream';
+import { apiError } from '../../api/api-error.ts';
+import { findCondition } from '../../api/conditions.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import type { Image } from '../../api/generated/image.ts';
+import { images } from '../../api/generated/resources.ts';
+import { importerOf } from '../../api/image/image-source.ts';
+import { resourcePath, type ObjectName } from '../../api/resource.ts';
+import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
+import { systemClock } from '../../base/clock.ts';
+import { withQuery } from '../../runtime/request.ts';
+import { sendContent } from '../../runtime/send-content.ts';
+import { isReady, temporaryMs, waitFor, type Client } from '../client.ts';
+import { createMarked, patch, remove, type Job } from '../restore-job.ts';
+
+/** Sends the content of an Image that is ready for it, or has a client send it. */
+export type Fill = (image: Image) => Promise<void>;
+
+/** Stores a disk as a temporary Image, whose member verifies the digest, the quota and its free space. */
+export function stageDisk(
+  job: Job,
+  { digest, type }: Pick<Image['spec'], 'digest' | 'type'>,
+  /** The cluster chooses a member only if the digest is given. */
+  member: string | undefined,
+  fill: Fill,
+): Promise<Image> {
+  const { apiVersion, kind } = images;
+  const name = `${job.created === undefined ? 'restore' : 'import'}-${randomBytes(4).toString('hex')}`;
+  const metadata = { name, namespace: job.user.namespace, annotations: { [exportedAnnotation]: 'true' } };
+  const expiresAt = formatTimestamp(systemClock.now() + temporaryMs);
+  const spec = { source: { file: name, member }, digest, type, expiresAt };
+  return supplyImage(job, { apiVersion, kind, metadata, spec }, fill);
+}
+
+export async function supplyImage(job: Job, wanted: Image, fill: Fill): Promise<Image> {
+  const image = await createMarked(job, images, wanted);
+  await waitFor(job.own, images, image, (seen) => {
+    const { reason, message = '' } = findCondition(seen.status, 'Ready') ?? {};
+    if (reason === 'MemberNotFound') throw apiError('BadRequest', message);
+    return reason !== undefined && importerOf(seen) !== undefined;
+  });
+  await fill(image);
+  // `Stalled` is ignored here, because the member reported the file as missing until the upload.
+  return waitFor(job.own, images, image, isReady);
+}
+
+/**
+ * An Image that is still needed expires instead of being deleted: it stays usable, and is deleted after its last user. A
+ * failure is ignored, because the Image expires within a day anyway.
+ */
+export async function releaseImage({ own }: Job, image: Image, isNeeded = false): Promise<void> {
+  const spec = { expiresAt: image.metadata.creationTimestamp };
+  await (isNeeded ? patch(own, images, image, { spec }) : remove(own, images, image)).catch(() => undefined);
+}
+
+/** `metadataBytes` is 0 for a VM disk image, which has no metadata. */
+export async function uploadDisk(
+  { endpoint, signal }: Pick<Client, 'endpoint' | 'signal'>,
+  { metadata }: { readonly metadata: ObjectName },
+  metadataBytes: number,
+  content: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  const query = metadataBytes === 0 ? {} : { metadataBytes: String(metadataBytes) };
+  const path = withQuery(`${resourcePath(images, metadata)}/content`, query);
+  const body = Readable.from(content, { objectMode: false });
+  const sending = sendContent(endpoint, { method: 'PUT', path, body }, signal);
+  // A damaged source would otherwise look like a lost connection.
+  (await sending.catch((error: unknown) => Promise.reject(body.errored ?? (error as Error)))).resume();
+}

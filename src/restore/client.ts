@@ -1,0 +1,118 @@
+import { apiError } from '../api/api-error.ts';
+import { findCondition, isTrue } from '../api/conditions.ts';
+import type { Condition, KubernetesObject } from '../api/meta.ts';
+import { readyCondition } from '../api/report-condition.ts';
+import type { Resource } from '../api/resource.ts';
+import { systemClock } from '../base/clock.ts';
+import type { ApiEndpoint } from '../runtime/api-connection.ts';
+import type { ClusterApi } from '../runtime/cluster-api.ts';
+import { outlastElection } from '../runtime/outlast-election.ts';
+import { pollUntil, watchUntil } from '../runtime/watch-until.ts';
+
+/** The API as one user, on a member or in the CLI. Every step is an ordinary request of that user. */
+export interface Client {
+  readonly clusterApi: ClusterApi;
+  readonly endpoint: ApiEndpoint;
+  readonly namespace: string;
+  /** Aborts when the user gives up. */
+  readonly signal: AbortSignal;
+  /** A signal for the work that continues after the user has given up: cleaning up, and finishing an accepted import. */
+  readonly lasting: AbortSignal;
+  /** How long an object may keep failing. A new network or Image, or an election, causes a short failure. */
+  readonly troubleMs?: number;
+  /** The user under whom the audit log has this client's deletions. */
+  readonly requestedBy?: string | undefined;
+  /** The disks that this client deletes skip the trash. */
+  readonly purges?: true;
+}
+
+/** Temporary Snapshots and Images expire after this time, in case the process that created them dies. */
+export const temporaryMs = 24 * 3_600_000;
+/** A member reports no progress while it copies a disk. */
+const copyLimitMs = 12 * 3_600_000;
+const troubleReasons = ['Failed', 'MemberOffline', 'NoSuitableMember'];
+const pollMs = 300;
+
+export function read<T extends KubernetesObject>(
+  { clusterApi, namespace, signal }: Client,
+  resource: Resource<T>,
+  name: string,
+): Promise<T | undefined> {
+  return outlastElection(() => clusterApi.get(resource, { namespace, name }, signal));
+}
+
+/** For a condition that spans several objects. Returns false if `isDone` has not returned true within the time. */
+export function poll({ signal }: Client, limitMs: number, isDone: () => Promise<boolean>): Promise<boolean> {
+  const endMs = systemClock.monotonicMs() + limitMs;
+  return pollUntil({ signal }, pollMs, async () => {
+    if (await isDone()) return true;
+    return systemClock.monotonicMs() > endMs ? false : undefined;
+  });
+}
+
+interface Awaited extends KubernetesObject {
+  readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
+}
+
+/** Waits until `isDone`, which may throw to give up. */
+export function waitFor<T extends Awaited>(
+  client: Client,
+  resource: Resource<T>,
+  { metadata: { name, uid } }: T,
+  isDone: (seen: T) => Promise<boolean> | boolean,
+  limitMs = copyLimitMs,
+): Promise<T> {
+  const endMs = systemClock.monotonicMs() + limitMs;
+  return watchUntil(client, resource, { namespace: client.namespace, name }, async (seen) => {
+    if (seen === undefined || seen.metadata.uid !== uid || seen.metadata.deletionTimestamp !== undefined)
+      throw apiError('Conflict', `${resource.kind} ${name} was deleted meanwhile`);
+    if (await isDone(seen)) return seen;
+    if (systemClock.monotonicMs() <= endMs) return undefined;
+    throw apiError('Timeout', `${describeState(seen)}; gave up after ${limitMs / 60_000} minutes`);
+  });
+}
+
+/** Like `waitFor`, but also gives up, with the object's own message, if that keeps failing. */
+export function waitUntil<T extends Awaited>(
+  ...[client, resource, object, isDone, limitMs]: Parameters<typeof waitFor<T>>
+): Promise<T> {
+  let [lastMs, leftMs] = [systemClock.monotonicMs(), client.troubleMs ?? 20_000];
+  const check = async (seen: T): Promise<boolean> => {
+    if (await isDone(seen)) return true;
+    const { reason = '' } = findCondition(seen.status, readyCondition) ?? {};
+    const nowMs = systemClock.monotonicMs();
+    // Added up, because a member that retries reports its failure only between the attempts.
+    if (troubleReasons.includes(reason) || isTrue(seen.status, 'Stalled')) leftMs -= nowMs - lastMs;
+    lastMs = nowMs;
+    if (leftMs < 0) throw apiError('InternalError', describeState(seen));
+    return false;
+  };
+  return waitFor(client, resource, object, check, limitMs);
+}
+
+export function isReady({ status }: Awaited): boolean {
+  return isTrue(status, readyCondition);
+}
+
+export function describeState({ metadata: { name }, status }: Awaited): string {
+  return `${name}: ${findCondition(status, readyCondition)?.message || 'waiting for its member'}`;
+}
+
+/** A dry run, in which the API checks permissions, quotas and restrictions. */
+export function tryCreate<T extends KubernetesObject>(
+  { clusterApi, signal }: Client,
+  resource: Resource<T>,
+  object: T,
+): Promise<T> {
+  return outlastElection(() => clusterApi.create(resource, object, signal, { isDryRun: true }));
+}
+
+export async function listAll<T extends KubernetesObject>(
+  { clusterApi, signal }: Pick<Client, 'clusterApi' | 'signal'>,
+  resource: Resource<T>,
+  scope: { readonly namespace?: string } = {},
+): Promise<readonly T[]> {
+  const { apiVersion, kind } = resource;
+  const { items } = await outlastElection(() => clusterApi.list(resource, scope, signal));
+  return items.map((one) => ({ ...one, apiVersion, kind }));
+}

@@ -1,0 +1,66 @@
+import { humanizeBytes } from '../../api/formats/quantity.ts';
+import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
+import { isOnline, listFreeBytes, type Facts, type PlannedDisk, type RestorePlan } from './restore-plan.ts';
+
+/** What a member's image store keeps free for the database. */
+const keptFreeBytes = 512 * 1024 ** 2;
+
+const sum = (numbers: Iterable<number>): number => [...numbers].reduce((a, b) => a + b, 0);
+const sizeOf = ({ item }: Pick<PlannedDisk, 'item'>): number => item?.sizeBytes ?? 0;
+
+/**
+ * Throws if the content cannot fit. It counts the sizes in the backup, which are too low where that is compressed.
+ * `stagingBytes` is the free space in the data directory of each online member.
+ */
+export function checkSpace(
+  facts: Pick<Facts, 'members' | 'pools'>,
+  plan: Pick<RestorePlan, 'images' | 'instances' | 'volumes'>,
+  stagingBytes: ReadonlyMap<string, number>,
+): void {
+  const disks = [...plan.volumes, ...plan.instances];
+  for (const [pool, own] of Map.groupBy(disks, (disk) => disk.pool)) {
+    const free = listFreeBytes(facts, pool);
+    const isShared = isSharedDriver(
+      facts.pools.find(({ metadata }) => metadata.name === pool)?.spec.driver ?? 'dir',
+    );
+    for (const [member, there] of Map.groupBy(own, (disk) => disk.member)) {
+      const isKnown = facts.members.some(({ metadata }) => metadata.name === member);
+      if (member !== undefined && isKnown && !isOnline(facts, member))
+        throw new Error(`member ${member} is offline; wait for it, or pass --target`);
+      if (member === undefined ? free.size === 0 : !free.has(member))
+        throw new Error(
+          `pool ${pool} is not available on ${member ?? 'any online member'}; pass --storage or --target`,
+        );
+      const sizes = there.map(sizeOf);
+      // An overwritten disk stays as a snapshot, and the new content passes through another one.
+      const neededBytes =
+        member === undefined ? Math.max(...sizes) : sum(sizes) + sum(there.filter(isOverwritten).map(sizeOf));
+      demand(`in pool ${pool}`, neededBytes, free, member);
+    }
+    const totalBytes = isShared ? Math.max(...free.values()) : sum(free.values());
+    demand(`in pool ${pool}`, sum(own.map(sizeOf)), new Map([['', totalBytes]]), undefined);
+  }
+  for (const [member, there] of Map.groupBy(disks, (disk) => disk.member)) {
+    // New disks are staged one at a time, and those that overwrite all at once.
+    const stagedBytes = Math.max(...there.map(sizeOf), sum(there.filter(isOverwritten).map(sizeOf)));
+    const neededBytes = stagedBytes + sum(plan.images.map(sizeOf)) + keptFreeBytes;
+    demand('for staging in the data directory', neededBytes, stagingBytes, member);
+  }
+}
+
+function isOverwritten({ existing }: PlannedDisk): boolean {
+  return existing !== undefined;
+}
+
+function demand(
+  where: string,
+  neededBytes: number,
+  free: ReadonlyMap<string, number>,
+  member: string | undefined,
+): void {
+  const freeBytes = member === undefined ? Math.max(0, ...free.values()) : (free.get(member) ?? 0);
+  if (neededBytes <= freeBytes) return;
+  throw new Error(
+    `not enough space ${where}${member === undefined ? '' : ` on ${member}`}: ${humanizeBytes(neededBytes)} needed, ${humanizeBytes(freeBytes)} free`,
+  );
+}

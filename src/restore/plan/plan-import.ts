@@ -1,0 +1,136 @@
+import { apiError, ignoreReasons } from '../../api/api-error.ts';
+import { carryMarks } from '../../api/carry-marks.ts';
+import {
+  fitExpiry,
+  snapshotEntry,
+  specForImport,
+  volumeSpecForImport,
+  type ExportIndex,
+} from '../../api/formats/export-index.ts';
+import type { InstanceSpec } from '../../api/generated/instance.ts';
+import { instances, snapshots, storageVolumes } from '../../api/generated/resources.ts';
+import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
+import { withoutHistory } from '../../api/instance/without-history.ts';
+import { buildNewVolume } from '../../api/storage/new-volume.ts';
+import { systemClock } from '../../base/clock.ts';
+import { listAll, read, tryCreate, type Client } from '../client.ts';
+import { findResource } from '../kinds.ts';
+import { withoutTaken, type Adapted } from './adapt-spec.ts';
+import { buildSnapshot, isInstance, withImage, type Subject } from './restore-plan.ts';
+
+export interface ImportOrder {
+  readonly kind: SnapshotOf['kind'];
+  /** The default is the name in the file. */
+  readonly name?: string | undefined;
+  /** The member that gets the instance or volume. */
+  readonly target?: string | undefined;
+  /** The pool of an imported volume. The default is the pool in the file. */
+  readonly pool?: string | undefined;
+  /** The sender has adapted the spec in the index to this cluster. Only its requests about another disk are dropped. */
+  readonly isPrepared?: boolean | undefined;
+  /** Deletes everything if a member cannot create a disk. By default the objects stay, and continue once that is fixed. */
+  readonly isAtomic?: boolean | undefined;
+}
+
+export interface ImportPlan {
+  readonly index: ExportIndex;
+  /** The instance or volume to create. It does not refer to its Image yet. */
+  readonly subject: Subject;
+  /** The member that the instance or volume must be on, if one is named. */
+  readonly member: string | undefined;
+  /** By the name of its entry in the file. They do not refer to their Images yet. */
+  readonly snapshots: ReadonlyMap<string, Snapshot>;
+  /** Messages for the user about what differs from the file. */
+  readonly notes: readonly string[];
+}
+
+/** Decides what an import creates, and has the API check that in a dry run. */
+export async function planImport(
+  client: Client,
+  order: ImportOrder,
+  index: ExportIndex,
+): Promise<ImportPlan> {
+  const drafted = await (order.kind === 'Instance' ? draftInstance : draftVolume)(client, order, index);
+  const { subject } = drafted;
+  const admitted = await tryCreate(client, findResource(subject), withImage(subject, 'import'));
+  const notes = [...drafted.notes];
+  const planned = index.snapshots.map((one) => {
+    const { expiresAt, note } = fitExpiry(one.name, one.expiresAt, systemClock.now());
+    if (note !== undefined) notes.push(note);
+    return [snapshotEntry(one.name), buildSnapshot(subject, { ...one, expiresAt })] as const;
+  });
+  // The snapshots of a deleted namesake may be gone by the end of the upload.
+  for (const [, first] of planned.slice(0, 1))
+    await tryCreate(client, snapshots, { ...first, spec: { ...first.spec, image: 'import' } }).catch(
+      ignoreReasons('AlreadyExists'),
+    );
+  return {
+    ...drafted,
+    index,
+    subject: withHardwareOf(admitted, subject),
+    snapshots: new Map(planned),
+    notes,
+  };
+}
+
+/**
+ * Keeps the hardware version of the dry run. A VM from another system is new, but would count as an old Muster VM once it
+ * refers to its uploaded disk.
+ */
+function withHardwareOf(admitted: Subject, subject: Subject): Subject {
+  if (!isInstance(admitted) || !isInstance(subject)) return subject;
+  const { hardwareVersion } = admitted.spec;
+  return hardwareVersion === undefined ? subject : { ...subject, spec: { ...subject.spec, hardwareVersion } };
+}
+
+type Draft = Pick<ImportPlan, 'member' | 'notes' | 'subject'>;
+
+async function draftInstance(client: Client, order: ImportOrder, { instance }: ExportIndex): Promise<Draft> {
+  if (instance === undefined) throw apiError('BadRequest', 'the file contains a volume, not an instance');
+  const { name = instance.name, target, isPrepared = false } = order;
+  await requireFreeName(client, name);
+  const { spec, notes } = isPrepared
+    ? withoutRequests(instance.spec)
+    : await withFreeAddresses(client, specForImport(instance.spec, 'import'));
+  const placement = target === undefined ? spec.placement : { member: target };
+  const { apiVersion, kind } = instances;
+  const metadata = { name, namespace: client.namespace, ...carryMarks(instance) };
+  const subject = { apiVersion, kind, metadata, spec: { ...spec, placement } };
+  return { subject, member: placement?.member, notes };
+}
+
+/** A request in a file, such as `renamedFrom`, would act on an object that merely has the same name here. */
+function withoutRequests(wanted: InstanceSpec): Adapted {
+  const spec = withoutHistory(wanted);
+  const dropped = Object.keys(wanted).filter((field) => !(field in spec));
+  return {
+    spec,
+    notes: dropped.map((field) => `spec.${field} is left out, because it is about the original's disk`),
+  };
+}
+
+async function draftVolume(client: Client, order: ImportOrder, { volume }: ExportIndex): Promise<Draft> {
+  if (volume === undefined) throw apiError('BadRequest', 'the file contains an instance, not a volume');
+  const { namespace } = client;
+  const { name = volume.name, pool = volume.spec.pool, target: member } = order;
+  const spec = { ...volumeSpecForImport(volume.spec), pool, member };
+  const items = await listAll(client, storageVolumes, { namespace });
+  const subject = buildNewVolume({ name, namespace }, spec, member, items);
+  if (typeof subject === 'string') throw apiError('AlreadyExists', subject);
+  const metadata = { ...subject.metadata, ...carryMarks(volume) };
+  return { subject: { ...subject, metadata }, member, notes: [] };
+}
+
+export async function requireFreeName(client: Client, name: string): Promise<void> {
+  if ((await read(client, instances, name)) !== undefined)
+    throw apiError('AlreadyExists', `instance "${name}" already exists; import it under another name`);
+}
+
+/** A tenant sees only its own namespace; a conflict with another one is reported by the condition `Resolved`. */
+export async function withFreeAddresses(
+  client: Pick<Client, 'clusterApi' | 'namespace' | 'signal'>,
+  spec: InstanceSpec,
+): Promise<Adapted> {
+  const list = (scope: object) => listAll(client, instances, scope).catch(ignoreReasons('Forbidden'));
+  return withoutTaken(spec, (await list({})) ?? (await list({ namespace: client.namespace })) ?? []);
+}

@@ -1,0 +1,250 @@
+import { isDeepStrictEqual } from 'node:util';
+import { configMaps, secrets } from '../../api/builtin.ts';
+import { restoredFromAnnotation } from '../../api/cluster/backup.ts';
+import { claimsLevel } from '../../api/cluster/feature-level.ts';
+import { instanceProfiles, instanceType } from '../../api/defaults.ts';
+import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
+import {
+  instances,
+  instanceSets,
+  networks,
+  placementGroups,
+  profiles,
+} from '../../api/generated/resources.ts';
+import { cloudInitIdAnnotation } from '../../api/instance/adoption.ts';
+import { findClaim, isFinalClaim } from '../../api/instance/claim.ts';
+import { findDefaultHwaddr } from '../../api/instance/device-names.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { listReferences } from '../../api/instance/inputs.ts';
+import { findOwningSet, hasReplica, instanceSetLabel } from '../../api/instance/instance-set.ts';
+import { hwaddrsAnnotation } from '../../api/instance/kept-hwaddrs.ts';
+import { withOwnHardware } from '../../api/instance/machines.ts';
+import { withoutHistory } from '../../api/instance/without-history.ts';
+import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
+import { keyOf, type Resource } from '../../api/resource.ts';
+import { findObject, selectKind } from '../kinds.ts';
+import {
+  changeDevices,
+  findRootPool,
+  isolateSpec,
+  listVolumeNames,
+  withHwaddrs,
+  withoutClaims,
+  withoutTaken,
+  type Adapted,
+  type GetProfile,
+} from './adapt-spec.ts';
+import { carryMetadata } from './carry-metadata.ts';
+import type { VolumePlanner } from './plan-volumes.ts';
+import { findItem, type Facts, type PlannedDisk } from './restore-plan.ts';
+
+interface Setting {
+  readonly facts: Facts;
+  /** What the target namespace has, and what the restore creates before its instances. */
+  readonly available: readonly KubernetesObject[];
+  readonly volumes: VolumePlanner;
+}
+
+/** Plans one instance and its volumes. */
+export function planInstance(
+  { facts, available, volumes }: Setting,
+  original: Instance,
+): PlannedDisk<Instance> & Pick<Adapted, 'notes'> {
+  const { to = {} } = facts.request;
+  const name = to.name ?? original.metadata.name;
+  const existing = findObject(facts.present, instances, name);
+  // Its new name would otherwise be reported as another user of its volumes.
+  if (existing?.status?.renamedTo !== undefined)
+    throw new Error(`instance ${name} is claimed by ${findClaim(existing)?.holder ?? ''}`);
+  const getProfile: GetProfile = (profile) => findObject(available, profiles, profile);
+  const adapted = adaptIdentity(facts, original, name, getProfile);
+  const placed =
+    existing === undefined ? place(facts, adapted.spec) : keepFixed(adapted.spec, existing, getProfile);
+  checkReferences(facts, name, placed.spec, available);
+  const wanted = existing?.status?.member ?? placed.spec.placement?.member;
+  const member = volumes.planAttached(name, listVolumeNames(placed.spec, getProfile), wanted);
+  const rootPool = existing === undefined ? to.pool : findRootPool(existing.spec, getProfile);
+  const spec = changeDevices(placed.spec, getProfile, (device) => {
+    const { disk } = device;
+    if (disk?.path === '/' && rootPool !== undefined) disk.pool = rootPool;
+    if (disk?.volume === undefined) return device;
+    disk.volume = volumes.names.get(disk.volume) ?? disk.volume;
+    const planned = volumes.planned.find(({ object }) => object.metadata.name === disk.volume);
+    if (disk.pool !== undefined && planned !== undefined) disk.pool = planned.pool;
+    return device;
+  });
+  const pool = findRootPool(spec, getProfile);
+  if (pool === undefined)
+    throw new Error(`instance ${name} would have no root disk: none of its profiles has one`);
+  const metadata = buildMetadata(facts, original, name, expandPresent({ spec }, getProfile).cloudInit);
+  const hwaddrs = chooseHwaddrs(facts, original, name, getProfile);
+  if (hwaddrs.size > 0 && facts.featureLevel >= claimsLevel)
+    metadata.annotations = {
+      ...metadata.annotations,
+      [hwaddrsAnnotation]: JSON.stringify(Object.fromEntries(hwaddrs)),
+    };
+  const object = { apiVersion: original.apiVersion, kind: original.kind, metadata, spec };
+  const notes = [...adapted.notes, ...placed.notes, ...noteOwner(facts, original, name)].map(
+    (note) => `instance ${name}: ${note}`,
+  );
+  return { object, original, item: findItem(facts, original), existing, pool, member, notes };
+}
+
+function adaptIdentity(facts: Facts, original: Instance, name: string, getProfile: GetProfile): Adapted {
+  if (facts.request.isolated === true) {
+    const notes = original.spec.security?.privileged === true ? ['it is not privileged while isolated'] : [];
+    return { spec: isolateSpec(original, selectKind(facts.contents.objects, profiles)), notes };
+  }
+  const spec = withOwnHardware(withoutHistory(original.spec));
+  const key = `${facts.namespace}/${name}`;
+  const others = facts.instances.filter((one) => keyOf(one) !== key);
+  if (others.some((one) => keyOf(one) === keyOf(original))) return withoutClaims(spec, getProfile);
+  // Members of an earlier release ignore the annotation, and need the addresses in the spec.
+  if (facts.featureLevel >= claimsLevel) return withoutTaken(spec, others);
+  const hwaddrs = chooseHwaddrs(facts, original, name, getProfile);
+  const free = withoutTaken(withHwaddrs(spec, getProfile, hwaddrs), others);
+  const note = 'its NICs no longer follow its profiles; upgrade all members before a restore to avoid that';
+  return isDeepStrictEqual(Object.keys(free.spec.devices ?? {}), Object.keys(spec.devices ?? {}))
+    ? free
+    : { ...free, notes: [...free.notes, note] };
+}
+
+/**
+ * Returns the original's default MAC addresses that are still free, if this instance replaces it. The guest's network
+ * configuration and its DHCP lease depend on them.
+ */
+function chooseHwaddrs(
+  facts: Facts,
+  { metadata, spec }: Instance,
+  name: string,
+  getProfile: GetProfile,
+): ReadonlyMap<string, string> {
+  if (facts.request.isolated === true || facts.namespace !== metadata.namespace || name !== metadata.name)
+    return new Map();
+  const isTaken = ([device, hwaddr]: readonly [string, string]): boolean =>
+    facts.instances.some(
+      (one) =>
+        (one.spec.devices?.[device]?.nic?.hwaddr ?? findDefaultHwaddr(one.metadata, device)) === hwaddr,
+    );
+  return new Map(
+    [...expandPresent({ spec }, getProfile).devices]
+      .filter(([, { nic }]) => nic !== undefined && nic.hwaddr === undefined)
+      .map(([device]) => [device, findDefaultHwaddr(metadata, device)] as const)
+      .filter((entry) => !isTaken(entry)),
+  );
+}
+
+function noteOwner(
+  { contents, present, request }: Facts,
+  original: Instance,
+  name: string,
+): readonly string[] {
+  const owner = original.metadata.labels?.[instanceSetLabel];
+  if (owner === undefined || request.isolated === true || name !== original.metadata.name) return [];
+  const set = findObject(
+    [...present, ...(request.of.kind === 'Namespace' ? contents.objects : [])],
+    instanceSets,
+    owner,
+  );
+  return set !== undefined && hasReplica(set, name)
+    ? []
+    : [`it runs by itself until a set ${owner} has a replica of that name, which then adopts it`];
+}
+
+function place({ request: { to }, members }: Facts, spec: InstanceSpec): Adapted {
+  if (to?.member !== undefined) return { spec: { ...spec, placement: { member: to.member } }, notes: [] };
+  const { member, ...placement } = spec.placement ?? {};
+  if (member === undefined || members.some(({ metadata }) => metadata.name === member))
+    return { spec, notes: [] };
+  return {
+    spec: { ...spec, placement },
+    notes: [`it is no longer pinned to ${member}, which is not a member`],
+  };
+}
+
+/**
+ * Returns the spec of an overwritten instance. It keeps the existing fields that are immutable, or whose change would move the
+ * instance or put its disk at risk.
+ */
+function keepFixed(spec: InstanceSpec, existing: Instance, getProfile: GetProfile): Adapted {
+  const fail = (cause: string): never => {
+    throw new Error(
+      `instance ${existing.metadata.name} cannot be overwritten: ${cause}; delete it, or pass --as NEW`,
+    );
+  };
+  const [before, after] = [existing.spec, spec].map(
+    (one) => expandPresent({ spec: one }, getProfile).security,
+  );
+  const claim = findClaim(existing);
+  if (claim !== undefined && isFinalClaim(claim))
+    throw new Error(`instance ${existing.metadata.name} is claimed by ${claim.holder}`);
+  if (existing.status?.imageDigest === undefined && findOwningSet(existing) !== undefined)
+    throw new Error(
+      `instance ${existing.metadata.name} cannot be overwritten: its set has recreated it, and it has no disk yet; if it waits for a lost volume, run "muster backup restore" without a selection`,
+    );
+  if (existing.status?.imageDigest === undefined) fail('it has no disk yet');
+  if (existing.spec.ephemeral === true) fail('it is ephemeral, so stopping it would delete it');
+  if (instanceType(existing.spec) !== instanceType(spec)) fail(`it is a ${instanceType(existing.spec)}`);
+  if ((before?.privileged ?? false) !== (after?.privileged ?? false))
+    fail('only one of the two is privileged');
+  const set = findOwningSet(existing);
+  if (set !== undefined)
+    return { spec: existing.spec, notes: [`it keeps the spec that set ${set.name} gave it`] };
+  const { image, from, placement, rebuild, rebuildOnImageUpdate, renamedFrom, restore, moveToPool } =
+    existing.spec;
+  const fixed = { image, from, placement, rebuild, rebuildOnImageUpdate, renamedFrom, restore, moveToPool };
+  const security = existing.spec.security?.protectedFromDeletion === true && {
+    ...spec.security,
+    protectedFromDeletion: true,
+  };
+  return {
+    spec: { ...spec, ...fixed, ephemeral: existing.spec.ephemeral, ...(security && { security }) },
+    notes: [],
+  };
+}
+
+function checkReferences(
+  { namespace, request }: Facts,
+  name: string,
+  spec: InstanceSpec,
+  available: readonly KubernetesObject[],
+): void {
+  const expanded = expandPresent({ spec }, (profile) => findObject(available, profiles, profile));
+  const needed: readonly (readonly [Resource<KubernetesObject>, string | undefined])[] = [
+    ...instanceProfiles(spec).map((one) => [profiles, one] as const),
+    ...[...expanded.devices.values()].map(({ nic }) => [networks, nic?.network] as const),
+    ...listReferences(expanded)
+      .filter(({ optional }) => optional !== true)
+      .map((one) => [one.kind === 'Secret' ? secrets : configMaps, one.name] as const),
+    [placementGroups, spec.placement?.placementGroup],
+  ];
+  const missing = needed
+    .filter(([resource, one]) => one !== undefined && findObject(available, resource, one) === undefined)
+    .map(([{ kind }, one = '']) => `${kind} ${one}`);
+  if (missing.length > 0)
+    throw new Error(
+      `instance ${name} needs what namespace ${namespace} lacks: ${[...new Set(missing)].join(', ')}; create that first${request.trashItem === undefined ? ', or restore the whole namespace' : ''}`,
+    );
+}
+
+function buildMetadata(
+  { request, namespace }: Facts,
+  original: Instance,
+  name: string,
+  cloudInit: object,
+): ObjectMeta {
+  const { labels = {}, annotations } = carryMetadata(original.metadata, name, namespace);
+  // With a new instance ID, cloud-init would run again and replace the SSH host keys.
+  const keepsId =
+    Object.keys(cloudInit).length > 0 && (name === original.metadata.name || request.isolated === true);
+  return {
+    name,
+    namespace,
+    labels: request.isolated === true ? {} : labels,
+    annotations: {
+      ...(keepsId && { [cloudInitIdAnnotation]: original.metadata.uid ?? '' }),
+      ...annotations,
+      [restoredFromAnnotation]: original.metadata.name,
+    },
+  };
+}

@@ -1,0 +1,110 @@
+// A refill gives their disks back to objects that exist, as after the restore of a whole cluster. It never overwrites a disk.
+import { isRestoreFinished } from '../../api/cluster/backup.ts';
+import { isTrue } from '../../api/conditions.ts';
+import type { BackupRestore, BackupRestoreSpec } from '../../api/generated/backup-restore.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { members, storagePools } from '../../api/generated/resources.ts';
+import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
+import { findObject } from '../kinds.ts';
+import { isInstance, type Facts, type Subject } from './restore-plan.ts';
+
+export interface RefillFacts extends Pick<Facts, 'members' | 'pools'> {
+  readonly disks: readonly Subject[];
+  readonly restores: readonly BackupRestore[];
+}
+
+/** Returns the shared pools to recreate first. Throws if the request does not fit the cluster. */
+export function planRefill({ spec, status }: BackupRestore, facts: RefillFacts): readonly StoragePool[] {
+  // After the first attempt, `planOffer` checks the members for each disk.
+  for (const [lost, target] of Object.entries(status?.phase === undefined ? (spec.replace ?? {}) : {})) {
+    if (!isKnown(lost, facts))
+      throw new Error(
+        `${lost} cannot be replaced: it is not a member, and no instance or volume is assigned to it`,
+      );
+    if (!isLost(facts.members, lost)) throw new Error(`${lost} is online, so its instances are not lost`);
+    if (!isUp(facts.members, target))
+      throw new Error(`${target} cannot replace ${lost}: it does not exist or is not online`);
+  }
+  return (spec.newPools ?? []).flatMap((name) => {
+    const pool = findObject(facts.pools, storagePools, name);
+    if (pool === undefined || !isSharedDriver(pool.spec.driver))
+      throw new Error(`there is no shared pool ${name}; a new host creates its local pools automatically`);
+    const parts = pool.status?.members ?? [];
+    return parts.some((part) => part.state === 'Created' && isUp(facts.members, part.name)) ? [] : [pool];
+  });
+}
+
+/** A removed member stays known after an accepted restore has reassigned its disks, so that the command can be repeated. */
+function isKnown(member: string, facts: RefillFacts): boolean {
+  return (
+    facts.members.some(({ metadata }) => metadata.name === member) ||
+    facts.disks.some(({ status }) => status?.member === member) ||
+    facts.restores.some(
+      ({ spec, status }) => status?.items !== undefined && Object.hasOwn(spec.replace ?? {}, member),
+    )
+  );
+}
+
+/** A member that has not joined since the cluster was restored has no ID. */
+function isLost(all: readonly Member[], name: string): boolean {
+  const member = findObject(all, members, name);
+  return member?.status?.id === undefined || isUnheard(member);
+}
+
+/** Unlike `isOnline`, this includes an evacuated member. */
+export function isUp(all: readonly Member[], name: string): boolean {
+  const { status } = findObject(all, members, name) ?? {};
+  return status?.id !== undefined && isTrue(status, 'Online');
+}
+
+/**
+ * Finds other unfinished refills of the same objects. They would overwrite each other's `status.recovery`, so the newer one
+ * takes over once it is accepted.
+ */
+export function findRivals(
+  restore: BackupRestore,
+  all: readonly BackupRestore[],
+): Record<'newer' | 'older', BackupRestore | undefined> {
+  const uids = new Set(restore.spec.items?.map(({ uid }) => uid));
+  const rank = ({ metadata }: BackupRestore): string =>
+    `${metadata.creationTimestamp ?? ''} ${metadata.name}`;
+  const rivals = all.filter(
+    (one) => !isRestoreFinished(one) && one.spec.items?.some(({ uid }) => uids.has(uid)) === true,
+  );
+  return {
+    older: rivals.find((one) => rank(one) < rank(restore)),
+    newer: rivals.find((one) => rank(one) > rank(restore) && one.status?.phase !== undefined),
+  };
+}
+
+/** Returns the changes that offer the backup to the disk's member, or to the member that replaces it. */
+export function planOffer(
+  restore: BackupRestoreSpec,
+  digest: string,
+  disk: Subject,
+  all: readonly Member[],
+): { readonly spec?: object | undefined; readonly status: object } {
+  const { member: former = '', epoch = 0 } = disk.status ?? {};
+  const member = new Map(Object.entries(restore.replace ?? {})).get(former) ?? former;
+  if (member !== former && !isLost(all, former))
+    throw new Error(`${former} is online again, so it is not replaced`);
+  if (!isUp(all, member))
+    throw new Error(
+      `its member ${member} does not exist or is offline: join a host under that name, or pass --replace ${former}=MEMBER`,
+    );
+  const recovery = { backup: restore.backup, digest };
+  if (member === former) return { status: { recovery } };
+  // If the lost member returns, the higher epoch makes it keep its disk as a stray.
+  const status = { recovery, member, epoch: epoch + 1, move: null };
+  return isInstance(disk)
+    ? {
+        spec: disk.spec.placement?.member === former ? { placement: { member } } : undefined,
+        status: { ...status, evacuation: null },
+      }
+    : {
+        spec: disk.spec.member === former ? { member } : undefined,
+        status: { ...status, formerMembers: null },
+      };
+}

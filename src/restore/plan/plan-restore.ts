@@ -1,0 +1,239 @@
+import { configMaps, namespaces, secrets, type Secret } from '../../api/builtin.ts';
+import type { Image } from '../../api/generated/image.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import {
+  images,
+  instances,
+  networkForwards,
+  networks,
+  profiles,
+  storageVolumes,
+} from '../../api/generated/resources.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { defaultProfile, systemNamespace } from '../../api/names.ts';
+import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
+import { findObject, kindsAfterDisks, kindsBeforeDisks, selectKind } from '../kinds.ts';
+import { describeOf, type Item } from '../sources/read-contents.ts';
+import { carryMetadata, carryObject } from './carry-metadata.ts';
+import { planInstance } from './plan-instance.ts';
+import { VolumePlanner } from './plan-volumes.ts';
+import {
+  findItem,
+  isOnline,
+  type Facts,
+  type PlannedDisk,
+  type PlannedImage,
+  type RestorePlan,
+} from './restore-plan.ts';
+
+/** Decides what a restore creates and overwrites. Throws if the request does not fit the backup or the cluster. */
+export function planRestore(facts: Facts): RestorePlan {
+  checkRequest(facts);
+  const { request, contents, present } = facts;
+  const { of } = request;
+  const { originals, notes } = selectInstances(facts);
+  const first = selectDependencies(facts, originals);
+  const volumes = new VolumePlanner(
+    facts,
+    new Set(originals.map(({ metadata }) => request.to?.name ?? metadata.name)),
+  );
+  const setting = { facts, available: [...first, ...present], volumes };
+  const planned = originals.map((original) => planInstance(setting, original));
+  for (const volume of selectKind(contents.objects, storageVolumes)) {
+    const { name } = volume.metadata;
+    const isWanted =
+      of.kind === 'Namespace'
+        ? findItem(facts, volume) !== undefined
+        : of.kind === volume.kind && of.name === name;
+    if (isWanted && !volumes.names.has(name)) volumes.planAlone(volume);
+  }
+  checkDisks(facts, [...volumes.planned, ...planned]);
+  const withImages = planImages(facts, planned);
+  const isWhole = of.kind === 'Namespace' && request.isolated !== true;
+  // Forwards are not restored into another namespace, because the original forwards may still hold their listen addresses.
+  const last = (isWhole ? selectMissing(facts, kindsAfterDisks) : []).filter(
+    ({ kind }) => kind !== networkForwards.kind || facts.namespace === of.namespace,
+  );
+  return {
+    first,
+    ...withImages,
+    volumes: volumes.planned,
+    last,
+    notes: [...notes, ...volumes.notes, ...planned.flatMap((one) => one.notes)],
+  };
+}
+
+function checkRequest(facts: Facts): void {
+  const { request, namespace, present } = facts;
+  const { of, to = {}, isolated, overwrite, keepVolumes } = request;
+  const target = findObject(present, namespaces, namespace);
+  const problems = [
+    [
+      of.kind === 'Namespace' && to.name !== undefined,
+      'a namespace gets another name with --target-project, not --as',
+    ],
+    [
+      of.kind === 'StorageVolume' && [keepVolumes, isolated].includes(true),
+      '--keep-volumes and --isolated do not apply to a volume',
+    ],
+    [
+      isolated === true && [overwrite, keepVolumes].includes(true),
+      'an isolated restore cannot overwrite or attach what exists',
+    ],
+    [
+      of.kind === 'Namespace' && [of.namespace, namespace].includes(systemNamespace),
+      `${systemNamespace} is restored only with the whole cluster`,
+    ],
+    [
+      target?.metadata.deletionTimestamp !== undefined,
+      `namespace ${namespace} is being deleted; wait until it is gone`,
+    ],
+    [
+      target === undefined && of.kind !== 'Namespace',
+      `namespace ${namespace} does not exist; create it, or restore the whole namespace`,
+    ],
+    [
+      to.member !== undefined && !isOnline(facts, to.member),
+      `member ${to.member ?? ''} does not exist or is not online`,
+    ],
+  ] as const;
+  const [, problem] = problems.find(([isTrue]) => isTrue) ?? [];
+  if (problem !== undefined) throw new Error(problem);
+}
+
+function selectInstances(facts: Facts): {
+  readonly originals: readonly Instance[];
+  readonly notes: readonly string[];
+} {
+  const { of, to, overwrite = false } = facts.request;
+  const notes: string[] = [];
+  const originals = selectKind(facts.contents.objects, instances).filter((one) => {
+    const name = to?.name ?? one.metadata.name;
+    const isTaken = !overwrite && findObject(facts.present, instances, name) !== undefined;
+    if (isTaken && of.kind === 'Instance')
+      throw new Error(`instance ${name} already exists; pass --as NEW or --overwrite`);
+    if (isTaken) notes.push(`instance ${name} exists, and is left as it is`);
+    else if (findItem(facts, one) === undefined)
+      notes.push(`instance ${name} is not restored: the backup lacks its disk`);
+    else return true;
+    return false;
+  });
+  return { originals, notes };
+}
+
+function selectDependencies(facts: Facts, originals: readonly Instance[]): readonly KubernetesObject[] {
+  const { request, contents } = facts;
+  // When a single instance is restored, `contents` has only the objects that the instance refers to.
+  if (request.isolated === true) return selectMissing(facts, [namespaces, configMaps, secrets]);
+  if (request.of.kind !== 'Namespace') return [];
+  const used = new Set(
+    originals
+      .flatMap((one) => [
+        ...expandPresent(one, (name) => findObject(contents.objects, profiles, name)).devices.values(),
+      ])
+      .map(({ nic }) => nic?.network),
+  );
+  return selectMissing(facts, kindsBeforeDisks).filter(
+    ({ kind, metadata }) => kind !== networks.kind || used.has(metadata.name),
+  );
+}
+
+function selectMissing(
+  { contents, present, namespace }: Facts,
+  kinds: typeof kindsAfterDisks,
+): readonly KubernetesObject[] {
+  return kinds.flatMap((resource) =>
+    selectKind(contents.objects, resource)
+      .filter(({ metadata }) => metadata.ownerReferences === undefined)
+      .filter((one) => (one as Secret).type !== 'kubernetes.io/service-account-token') // only a Secret has a type
+      .map((one) => carryObject(one, namespace))
+      .filter(({ metadata }) => findObject(present, resource, metadata.name) === undefined),
+  );
+}
+
+/** Whether a namespace gets this object when it is created, so that the restore has to replace it. */
+export function comesWithNamespace({ kind, metadata }: KubernetesObject): boolean {
+  return kind === profiles.kind && metadata.name === defaultProfile;
+}
+
+function checkDisks(facts: Facts, disks: readonly PlannedDisk[]): void {
+  const { of, to = {} } = facts.request;
+  if (disks.length === 0 && of.kind !== 'Namespace')
+    throw new Error(`the backup does not contain ${describeOf(of)}`);
+  for (const { object, existing, pool, member } of disks) {
+    const { name } = object.metadata;
+    if (!facts.pools.some(({ metadata }) => metadata.name === pool))
+      throw new Error(`${name} needs pool ${pool}, which does not exist; choose one with --storage`);
+    if (existing === undefined) continue;
+    if (existing.metadata.deletionTimestamp !== undefined)
+      throw new Error(`${name} is being deleted; wait until it is gone`);
+    if ((to.pool ?? pool) !== pool || (to.member ?? member) !== member)
+      throw new Error(
+        `${name} is overwritten where it is, in pool ${pool} on ${member ?? ''}; move it first`,
+      );
+  }
+}
+
+/**
+ * Plans the Images, which an instance needs even if it has a disk. If no Image is available, the instance's disk serves as one.
+ */
+function planImages(
+  facts: Facts,
+  planned: readonly PlannedDisk<Instance>[],
+): Pick<RestorePlan, 'images' | 'instances'> {
+  const { request, contents, present, namespace } = facts;
+  const used = new Set(
+    planned.filter(({ existing }) => existing === undefined).map(({ object }) => object.spec.image),
+  );
+  const wanted = selectKind(contents.objects, images).flatMap((original) => {
+    const { name, annotations = {} } = original.metadata;
+    const item = findItem(facts, original);
+    const isWanted =
+      used.has(name) || (request.of.kind === 'Namespace' && !(exportedAnnotation in annotations));
+    return item && isWanted && findObject(present, images, name) === undefined
+      ? [planImage(facts, original, item)]
+      : [];
+  });
+  const withImages = planned.map((one) => {
+    const { object, original, item, existing } = one;
+    const { image, type } = object.spec;
+    const isThere =
+      findObject([...present, ...wanted.map((other) => other.object)], images, image) !== undefined;
+    if (
+      existing !== undefined ||
+      item === undefined ||
+      isThere ||
+      (image === undefined && type === 'virtual-machine')
+    )
+      return one;
+    const name = `${object.metadata.name}-${item.digest.slice(7, 15)}`;
+    const metadata = { name, namespace, annotations: { [exportedAnnotation]: 'true' } };
+    const spec = { source: { file: name }, type, expiresAt: original.metadata.creationTimestamp };
+    if (findObject(present, images, name) === undefined)
+      wanted.push(
+        planImage(facts, { apiVersion: images.apiVersion, kind: images.kind, metadata, spec }, item),
+      );
+    return { ...one, object: { ...object, spec: { ...object.spec, image: name } } };
+  });
+  return { images: wanted, instances: withImages };
+}
+
+/**
+ * The image is uploaded like a file. Its remote and expiry are set last, or it would be downloaded, or deleted while unused.
+ */
+function planImage({ namespace, request }: Facts, original: Image, item: Item): PlannedImage {
+  const { apiVersion, kind, metadata } = original;
+  const { source, type, description, cached, expiresAt, autoUpdate, digest = null } = original.spec;
+  const spec = { source: { file: metadata.name }, digest: item.digest, type, description };
+  const isDownloaded = (source.remote ?? source.url) !== undefined && request.isolated !== true;
+  return {
+    object: { apiVersion, kind, metadata: carryMetadata(metadata, metadata.name, namespace), spec },
+    item,
+    specAfterwards: {
+      cached,
+      expiresAt,
+      ...(isDownloaded && { source: { file: null, ...source }, digest, autoUpdate }),
+    },
+  };
+}

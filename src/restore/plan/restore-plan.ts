@@ -1,0 +1,118 @@
+import type { BackupRestoreOf, BackupRestoreSpec } from '../../api/generated/backup-restore.ts';
+import type { Image } from '../../api/generated/image.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { snapshots } from '../../api/generated/resources.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { referToTarget } from '../../api/operation.ts';
+import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
+import type { Contents, Item } from '../sources/read-contents.ts';
+
+export type RestoreRequest = Omit<BackupRestoreSpec, 'backup'> & { readonly of: BackupRestoreOf };
+
+export interface Facts extends ClusterFacts {
+  readonly contents: Contents;
+}
+
+export interface ClusterFacts {
+  readonly request: RestoreRequest;
+  /** The target namespace. */
+  readonly namespace: string;
+  /** The target namespace, the objects in it, and the networks. */
+  readonly present: readonly KubernetesObject[];
+  /** The instances of all namespaces. */
+  readonly instances: readonly Instance[];
+  readonly members: readonly Member[];
+  readonly pools: readonly StoragePool[];
+  readonly featureLevel: number;
+}
+
+export type Subject = Instance | StorageVolume;
+
+/** Content that is stored in temporary Images already. */
+export interface StagedDisk {
+  readonly image: Image;
+  readonly snapshots: readonly { readonly object: Snapshot; readonly image: Image }[];
+}
+
+export interface PlannedDisk<T extends Subject = Subject> {
+  /** The object in its final form. */
+  readonly object: T;
+  readonly original: T;
+  /** Absent for a volume that had no content yet. */
+  readonly item?: Item | undefined;
+  /** Instead of `item`, for a source that can be read only once. The object is then created in its final form. */
+  readonly staged?: StagedDisk;
+  /** What is overwritten. */
+  readonly existing?: T | undefined;
+  readonly pool: string;
+  /** Absent if the scheduler chooses. */
+  readonly member: string | undefined;
+}
+
+export interface PlannedImage {
+  readonly object: Image;
+  readonly item: Item;
+  /** Merged into the Image's spec once the Image has its content. */
+  readonly specAfterwards: object;
+}
+
+export interface RestorePlan {
+  /** Created before the disks, in this order. */
+  readonly first: readonly KubernetesObject[];
+  readonly images: readonly PlannedImage[];
+  readonly volumes: readonly PlannedDisk<StorageVolume>[];
+  readonly instances: readonly PlannedDisk<Instance>[];
+  readonly last: readonly KubernetesObject[];
+  /** What differs from the backup. */
+  readonly notes: readonly string[];
+}
+
+export function isInstance(subject: Subject): subject is Instance {
+  return subject.kind === 'Instance';
+}
+
+export function withImage(subject: Subject, image: string): Subject {
+  return isInstance(subject)
+    ? { ...subject, spec: { ...subject.spec, image } }
+    : { ...subject, spec: { ...subject.spec, from: { kind: 'Image', name: image } } };
+}
+
+export function buildSnapshot(
+  subject: Subject,
+  { name, ...spec }: Pick<Snapshot['spec'], 'description' | 'expiresAt'> & { readonly name: string },
+): Snapshot {
+  const { apiVersion, kind } = snapshots;
+  const of = referToTarget(subject);
+  const metadata = { namespace: subject.metadata.namespace ?? '', name: nameSnapshotOf(of, name) };
+  return {
+    apiVersion,
+    kind,
+    metadata,
+    spec: { of, description: spec.description, expiresAt: spec.expiresAt },
+  };
+}
+
+export function findItem({ contents }: Facts, { metadata }: KubernetesObject): Item | undefined {
+  return contents.items.find(({ uid }) => uid === metadata.uid);
+}
+
+export function isOnline({ members }: Pick<Facts, 'members'>, name: string | undefined): boolean {
+  return members.some(({ metadata, status }) => metadata.name === name && status?.state === 'Online');
+}
+
+/** The free space of the pool on each online member that has it. Infinity where it is not reported. */
+export function listFreeBytes(
+  facts: Pick<Facts, 'members' | 'pools'>,
+  pool: string,
+): ReadonlyMap<string, number> {
+  const parts = facts.pools.find(({ metadata }) => metadata.name === pool)?.status?.members ?? [];
+  return new Map(
+    parts
+      .filter(({ name, state }) => state === 'Created' && isOnline(facts, name))
+      .map(({ name, totalBytes = Infinity, usedBytes = 0 }) => [name, totalBytes - usedBytes]),
+  );
+}

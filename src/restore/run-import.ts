@@ -1,0 +1,70 @@
+import { apiError, ApiError, isApiError } from '../api/api-error.ts';
+import type { ImportStatus } from '../api/formats/export-index.ts';
+import { images } from '../api/generated/resources.ts';
+import { describeError } from '../base/describe-error.ts';
+import { applyPlan } from './apply/apply-plan.ts';
+import { releaseImage } from './apply/stage-disk.ts';
+import { describeState, isReady, type Client } from './client.ts';
+import type { ImportOrder } from './plan/plan-import.ts';
+import { ignoreCancellation, listTouched, startJob, type Job } from './restore-job.ts';
+import { receiveExport, type Upload } from './sources/export-source.ts';
+import type { Source } from './sources/source.ts';
+import { undoRestore } from './undo-restore.ts';
+
+/**
+ * Imports an instance or a volume, within the request of its user. Until the object exists, a failure deletes everything and
+ * rejects. From then on controllers and members do the work, and this only reports it, and cleans up.
+ */
+export async function importArchive(
+  client: Client,
+  order: ImportOrder,
+  upload: Upload,
+  report: (status: ImportStatus) => void,
+): Promise<void> {
+  const receiving = startJob(client, 'import');
+  const job = ignoreCancellation(receiving);
+  const accepted: { about?: Pick<ImportStatus, 'name' | 'notes'>; member?: string | undefined } = {};
+  try {
+    const plan = await receiveExport(receiving, order, upload);
+    const follow: Source['follow'] = (seen) => {
+      const about = (accepted.about ??= { name: seen.metadata.name, notes: plan.notes });
+      accepted.member ??= seen.status?.member;
+      if (!isReady(seen)) report({ phase: 'Running', ...about, message: describeState(seen) });
+    };
+    await applyPlan(
+      job,
+      { follow, fill: () => Promise.reject(new Error('an export is read only once')) },
+      plan,
+    );
+  } catch (error) {
+    const { about } = accepted;
+    if (about === undefined) {
+      const problem = isApiError(error)
+        ? error
+        : apiError('BadRequest', `cannot import the file: ${describeError(error)}`);
+      throw job.created?.length === 0
+        ? problem
+        : new ApiError({ ...problem.status, message: await undo(job, problem) });
+    }
+    client.lasting.throwIfAborted();
+    const message = order.isAtomic === true ? await undo(job, error) : await leave(job, about.name, error);
+    report({ phase: 'Failed', ...about, message });
+    return;
+  }
+  report({ phase: 'Succeeded', name: '', notes: [], ...accepted.about, member: accepted.member });
+}
+
+async function undo(job: Job, error: unknown): Promise<string> {
+  const outcome = await undoRestore(job, []).then(
+    () => 'everything that was created has been removed',
+    (failure: unknown) => `what was created is not yet deleted: ${describeError(failure)}`,
+  );
+  return `${describeError(error)}; ${outcome}`;
+}
+
+async function leave(job: Job, name: string, error: unknown): Promise<string> {
+  for (const image of await listTouched(job, images).catch(() => [])) await releaseImage(job, image, true);
+  // A conflict means that the imported object was deleted.
+  const advice = `; the import continues once that is fixed, or delete ${name} to cancel it`;
+  return `${describeError(error)}${isApiError(error, 'Conflict') ? '' : advice}`;
+}

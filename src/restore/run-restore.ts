@@ -1,0 +1,167 @@
+import { isApiError } from '../api/api-error.ts';
+import { isRestoreFinished, restoreRefusedReason, restoreRejectedReason } from '../api/cluster/backup.ts';
+import { claimsLevel } from '../api/cluster/feature-level.ts';
+import type { BackupRestoreOf } from '../api/generated/backup-restore.ts';
+import {
+  backupRestores,
+  clusters,
+  instances,
+  members,
+  storagePools,
+  storageVolumes,
+} from '../api/generated/resources.ts';
+import type { SnapshotOf } from '../api/generated/snapshot.ts';
+import { referToTarget } from '../api/operation.ts';
+import { readDiskID } from '../api/storage/disk-requests.ts';
+import type { PlaceDeps } from '../backup/open-place.ts';
+import { describeError } from '../base/describe-error.ts';
+import { applyPlan, tryPlan } from './apply/apply-plan.ts';
+import { claimInstance, isClaimedBy, longestRunMs } from './apply/claim-instances.ts';
+import { listAffected } from './apply/overwrite-disks.ts';
+import { refillDisks } from './apply/refill-disks.ts';
+import { listAll, poll } from './client.ts';
+import { restoredKinds } from './kinds.ts';
+import { checkSpace } from './plan/check-space.ts';
+import { findRivals, planRefill } from './plan/plan-refill.ts';
+import { isOnline, type ClusterFacts, type RestorePlan } from './plan/restore-plan.ts';
+import { listPresent, patchIfUnchanged, type Job } from './restore-job.ts';
+import { openBackupSource, openUploadSource } from './sources/backup-source.ts';
+import type { PlanningSource } from './sources/source.ts';
+import { openTrashSource } from './sources/trash-source.ts';
+
+export interface RunDeps extends PlaceDeps {
+  /** The free space in the data directory of a member, where it stages content. */
+  readonly readStagingBytes: (member: string, signal: AbortSignal) => Promise<number>;
+}
+
+export interface Outcome {
+  readonly phase: 'Cancelled' | 'Failed' | 'Succeeded';
+  readonly reason: string;
+  readonly message: string;
+}
+
+const maxRounds = 3;
+
+/** Checks the restore, and carries it out. The caller undoes any outcome but success. */
+export async function runRestore(deps: RunDeps, job: Job): Promise<Outcome> {
+  const { of } = job.restore.spec;
+  // Tenants are shown the message of a rejection, so that must not name the destination.
+  let reason = 'BackupUnreadable';
+  try {
+    const source = of && (await openSource(deps, job, of));
+    reason = restoreRejectedReason;
+    const plan = of && source && (await planWithClaims(deps, job, of, source));
+    if (plan === undefined) await prepareRefill(job);
+    reason = 'ItemsFailed';
+    const message = await (source && plan ? applyPlan(job, source, plan) : refillDisks(job));
+    return { phase: 'Succeeded', reason: 'Succeeded', message };
+  } catch (error) {
+    // A refill that the API could not serve continues in its next attempt.
+    if (of === undefined && isApiError(error) && !isApiError(error, 'Forbidden', 'Invalid')) throw error;
+    if (reason === 'ItemsFailed' && isApiError(error, 'Forbidden', 'Invalid')) reason = restoreRefusedReason;
+    return { phase: 'Failed', reason, message: describeError(error) };
+  }
+}
+
+/** Plans again after each new claim, because its former holder may have moved the instance or replaced a disk. */
+async function planWithClaims(
+  deps: RunDeps,
+  job: Job,
+  of: BackupRestoreOf,
+  source: PlanningSource,
+): Promise<RestorePlan> {
+  await job.report('checking the cluster');
+  for (let round = 1; ; round += 1) {
+    const facts = await readFacts(job, of);
+    const plan = await source.plan(facts);
+    checkSpace(facts, plan, await readStaging(deps, job, facts));
+    checkDiskID(job, of, plan);
+    await tryPlan(job, plan);
+    // Lists the disks before checking for others, so that of two concurrent restores at least one sees the other.
+    const restored = [...plan.volumes, ...plan.instances].map(({ object }) => referToTarget(object));
+    await job.report('checking other restores', { restored });
+    await checkRivals(job, restored);
+    const affected = facts.featureLevel < claimsLevel ? [] : listAffected(facts.present, plan);
+    const unclaimed = affected.filter((one) => !isClaimedBy(job, one));
+    if (unclaimed.length === 0) return plan;
+    if (round > maxRounds) throw new Error('the instances that it overwrites keep changing');
+    for (const instance of unclaimed) await claimInstance(job, instance);
+  }
+}
+
+/** Accepts a refill, which cancels an older one of the same objects, and waits for that to end. */
+async function prepareRefill({ own, restore, report }: Job): Promise<void> {
+  if (restore.status?.phase === 'Running') return;
+  await poll(own, longestRunMs, async () => {
+    const restores = await listAll(own, backupRestores);
+    const disks = [...(await listAll(own, instances)), ...(await listAll(own, storageVolumes))];
+    const facts = { members: await listAll(own, members), pools: await listAll(own, storagePools) };
+    const pools = planRefill(restore, { ...facts, disks, restores });
+    const { older } = findRivals(restore, restores);
+    if (older !== undefined)
+      await report(`waiting for BackupRestore ${older.metadata.name}`, { phase: 'Pending' });
+    // The cluster then creates each pool again. Storage that still exists is reused, and nothing in it is removed.
+    else
+      for (const pool of pools)
+        await patchIfUnchanged(own, storagePools, pool, { status: { made: null, members: null } });
+    return older === undefined;
+  });
+  await report('in progress', { phase: 'Running' });
+}
+
+function openSource(deps: RunDeps, job: Job, of: BackupRestoreOf): Promise<PlanningSource> {
+  const { schedule, trashItem } = job.restore.spec;
+  if (trashItem !== undefined) return openTrashSource(job, trashItem);
+  return schedule === undefined ? openUploadSource(job) : openBackupSource(deps, job, of, schedule);
+}
+
+async function readFacts(job: Job, of: BackupRestoreOf): Promise<ClusterFacts> {
+  const { spec } = job.restore;
+  // The volumes of an instance have their own items in the trash.
+  const { keepVolumes = spec.trashItem && of.kind === 'Instance' } = spec;
+  return {
+    request: { ...spec, of, keepVolumes },
+    namespace: job.own.namespace,
+    present: (await Promise.all(restoredKinds.map((resource) => listPresent(job, resource)))).flat(),
+    instances: await listAll(job.own, instances),
+    members: await listAll(job.own, members),
+    pools: await listAll(job.own, storagePools),
+    featureLevel: (await listAll(job.own, clusters))[0]?.status?.featureLevel ?? 0,
+  };
+}
+
+async function readStaging(
+  { readStagingBytes }: RunDeps,
+  { own }: Job,
+  facts: ClusterFacts,
+): Promise<ReadonlyMap<string, number>> {
+  const online = facts.members.map(({ metadata }) => metadata.name).filter((name) => isOnline(facts, name));
+  // A member that does not respond must not block a restore to the others. It checks its space again during an upload.
+  const read = async (name: string) =>
+    [name, await readStagingBytes(name, own.signal).catch(() => Infinity)] as const;
+  return new Map(await Promise.all(online.map(read)));
+}
+
+function checkDiskID({ restore }: Job, of: BackupRestoreOf, plan: RestorePlan): void {
+  const { existing } = (of.kind === 'Instance' ? plan.instances : plan.volumes)[0] ?? {};
+  // The undo of an earlier attempt has replaced the disk itself.
+  const { diskID = existing && readDiskID(existing) } = restore.status?.attempts === 1 ? restore.spec : {};
+  if (existing !== undefined && readDiskID(existing) !== diskID)
+    throw new Error(`the disk of ${existing.metadata.name} was replaced after the restore was requested`);
+}
+
+/** If two restores overwrote one disk, the one that fails would revert the other. */
+async function checkRivals({ own, restore }: Job, wanted: readonly SnapshotOf[]): Promise<void> {
+  for (const other of await listAll(own, backupRestores)) {
+    const { metadata, spec, status } = other;
+    const isBeside =
+      (spec.to?.namespace ?? spec.of?.namespace) === own.namespace && !isRestoreFinished(other);
+    const shared = status?.restored?.find(({ kind, name }) =>
+      wanted.some((one) => one.kind === kind && one.name === name),
+    );
+    if (isBeside && shared !== undefined && metadata.uid !== restore.metadata.uid)
+      throw new Error(
+        `BackupRestore ${metadata.name} is restoring ${shared.name}; wait for it, or delete it`,
+      );
+  }
+}

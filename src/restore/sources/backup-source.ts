@@ -1,0 +1,58 @@
+import { secrets } from '../../api/builtin.ts';
+import type { BackupRestoreOf } from '../../api/generated/backup-restore.ts';
+import { backupSchedules } from '../../api/generated/resources.ts';
+import { openPlace, openPlacedBackup, type PlaceDeps } from '../../backup/open-place.ts';
+import { outlastElection } from '../../runtime/outlast-election.ts';
+import { awaitUpload, noUploadMessage, trackProgress, uploadPatienceMs } from '../apply/deliver-disk.ts';
+import { uploadDisk } from '../apply/stage-disk.ts';
+import { poll, read } from '../client.ts';
+import { planRestore } from '../plan/plan-restore.ts';
+import type { Job } from '../restore-job.ts';
+import { nameContentsSecret, readContents, unpackContents } from './read-contents.ts';
+import type { PlanningSource } from './source.ts';
+
+/** A backup that this member reads from the destination of a schedule. */
+export async function openBackupSource(
+  deps: PlaceDeps,
+  job: Job,
+  of: BackupRestoreOf,
+  name: string,
+): Promise<PlanningSource> {
+  const { clusterApi, signal } = job.own;
+  const schedule = await outlastElection(() => clusterApi.get(backupSchedules, { name }, signal));
+  if (schedule === undefined) throw new Error(`there is no BackupSchedule ${name}`);
+  const backup = await openPlacedBackup(
+    await openPlace(deps, schedule, signal),
+    job.restore.spec.backup,
+    signal,
+  );
+  const contents = await readContents(backup, of, job.restore.spec, signal);
+  return {
+    plan: (cluster) => planRestore({ ...cluster, contents }),
+    async fill(image, { uid, metadataBytes = 0 }) {
+      const item = backup.index.items.find((one) => one.uid === uid);
+      if (item === undefined) throw new Error(`the backup lacks the content of ${uid}`);
+      await uploadDisk(job.user, image, metadataBytes, backup.directory.read(item, signal));
+    },
+  };
+}
+
+/** A backup that a client reads, and uploads on request. */
+export async function openUploadSource(job: Job): Promise<PlanningSource> {
+  const { own, report } = job;
+  const { namespace, name } = nameContentsSecret(job.restore);
+  const readPacked = async () => (await read({ ...own, namespace }, secrets, name))?.data?.['contents'];
+  await report('waiting for a client to upload the objects');
+  const isUploaded = async (): Promise<boolean> => (await readPacked()) !== undefined;
+  if (!(await job.whileIdle(() => poll(own, uploadPatienceMs, isUploaded)))) throw new Error(noUploadMessage);
+  const contents = unpackContents((await readPacked()) ?? '');
+  return {
+    plan: (cluster) => planRestore({ ...cluster, contents }),
+    async fill(image, item) {
+      const upload = { uid: item.uid, image: image.metadata.name };
+      await report(`waiting for a client to upload ${item.name}`, { upload });
+      await awaitUpload(own, image, item.name, trackProgress());
+      await report(`received ${item.name}`, { upload: undefined });
+    },
+  };
+}

@@ -1,0 +1,22 @@
+import type { Image } from '../../api/generated/image.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import type { ClusterFacts, PlannedDisk, RestorePlan, Subject } from '../plan/restore-plan.ts';
+import type { Job } from '../restore-job.ts';
+import type { Item } from './read-contents.ts';
+
+/** Where the disks of a restore come from: a backup, a client's upload, an export or the trash. */
+export interface Source {
+  /** Sends the item's content to the Image. */
+  readonly fill: (image: Image, item: Item) => Promise<void>;
+  /** Creates a new instance or volume on the source's own disk. Returns false if the disk has to be copied instead. */
+  readonly handOver?: (planned: PlannedDisk) => Promise<boolean>;
+  /** Gets each state of what is created from staged Images. From the first call on, the members can finish alone. */
+  readonly follow?: (seen: Snapshot | Subject) => void;
+  /** Called once every disk is in place. */
+  readonly finish?: (job: Job) => Promise<void>;
+}
+
+/** A source that also has the objects, and can be planned again when the cluster has changed. */
+export interface PlanningSource extends Source {
+  readonly plan: (cluster: ClusterFacts) => Promise<RestorePlan> | RestorePlan;
+}
