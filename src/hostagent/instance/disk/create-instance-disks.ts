@@ -1,14 +1,13 @@
 import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { ImageStore } from '../../image/image-store.ts';
-import type { Jobs, ReportProgress } from '../../jobs.ts';
+import type { Jobs } from '../../jobs.ts';
 import type { RecordStore } from '../../record-store.ts';
-import type { PoolObservation, StorageStep, VolumeOrigin, VolumeSpec } from '../../storage/driver.ts';
+import type { PoolObservation, StorageStep, VolumeOrigin } from '../../storage/driver.ts';
 import type { IdBook } from '../../storage/id-book.ts';
 import { locatePool, type LocatedPool, type StorageDrivers } from '../../storage/locate-pool.ts';
 import { explainMissing, listTraces, planVolumeRemoval } from '../../storage/plan.ts';
 import type { PoolRecord } from '../../storage/pool-agent.ts';
-import type { RemoteSource } from '../../transfer/remote-source.ts';
 import {
   aboutSnapshot,
   endTransfer,
@@ -19,6 +18,7 @@ import {
 } from '../../transfer/volume-transfer.ts';
 import { ownerOfVolume } from '../names.ts';
 import { StartGate } from '../start/start-gate.ts';
+import { copyRemote } from './copy-remote.ts';
 import { making, type DiskOrigin, type InstanceDisks, type RemoteOrigin } from './instance-disks.ts';
 
 export interface InstanceDisksDeps {
@@ -380,37 +380,4 @@ export function createInstanceDisks({
       return [...new Set((await listVolumes(signal)).map(ownerOfVolume))];
     },
   };
-}
-
-/** Creates a volume from a snapshot on another member or in another pool. */
-async function copyRemote(
-  { driver, pool }: LocatedPool,
-  {
-    volume,
-    open,
-    isShared,
-    idCount = 0,
-    ...size
-  }: Pick<VolumeSpec, 'disk' | 'idCount' | 'isShared' | 'sizeBytes'> & {
-    readonly volume: string;
-    readonly open: () => Omit<RemoteSource, 'machine'>;
-  },
-  signal: AbortSignal,
-  report: ReportProgress,
-): Promise<void> {
-  using remote = open();
-  const { source } = remote;
-  const tag = tagReceiver(volume);
-  const found = await readOffer(source, signal);
-  const offer = {
-    ...found,
-    snapshots: [],
-    isShared: isShared === true,
-    idCount: Math.max(idCount, found.idCount ?? 0),
-  };
-  try {
-    await driver.receive(pool, { volume, source, tag, offer, ...size, isChanging: false }, signal, report);
-  } finally {
-    await endTransfer(source, tag);
-  }
 }
