@@ -196,7 +196,7 @@ spec:
                   maxLength: 400
                   pattern: ^[a-z0-9][a-z0-9._-]*$
                 conditions:
-                  description: Ready is true while its member has the disk.
+                  description: Ready is true while its member has the disk, and false with the reason Erasing while it erases it.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

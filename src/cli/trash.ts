@@ -1,11 +1,12 @@
 import { ignoreReasons } from '../api/api-error.ts';
+import { findCondition } from '../api/conditions.ts';
 import type { Operation, OperationSpec } from '../api/generated/operation.ts';
 import { operations, trashItems } from '../api/generated/resources.ts';
 import type { TrashItem } from '../api/generated/trash-item.ts';
 import { systemNamespace } from '../api/names.ts';
 import { buildBackupOperation } from '../api/operation.ts';
 import { nameSource, snapshotSources } from '../api/storage/snapshot-source.ts';
-import { sortTrashOldestFirst } from '../api/storage/trash.ts';
+import { erasingReason, sortTrashOldestFirst } from '../api/storage/trash.ts';
 import { plainLine } from '../base/plain-line.ts';
 import { UsageError } from '../base/usage-error.ts';
 import type { Target } from '../operations/step.ts';
@@ -23,6 +24,9 @@ interface RestoreFlags {
   readonly as?: string;
   readonly overwrite?: boolean;
 }
+
+/** A disk with many files takes long, and its member reports no progress. */
+const erasureMs = 3 * 3_600_000;
 
 const columns: readonly Column<TrashItem>[] = [
   { title: 'ITEM', cell: ({ metadata }) => metadata.name },
@@ -101,8 +105,14 @@ export async function purgeTrash(
       connection,
       trashItems,
       item,
-      () => `${item.metadata.name} is erased once its member has answered`,
+      (seen) =>
+        `${item.metadata.name} is ${isErasing(seen) ? 'still being erased' : 'erased once its member has answered'}`,
+      (seen) => (isErasing(seen) ? erasureMs : undefined),
     );
+}
+
+function isErasing({ status }: TrashItem): boolean {
+  return findCondition(status, 'Ready')?.reason === erasingReason;
 }
 
 /** An administrator can name an item of a deleted namespace, to restore it into the present one. */

@@ -1,17 +1,11 @@
-import {
-  cephDisks,
-  instances,
-  members,
-  networks,
-  storagePools,
-  trashItems,
-} from '../api/generated/resources.ts';
+import { cephDisks, instances, members, networks, storagePools } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { cloudNames } from '../api/names.ts';
 import { parseKey } from '../api/resource.ts';
 import { cephName, findLackWithout } from '../api/storage/ceph.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import type { DecommissionDeps } from '../reconcilers/member/decommission.ts';
+import { dropTrashItem } from '../runtime/drop-trash-item.ts';
 import type { ControllerTools } from './controller.ts';
 import type { World } from './views/world.ts';
 
@@ -32,15 +26,8 @@ export function createRemovalActions({ informers }: World, { clock, clusterApi, 
     },
     async emptyTrash(member, signal) {
       const items = informers.trashItems.list().filter(({ spec }) => spec.member === member);
-      for (const item of items.filter(({ metadata }) => !isDeleting(metadata))) {
-        await clusterApi.delete(trashItems, item.metadata, {}, signal);
-        events.record(
-          item,
-          'Warning',
-          'Dropped',
-          `${item.spec.of.name} cannot be restored any more: member ${member} is removed`,
-        );
-      }
+      for (const item of items.filter(({ metadata }) => !isDeleting(metadata)))
+        await dropTrashItem({ clusterApi, events }, item, `member ${member} is removed`, signal);
       return items.every(
         ({ metadata }) => clock.now() - Date.parse(metadata.deletionTimestamp ?? '') > erasureMs,
       );

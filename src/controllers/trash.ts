@@ -9,6 +9,7 @@ import { keyOf } from '../api/resource.ts';
 import { nameOrphanedItem, readTrashDisk, trashFinalizer } from '../api/storage/trash.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
+import { dropTrashItem } from '../runtime/drop-trash-item.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
 import { createWorkQueue } from '../runtime/work-queue.ts';
@@ -60,14 +61,8 @@ export function createTrashController(
         ? `pool ${spec.pool}`
         : undefined;
     if (!isDeleting(metadata)) {
-      if (ending === undefined) return;
-      await clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, signal);
-      events.record(
-        item,
-        'Warning',
-        'Dropped',
-        `${spec.of.name} cannot be restored any more: ${ending} is removed`,
-      );
+      if (ending !== undefined)
+        await dropTrashItem({ clusterApi, events }, item, `${ending} is removed`, signal);
     } else if (isMemberGone || pool === undefined) await release(item, signal);
     else if (status?.nextDisk === undefined) {
       const home = await clusterApi.get(namespaces, { name: metadata.namespace ?? '' }, signal);

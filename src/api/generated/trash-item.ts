@@ -122,7 +122,7 @@ export interface TrashItemStatus {
    */
   nextDisk?: string | undefined;
   /**
-   * Ready is true while its member has the disk.
+   * Ready is true while its member has the disk, and false with the reason Erasing while it erases it.
    */
   conditions?: Condition[] | undefined;
 }

@@ -4,8 +4,10 @@ import { musterGroup } from '../meta.ts';
 
 /** Holds a TrashItem until its disk is erased, or belongs to an instance or volume again. */
 export const trashFinalizer = `${musterGroup}/trash`;
-/** On a namespace that is being deleted: the user who deleted it. */
+/** On a namespace or an InstanceSet that is being deleted: the user who deleted it. */
 export const deletedByAnnotation = `${musterGroup}/deleted-by`;
+/** The reason of an item's Ready condition while its member erases the disk. */
+export const erasingReason = 'Erasing';
 export const defaultRetentionHours = 24;
 /** A member of an earlier release would take a disk in the trash for a stray. */
 export const trashLevel = 5;

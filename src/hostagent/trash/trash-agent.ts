@@ -1,11 +1,13 @@
 import { namespaces } from '../../api/builtin.ts';
+import type { ConditionText } from '../../api/conditions.ts';
 import { trashItems as resource } from '../../api/generated/resources.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
 import { readyCondition } from '../../api/report-condition.ts';
-import { readTrashDisk, trashFinalizer } from '../../api/storage/trash.ts';
+import { erasingReason, readTrashDisk, trashFinalizer } from '../../api/storage/trash.ts';
+import { dropTrashItem } from '../../runtime/drop-trash-item.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import { commitDraft, commitStatus, say, uidOf, type AgentTools } from '../agent-tools.ts';
+import { commitDraft, commitStatus, say, type AgentTools } from '../agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { isForsaken } from '../storage/shared/find-orphans.ts';
 import { findOwner } from '../storage/shared/stale-locks.ts';
@@ -40,15 +42,24 @@ export async function reconcileItem(
   if (status?.nextDisk !== undefined) return renameDisk(deps, stored, status.nextDisk, signal);
   if (metadata.deletionTimestamp !== undefined) return erase(deps, stored, signal);
   const leftMs = Date.parse(spec.expiresAt) - clock.now();
-  if (leftMs <= 0) return drop(deps, stored, undefined, signal);
+  if (leftMs <= 0) return dropTrashItem(deps, stored, undefined, signal);
   if (!(await disks.has(spec.pool, readTrashDisk(stored), signal)))
-    return drop(deps, stored, `its disk is missing from pool ${spec.pool}`, signal);
-  const draft = structuredClone(stored);
+    return dropTrashItem(deps, stored, `its disk is missing from pool ${spec.pool}`, signal);
   const message = `can be restored until ${spec.expiresAt}`;
-  draft.status = { ...draft.status, observedGeneration: metadata.generation };
-  say(draft, draft.status, readyCondition, { status: 'True', reason: 'Kept', message }, clock.now());
-  await commitDraft(deps, resource, stored, draft, signal);
+  await reportReady(deps, stored, { status: 'True', reason: 'Kept', message }, signal);
   return { recheckMs: Math.min(leftMs, resyncMs) };
+}
+
+async function reportReady(
+  deps: TrashAgentDeps,
+  stored: TrashItem,
+  ready: ConditionText,
+  signal: AbortSignal,
+): Promise<void> {
+  const draft = structuredClone(stored);
+  draft.status = { ...draft.status, observedGeneration: stored.metadata.generation };
+  say(draft, draft.status, readyCondition, ready, deps.clock.now());
+  await commitDraft(deps, resource, stored, draft, signal);
 }
 
 /** Drops an item if the pool runs short. The next one waits until the pool has had time to free the space. */
@@ -66,26 +77,8 @@ export async function makeSpace(
   if (kept.length === 0) return undefined;
   if (items.some(isBeingErased)) return dropPause;
   const { items: chosen, cause } = chooseDrops(kept, await deps.disks.measure(pool, signal));
-  for (const item of chosen) await drop(deps, item, `pool ${pool} ${cause}`, signal);
+  for (const item of chosen) await dropTrashItem(deps, item, `pool ${pool} ${cause}`, signal);
   return chosen.length === 0 ? undefined : dropPause;
-}
-
-async function drop(
-  { clusterApi, events }: TrashAgentDeps,
-  stored: TrashItem,
-  cause: string | undefined,
-  signal: AbortSignal,
-): Promise<undefined> {
-  // Conditional, because a stale cache may not show that a restore has renamed the disk.
-  const { resourceVersion = '' } = stored.metadata;
-  await clusterApi.delete(resource, stored.metadata, { uid: uidOf(stored), resourceVersion }, signal);
-  if (cause !== undefined)
-    events.record(
-      stored,
-      'Warning',
-      'Dropped',
-      `${stored.spec.of.name} cannot be restored any more: ${cause}`,
-    );
 }
 
 /** Gives the disk the name that the restored object looks for. */
@@ -159,7 +152,16 @@ async function erase(
       isForsaken: stored.spec.member === undefined && (await isForsaken(deps, volume, signal)),
     };
     const removal = await disks.remove(volume, stored.spec.pool, signal, scope);
-    if (removal !== 'Done') return removal === 'UnderWay' ? soon : later;
+    if (removal === 'Unreachable') return later;
+    if (removal === 'UnderWay') {
+      const erasing = {
+        status: 'False',
+        reason: erasingReason,
+        message: 'its disk is being erased',
+      } as const;
+      await reportReady(deps, stored, erasing, signal);
+      return soon;
+    }
   }
   const metadata = { ...stored.metadata, finalizers: finalizers.filter((name) => name !== trashFinalizer) };
   await commitDraft(deps, resource, stored, { ...stored, metadata }, signal);
