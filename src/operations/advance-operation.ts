@@ -9,6 +9,7 @@ import type { Resource } from '../api/resource.ts';
 import { snapshotSources } from '../api/storage/snapshot-source.ts';
 import { briefLine } from '../base/plain-line.ts';
 import type { ClusterReader, ClusterWriter } from '../runtime/cluster-api.ts';
+import { deleteTemporary } from '../runtime/delete-temporary.ts';
 import { advanceBackupRestore } from './advance-backup-restore.ts';
 import { planOperation } from './plan-operation.ts';
 import { nameSnapshotFor } from './plan-snapshot.ts';
@@ -111,7 +112,7 @@ async function write(
       // A misspelled field in `spec.to.patch` must not be dropped.
       return api.create(resourceOf(object), object, signal, { fieldValidation: 'Strict' });
     case 'delete':
-      return api.delete(resourceOf(object), object.metadata, { uid, requestedBy }, signal);
+      return deleteTemporary(api, resourceOf(object), { name: object.metadata, uid, requestedBy }, signal);
     case 'patch': {
       const metadata = { ...(step.patch as Partial<KubernetesObject>).metadata, resourceVersion }; // a merge patch of an object
       return api.mergePatch(resourceOf(object), object.metadata, { ...step.patch, metadata }, {}, signal);

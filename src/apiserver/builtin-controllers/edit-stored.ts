@@ -60,9 +60,16 @@ export async function removeStored(
   context: ControllerContext,
   { kind, object }: Omit<StoredObject, 'entry'>,
   propagationPolicy: PropagationPolicy,
+  requester?: string,
 ): Promise<void> {
   const { uid = '', resourceVersion = '' } = metadataOf(object);
-  await remove(context, kind, object, { isDryRun: false, uid, resourceVersion, propagationPolicy });
+  await remove(context, kind, object, {
+    isDryRun: false,
+    uid,
+    resourceVersion,
+    propagationPolicy,
+    requester,
+  });
 }
 
 /**
@@ -91,11 +98,18 @@ async function remove(
   context: ControllerContext,
   kind: ResourceKind,
   object: JsonObject,
-  options: DeleteOptions,
+  { requester, ...options }: DeleteOptions & { readonly requester?: string | undefined },
 ): Promise<void> {
   const { name, namespace, deletionTimestamp } = metadataOf(object);
   if (deletionTimestamp !== undefined) return;
-  const removal = { kind, place: { name, namespace }, options, user: controllerUser, term: context.term };
+  const removal = {
+    kind,
+    place: { name, namespace },
+    options,
+    user: controllerUser,
+    requester,
+    term: context.term,
+  };
   // The object is already gone, was replaced, or is protected from deletion, which must not hold up the others. The next
   // pass sees what is left.
   await removeObject(context, removal, context.signal).catch(

@@ -5,6 +5,7 @@ import { instancePrefix } from '../quota/prefixes.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { storageKey } from '../registry/storage-key.ts';
 import type { JsonObject } from '../../base/json-object.ts';
+import { findDeleter } from '../verbs/write/record-deletion.ts';
 import { editStored, removeStored, withoutFinalizer, type StoredObject } from './edit-stored.ts';
 import type { ControllerContext } from './controller-context.ts';
 
@@ -50,7 +51,8 @@ async function settleOwner(context: ControllerContext, owner: StoredObject, find
       await dropReferences(context, dependent, refersToOwner);
     await editStored(context, owner, withoutFinalizer(owner.object, 'orphan'));
   } else if (finalizers.includes('foregroundDeletion')) {
-    for (const dependent of dependents) await removeStored(context, dependent, 'Foreground');
+    for (const dependent of dependents)
+      await removeStored(context, dependent, 'Foreground', findDeleter(owner.object));
     const isBlocking = ({ object, entry }: StoredObject): boolean =>
       context.store.get(entry.key) !== undefined &&
       ownersOf(object).some((reference) => refersToOwner(reference) && reference.blockOwnerDeletion === true);
@@ -74,7 +76,7 @@ async function settleDependent(context: ControllerContext, dependent: StoredObje
   if (deletionTimestamp !== undefined || fates.every((fate) => fate === 'there')) {
     context.index.acquit(dependent.entry.key);
   } else if (fates.every((fate) => fate === 'gone')) {
-    await removeStored(context, dependent, 'Background');
+    await removeStored(context, dependent, 'Background', context.index.deleterOf(dependent.entry.key));
   } else if (fates.includes('gone')) {
     await dropReferences(context, dependent, (reference) => fates[owners.indexOf(reference)] === 'gone');
   }

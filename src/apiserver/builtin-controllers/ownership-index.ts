@@ -1,7 +1,10 @@
 import type { ObjectMeta } from '../../api/meta.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
+import { metadataOf } from '../registry/metadata-of.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
+import { findDeleter } from '../verbs/write/record-deletion.ts';
 
 /** The keys of the objects that garbage collection must check. */
 export interface OwnershipIndex {
@@ -10,6 +13,8 @@ export interface OwnershipIndex {
   /** Objects that wait for their dependents to be deleted or orphaned. */
   readonly waiting: ReadonlySet<string>;
   dependentsOf(ownerUid: string): Iterable<string>;
+  /** The user who deleted an owner of the object, if that was recorded while this index was open. */
+  deleterOf(key: string): string | undefined;
   /** Marks the stored version of the object as checked. */
   acquit(key: string): void;
   close(): void;
@@ -20,6 +25,7 @@ export function createOwnershipIndex(store: StoreReader): OwnershipIndex {
   const dependents = new Map<string, Set<string>>();
   const suspects = new Set<string>();
   const waiting = new Set<string>();
+  const deleters = new Map<string, string | undefined>();
 
   const forget = (key: string): void => {
     suspects.delete(key);
@@ -32,7 +38,7 @@ export function createOwnershipIndex(store: StoreReader): OwnershipIndex {
   };
   const close = followEntries(store, '/registry/', {
     clear() {
-      for (const keys of [owners, dependents, suspects, waiting]) keys.clear();
+      for (const keys of [owners, dependents, suspects, waiting, deleters]) keys.clear();
     },
     put(key, entry, previous) {
       forget(key);
@@ -44,8 +50,13 @@ export function createOwnershipIndex(store: StoreReader): OwnershipIndex {
       for (const uid of uids) dependents.set(uid, (dependents.get(uid) ?? new Set()).add(key));
       if (mentions(entry, '"foregroundDeletion"') || mentions(entry, '"orphan"')) waiting.add(key);
       else waiting.delete(key);
-      if (entry !== undefined || dependents.size === 0) return;
-      for (const orphan of dependents.get(readMetadata(previous).uid ?? '') ?? []) suspects.add(orphan);
+      if (uids.length === 0) deleters.delete(key);
+      if (entry !== undefined || previous === undefined || dependents.size === 0) return;
+      const owner = decodeStoredJson(previous.value) as JsonObject; // validated when written
+      for (const orphan of dependents.get(metadataOf(owner).uid ?? '') ?? []) {
+        suspects.add(orphan);
+        deleters.set(orphan, findDeleter(owner));
+      }
     },
   });
   return {
@@ -53,6 +64,7 @@ export function createOwnershipIndex(store: StoreReader): OwnershipIndex {
     waiting,
     close,
     dependentsOf: (uid) => dependents.get(uid) ?? [],
+    deleterOf: (key) => deleters.get(key),
     acquit: (key) => void suspects.delete(key),
   };
 }

@@ -8,6 +8,7 @@ import { instances } from '../../api/generated/resources.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sendContent } from '../../runtime/send-content.ts';
+import { deleteTemporary } from '../../runtime/delete-temporary.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { measureDisk } from '../import/backup.ts';
@@ -158,7 +159,7 @@ function patch({ clusterApi, name, namespace, signal }: Trial, spec: object): Pr
 }
 
 async function remove(trial: Trial): Promise<void> {
-  await trial.clusterApi.delete(instances, trial, {}, trial.signal);
+  await deleteTemporary(trial.clusterApi, instances, { name: trial }, trial.signal);
   await watchUntil(trial, instances, trial, (seen) => seen === undefined || undefined);
 }
 

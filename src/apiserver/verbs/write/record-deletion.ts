@@ -1,10 +1,17 @@
 import { apiError } from '../../../api/api-error.ts';
 import { namespaces } from '../../../api/builtin.ts';
-import { clusters, instances, storageVolumes, trashItems } from '../../../api/generated/resources.ts';
+import {
+  clusters,
+  instances,
+  instanceSets,
+  storageVolumes,
+  trashItems,
+} from '../../../api/generated/resources.ts';
+import { transferUser } from '../../../api/link/replica.ts';
 import { musterGroup } from '../../../api/meta.ts';
 import { clusterName } from '../../../api/names.ts';
 import { deletedByAnnotation, readRetentionHours } from '../../../api/storage/trash.ts';
-import { asObject, type JsonObject } from '../../../base/json-object.ts';
+import { asObject, valueAt, type JsonObject } from '../../../base/json-object.ts';
 import type { AdmissionRequest, WriteDeps } from '../../admission/admission-rule.ts';
 import { viewStore } from '../../admission/store-view.ts';
 import { checkRight } from '../../authz/authorizer.ts';
@@ -17,7 +24,14 @@ interface Deletion extends Pick<AdmissionRequest, 'kind' | 'place' | 'user'> {
   readonly purge: true | undefined;
 }
 
-/** Notes who deletes an object with a disk, or a namespace, and whether the disk skips the trash. */
+/** Returns the user who deleted a set or an instance. On other kinds, a user could have written these fields. */
+export function findDeleter(object: JsonObject): string | undefined {
+  if (object['kind'] === instanceSets.kind) return metadataOf(object).annotations?.[deletedByAnnotation];
+  const by = object['kind'] === instances.kind ? valueAt(object, ['status', 'deletion', 'by']) : undefined;
+  return typeof by === 'string' ? by : undefined;
+}
+
+/** Notes who deletes an object with a disk, a namespace or a set, and whether the disk skips the trash. */
 export function recordDeletion(
   { authorizer, store }: WriteDeps,
   deletion: Deletion,
@@ -26,7 +40,7 @@ export function recordDeletion(
   const { kind, place, user, requester: by = user.name, purge } = deletion;
   const hasDisk = kind.prefix === prefixOf(instances) || kind.prefix === prefixOf(storageVolumes);
   if (purge === true && !hasDisk) throw apiError('BadRequest', 'purge applies only to instances and volumes');
-  if (!hasDisk && kind.prefix !== prefixOf(namespaces)) return marked;
+  if (!hasDisk && ![prefixOf(namespaces), prefixOf(instanceSets)].includes(kind.prefix)) return marked;
   if (readRetentionHours(viewStore(store).get(clusters, { name: clusterName })) === 0) return marked;
   if (!hasDisk) {
     const metadata = metadataOf(marked);
@@ -43,5 +57,8 @@ export function recordDeletion(
       resource: trashItems.plural,
       namespace,
     });
-  return { ...marked, status: { ...asObject(marked['status']), deletion: { by, ...(purge && { purge }) } } };
+  // A transfer holds the original of a finished move, and the copy of a failed one. A linked cluster is not trusted with this.
+  const isSpare = user.name === transferUser && valueAt(marked, ['spec', 'hold']) !== undefined;
+  const noted = { by, ...((purge === true || isSpare) && { purge: true }) };
+  return { ...marked, status: { ...asObject(marked['status']), deletion: noted } };
 }

@@ -1,9 +1,10 @@
 import type { Exchange } from '../../http/exchange.ts';
 import type { User } from '../../authn/user.ts';
 import { apiError } from '../../../api/api-error.ts';
+import { instanceSets } from '../../../api/generated/resources.ts';
 import type { WriteDeps } from '../../admission/admission-rule.ts';
 import { admitDelete } from '../../admission/admit.ts';
-import { commitWrite, replaceStored } from '../../registry/commit-write.ts';
+import { commitWrite, replaceStored, type Write, type WriteResult } from '../../registry/commit-write.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import { LostRace, requireNewest, withFreshState } from '../../registry/fresh-state.ts';
 import { metadataOf, withMetadata } from '../../registry/metadata-of.ts';
@@ -16,13 +17,15 @@ import type { DeleteOptions, PropagationPolicy } from './delete-options.ts';
 import { forecastWarnings } from './forecast-warnings.ts';
 import { findStored } from '../object-place.ts';
 import { listDependents } from '../../audit/list-dependents.ts';
-import { recordDeletion } from './record-deletion.ts';
+import { findDeleter, recordDeletion } from './record-deletion.ts';
 
 interface Removal {
   readonly kind: ResourceKind;
   readonly place: ObjectPlace;
   readonly options: DeleteOptions;
   readonly user: User;
+  /** The user who deleted the owner, if the garbage collector deletes the object. */
+  readonly requester?: string | undefined;
   readonly term?: number | undefined;
   /** Receives the Warnings about the data that the deletion erases. Absent for the server's own deletions. */
   readonly warnings?: Set<string>;
@@ -50,7 +53,7 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
     kind,
     place,
     user,
-    requester: removal.exchange?.log.requester?.name,
+    requester: removal.requester ?? removal.exchange?.log.requester?.name,
     purge: options.purge,
   };
   const object =
@@ -61,14 +64,35 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
     await requireNewest(deps.store, entry, () => conflict(kind, place.name), signal);
     return { object: stored, isGone };
   }
-  const conditions = [{ key: entry.key, revision: entry.revision }];
-  const write = { ...replacement, conditions, isDryRun: options.isDryRun, term };
   const pending = { exchange: removal.exchange, key: entry.key, stored, object };
   const warnings = removal.warnings === undefined ? [] : await forecastWarnings(deps, user, pending);
   const audited = removal.exchange?.log.dependents;
   const cascades = !options.isDryRun && metadataOf(object).finalizers?.includes('orphan') !== true;
   const dependents = audited !== undefined && cascades ? listDependents(deps, metadataOf(stored)) : [];
-  const result = await commitWrite(deps, write, signal);
+  const commit = (write: Pick<Write, 'isRemoval' | 'operation'>, revision: number): Promise<WriteResult> =>
+    commitWrite(
+      deps,
+      { ...write, conditions: [{ key: entry.key, revision }], isDryRun: options.isDryRun, term },
+      signal,
+    );
+  let { revision } = entry;
+  // The garbage collector sees only the last stored version of an owner that is gone, so that version must name the user.
+  if (
+    isGone &&
+    cascades &&
+    object['kind'] === instanceSets.kind &&
+    findDeleter(object) !== findDeleter(stored)
+  ) {
+    const { annotations = {} } = metadataOf(object);
+    const { operation } = replaceStored(
+      kind,
+      entry.key,
+      withMetadata(stored, { ...metadataOf(stored), annotations }),
+    );
+    const noted = await commit({ operation, isRemoval: true }, revision);
+    if (noted.kind === 'written') ({ revision } = noted);
+  }
+  const result = await commit(replacement, revision);
   if (result.kind === 'conflict') throw new LostRace(conflict(kind, place.name));
   for (const dependent of dependents) audited?.push(dependent);
   for (const warning of warnings) removal.warnings?.add(warning);
