@@ -33,7 +33,7 @@ export async function answerPlan(deps: DispatchDeps, exchange: Exchange, user: U
   const list = await listChanges(spec, { user, authorizer: deps.authorizer, sandbox, signal });
   if (list.changes.some(({ object }) => object.kind === customResourceDefinitions.kind))
     sandbox.followDefinitions();
-  const scenario = new Scenario(sandbox.store);
+  const scenario = new Scenario(sandbox.store, deps.clock.now());
   for (const change of list.changes) {
     await sandbox.takeTurn();
     const { object, file, line } = change;

@@ -1,3 +1,4 @@
+import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { clusters } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { clusterName } from '../api/names.ts';
@@ -31,11 +32,13 @@ export interface Affected extends PlannedObject {
 export class Scenario {
   readonly store: OverlayStore;
   readonly before: StoreView;
+  readonly #nowMs: number;
   readonly #affected = new Map<string, Affected>();
   /** Decoded objects are cached, because each stage of the forecast lists the transitions again. */
   readonly #decode = memoize(({ value }: StoredEntry) => decodeStoredJson(value));
 
-  constructor(store: OverlayStore) {
+  constructor(store: OverlayStore, nowMs: number) {
+    this.#nowMs = nowMs;
     this.store = store;
     this.before = viewStore(store.before);
   }
@@ -82,21 +85,22 @@ export class Scenario {
     this.#affected.set(formatRef(ref), { ...ref, ...place, effects, isRequested: true });
   }
 
-  /** An object has each type of effect once. A later one adds the fields that it has. */
-  /** Notes the erasure of a disk, and for how long the trash can undo it. */
+  /** Notes the erasure of a disk, and until when the trash can undo it. */
   noteErasure(object: KubernetesObject, message: string, cause?: KubernetesObject): void {
     const hours = readRetentionHours(this.viewAfter().get(clusters, { name: clusterName }));
     const skips = [
       ['spec', 'ephemeral'],
       ['status', 'deletion', 'purge'],
     ].some((path) => valueAt(object, path) === true);
+    const until = formatTimestamp(this.#nowMs + hours * 3_600_000);
     const undo =
       hours === 0 || skips
         ? ''
-        : `; "muster trash restore" can undo that for ${hours} hour${hours === 1 ? '' : 's'}`;
+        : `; "muster trash restore" can undo that for ${hours} hour${hours === 1 ? '' : 's'}, until ${until}`;
     this.note(object, { type: 'Erase', message: message + undo }, cause);
   }
 
+  /** An object has each type of effect once. A later one adds the fields that it has. */
   note(object: KubernetesObject, effect: Effect, cause?: KubernetesObject): void {
     const ref = refOf(object);
     const affected = this.#affected.get(formatRef(ref)) ?? { ...ref, effects: [] };

@@ -32,7 +32,7 @@ export async function listWarnings(
   using sandbox = openQuotaSandbox(deps, write);
   const store = sandbox?.store ?? new OverlayStore(deps.store);
   store.write([{ kind: 'put', key, value: Buffer.from(encodeJson(object)) }]);
-  const scenario = new Scenario(store);
+  const scenario = new Scenario(store, deps.clock.now());
   await forecastDisruptions(scenario, deps, sandbox && ((request) => sandbox.sendAsController(request)));
   const lines = warnedTypes.flatMap((type) =>
     scenario.listAffected().flatMap((affected) => {

@@ -15,6 +15,8 @@ import { gitFieldManager } from './find-drift.ts';
 
 const maxLines = 50;
 export const longestLine = 400;
+/** A status with this time would change on every sync, and the retention begins only when the change is applied. */
+const undoDeadline = /, until [\d:T-]+Z/;
 
 /** Asks the API what these changes would do if a repository sent them. */
 export async function planChanges(
@@ -36,7 +38,7 @@ export function listLines({ objects }: Plan): string[] {
       ({ object, effect }) =>
         `${describeRef(object)}: ${effectLabels[effect.type]}: ${describeEffect(effect)}`,
     )
-    .map((line) => briefLine(line, longestLine));
+    .map((line) => briefLine(line.replace(undoDeadline, ''), longestLine));
 }
 
 /** Ranks erasures first, so that blocked or unplaceable objects cannot push them out of the truncated list. */
