@@ -7,6 +7,7 @@ import { describeBlockDriver } from '../support/contracts/block-driver-contract.
 import { describeRawDisk } from '../support/contracts/raw-disk-contract.ts';
 import { describeStorageDriver } from '../support/contracts/storage-driver-contract.ts';
 import { describeTransfer } from '../support/contracts/transfer-contract.ts';
+import { describeWholeDisk } from '../support/contracts/whole-disk-contract.ts';
 import { eventually } from '../support/eventually.ts';
 import { useGuestHost } from '../support/guest/guest-host.ts';
 import { nfsExports, useNfsHosts } from '../support/guest/nfs-hosts.ts';
@@ -64,6 +65,7 @@ describe('contract:', () => {
     describeBlockDriver('nfs', from);
     describeRawDisk('nfs', from, local);
     describeTransfer('nfs to nfs', from, to);
+    describeWholeDisk('nfs', from, to, { isTrashOnly: true });
   });
 });
 

@@ -11,7 +11,13 @@ import { bootMs, driveMachine, importMachineImage } from '../support/workloads/m
 
 describe('long: virtual machines, booted again and again', function () {
   this.timeout(3 * bootMs);
-  const cluster = useTestCluster({ name: 'vmboot', subnet: 159, members: 1, prepare: importMachineImage });
+  const cluster = useTestCluster({
+    name: 'vmboot',
+    subnet: 159,
+    members: 1,
+    hasTrash: true,
+    prepare: importMachineImage,
+  });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const fileOf = (name: string): string => path.join(cluster().directory, name);
   const vm = driveMachine(cluster, 'vm');
@@ -41,6 +47,20 @@ describe('long: virtual machines, booted again and again', function () {
     await muster(`image import --vm ${fileOf('unified.tar')}`);
     await muster('launch unified vm --vm --storage fast -c limits.memory=256MiB -d trust,type=tpm');
     assert.equal(await vm.sh('cat /sys/class/tpm/tpm0/tpm_version_major'), '2');
+  });
+
+  it('gets its disk back from the trash, after a deletion and after a rebuild', async () => {
+    const sum = await vm.sh('head -c 1000000 /dev/urandom >/root/random; sync; md5sum /root/random');
+    await muster('delete vm --force');
+    await muster('trash restore --instance vm');
+    await vm.untilReady();
+    assert.equal(await vm.sh('md5sum /root/random'), sum);
+    await muster('rebuild vm --force');
+    await vm.untilReady();
+    assert.equal(await vm.sh('ls /root'), '');
+    await muster('trash restore --instance vm --overwrite');
+    await vm.untilReady();
+    assert.equal(await vm.sh('md5sum /root/random'), sum);
   });
 
   it('starts one again whose QEMU was killed, and knows its address without an agent', async () => {

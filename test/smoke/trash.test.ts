@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
+import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { instances, snapshots, trashItems } from '../../src/api/generated/resources.ts';
 import { usePrompt } from '../support/clients/prompt.ts';
 import { runMuster, tryMuster } from '../support/clients/run-muster.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyImage } from '../support/workloads/instances.ts';
+import { startGitServer } from '../support/servers/git-server.ts';
+import { buildConfigMap, makeTenant } from '../support/workloads/git-objects.ts';
+import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/instances.ts';
 import { addTenant } from '../support/workloads/tenants.ts';
 
 describe('smoke: the trash of a new cluster', function () {
@@ -35,7 +38,10 @@ describe('smoke: the trash of a new cluster', function () {
     await muster('snapshot web early');
     await shell('web', 'echo late >/mark');
     const { stderr } = await tryMuster(cluster(), ['delete', '--force', 'web']);
-    assert.match(stderr, /^Note: Instance web: "muster trash restore" can undo that for 24 hours$/m);
+    assert.match(
+      stderr,
+      /^Note: Instance web: "muster trash restore" can undo that for 24 hours, until \S+Z$/m,
+    );
     await muster('storage volume delete local data');
     await eventually('both items', 30_000, async () =>
       assert.deepEqual(
@@ -69,6 +75,32 @@ describe('smoke: the trash of a new cluster', function () {
     await muster('rebuild --force web');
     await muster('trash restore --instance web --as copy');
     await untilReads('copy', '/mark', 'last\n');
+  });
+
+  it('brings back an instance that Git has pruned', async () => {
+    await using server = await startGitServer({ host: `${describeNetwork(cluster().lab.spec)}.1` });
+    await using api = cluster().openApi(1);
+    const repository = await server.create('shop');
+    await repository.commit({ 'a.json': buildInstance('pruned'), 'b.json': buildConfigMap('stays') });
+    await makeTenant(api, 'default');
+    await cluster().kubectl([
+      'patch',
+      'cluster',
+      'cluster',
+      '--type=merge',
+      '-p',
+      JSON.stringify({ spec: { gitServers: [server.url] } }),
+    ]);
+    await muster(`git add shop ${repository.url} --service-account git --prune All`);
+    await waitUntilReady(cluster(), ['pruned']);
+    await shell('pruned', 'echo pruned >/mark');
+    await repository.commit({ 'a.json': undefined });
+    await muster('git sync shop');
+    await cluster().kubectl(['wait', '--for=delete', 'instance/pruned']);
+    await cluster().kubectl(['delete', 'gitrepository', 'shop']);
+    assert.match(await muster('trash list'), /pruned +Deleted +system:serviceaccount:default:git/);
+    await muster('trash restore --instance pruned');
+    await untilReads('pruned', '/mark', 'pruned\n');
   });
 
   it('shows the items of a deleted namespace only to administrators, who can restore them', async () => {

@@ -14,6 +14,8 @@ interface Operation {
   readonly letter?: string;
   /** It makes this one, which has to hold the first letter. */
   readonly makes?: SnapshotRef;
+  /** It keeps the former content as this volume, which is deleted before the next operation. */
+  readonly keeps?: string;
 }
 
 const signal = new AbortController().signal;
@@ -61,6 +63,12 @@ const operations: Readonly<Record<string, (from: Extract<VolumeOrigin, { kind: '
   }),
   rebuilding: (from) => ({ step: { action: 'rebuildVolume', volume: web, from }, undo: [], letter: 'old' }),
   restoring: () => ({ step: restore, undo: [], letter: 'after' }),
+  'restoring with the trash': () => ({
+    step: { action: 'restoreSnapshot', ...first, keepAs: other },
+    undo: [remove(other)],
+    letter: 'kept',
+    keeps: other,
+  }),
   shrinking: () => ({ step: limit(32), undo: [limit(48)] }),
   growing: () => ({ step: limit(48), undo: [limit(32)] }),
   'sending and receiving': () => ({
@@ -109,7 +117,8 @@ export function describeKilledSteps(
         const from = { kind: 'image', digest, image: open().image } as const;
         // Those that a pattern has left out are done plainly.
         for (const [, earlier] of toCome.splice(0, toCome.indexOf(entry))) {
-          const { letter, step } = earlier(from);
+          const { keeps, letter, step } = earlier(from);
+          if (keeps !== undefined) continue;
           await writeLetter(member, letter);
           await member.apply(step);
         }
@@ -121,7 +130,10 @@ export function describeKilledSteps(
 }
 
 /** The run after a cut is itself cut, at the first command that has not had its turn. All is set back only when one comes by none. */
-async function cutEverywhere(member: KilledMember, { step, undo, letter, makes }: Operation): Promise<void> {
+async function cutEverywhere(
+  member: KilledMember,
+  { step, undo, letter, makes, keeps }: Operation,
+): Promise<void> {
   const prepare = async (): Promise<void> => {
     for (const one of undo) await member.apply(one);
     await writeLetter(member, letter);
@@ -132,6 +144,8 @@ async function cutEverywhere(member: KilledMember, { step, undo, letter, makes }
   const steps = await member.apply(step);
   const want = await member.settle();
   assert(steps.length > 0, 'it has started no command');
+  if (keeps !== undefined)
+    assert.deepEqual([want.volumes[keeps]?.[1], want.volumes[web]?.[1]], [letter, 'before']);
   for (const victim of ['musterd', 'tool'] as const) {
     const toCut = new Set(steps.keys());
     for (const earliest of toCut) {
@@ -147,7 +161,8 @@ async function cutEverywhere(member: KilledMember, { step, undo, letter, makes }
           done.push(cut.index);
           const meanwhile = await member.listVolumes();
           assert(
-            [before, Object.keys(want.volumes).join()].includes(meanwhile),
+            // Between the two renames of a replacement, only the kept volume exists.
+            [before, Object.keys(want.volumes).join(), keeps].includes(meanwhile),
             `meanwhile it has "${meanwhile}"`,
           );
         }
@@ -163,6 +178,7 @@ async function cutEverywhere(member: KilledMember, { step, undo, letter, makes }
     // A later run may need a few commands less than the first.
     assert(toCut.size <= steps.length / 4, `${toCut.size} of ${steps.length} commands were never reached`);
   }
+  if (keeps !== undefined) await member.apply(remove(keeps));
 }
 
 /** At one command of a fresh run, by its number; or at any of several in a run that goes on after a cut. */

@@ -17,6 +17,8 @@ import {
 
 const signal = new AbortController().signal;
 const copied = 'default_copied_1';
+const keepAs = 'default_kept_1';
+const digest = `sha256:${'0'.repeat(64)}`;
 const snapshot = { volume: sent, snapshot: 's' };
 
 /** An ACL that names one user, given in little-endian hexadecimal. */
@@ -117,27 +119,32 @@ export function describeWholeDisk(
   driver: string,
   from: () => TransferEnd,
   to: () => TransferEnd,
-  { mapsAcls = true } = {},
+  { mapsAcls = true, isTrashOnly = false } = {},
 ): void {
   for (const one of cases) {
     const script = mapsAcls || one.isPrivileged ? one.script : withoutAcls(one.script);
     describe(`${driver} keeps the whole disk of ${one.name}`, () =>
-      describeCase({ ...one, script }, from, to));
+      describeCase({ ...one, script }, from, to, { isTrashOnly }));
   }
 }
 
 const withoutAcls = (script: string): string =>
   script.replaceAll(/setfattr -n system\.posix_acl_\w+ -v \w+ \w+/g, 'true');
 
-function describeCase(one: Case, from: () => TransferEnd, to: () => TransferEnd): void {
+function describeCase(
+  one: Case,
+  from: () => TransferEnd,
+  to: () => TransferEnd,
+  { isTrashOnly }: { readonly isTrashOnly: boolean },
+): void {
   const { shape, isPrivileged = false } = one;
   const held = { expected: '', directory: '' };
   const read = async (end: TransferEnd, volume: string) =>
     (await run(end, volume, one, describeTree)).replaceAll(/(0{250}\/?)+/g, (path) => `(${path.length})`);
   const assertWhole = async (end: TransferEnd, volume: string) =>
     assert.equal(await read(end, volume), held.expected);
-  const imageOf = (isTrusted: boolean): VolumeOrigin => ({
-    ...{ kind: 'image', digest: `sha256:${'0'.repeat(64)}` },
+  const imageOf = (isTrusted: boolean): Extract<VolumeOrigin, { kind: 'image' }> => ({
+    ...{ kind: 'image', digest },
     image: { path: join(held.directory, 'packed'), compression: 'gzip', isBare: true, isTrusted },
   });
 
@@ -156,7 +163,7 @@ function describeCase(one: Case, from: () => TransferEnd, to: () => TransferEnd)
   afterEach(async () => {
     await apply(from(), { action: 'deleteVolume', name: copied });
     await apply(to(), { action: 'deleteVolume', name: received });
-    await apply(to(), { action: 'deleteImage', digest: `sha256:${'0'.repeat(64)}` });
+    await apply(to(), { action: 'deleteImage', digest });
   });
   after(async () => {
     rmSync(held.directory, { recursive: true });
@@ -170,12 +177,29 @@ function describeCase(one: Case, from: () => TransferEnd, to: () => TransferEnd)
   });
 
   it('in the trash, after a restore has replaced it, and under the name that it gets back', async () => {
-    const keepAs = 'default_kept_1';
     await apply(from(), { action: 'restoreSnapshot', ...snapshot, keepAs });
     await apply(from(), { action: 'renameVolume', volume: keepAs, to: copied });
     await assertWhole(from(), copied);
     await assertWhole(from(), sent);
   });
+
+  it('in the trash, after a rebuild has replaced it', async () => {
+    await apply(from(), { action: 'rebuildVolume', volume: sent, from: imageOf(isPrivileged), keepAs });
+    await apply(from(), { action: 'renameVolume', volume: keepAs, to: copied });
+    await apply(from(), { action: 'deleteImage', digest });
+    await assertWhole(from(), copied);
+  });
+
+  it('in the trash, after a deletion, when a restore renames it with its snapshot', async () => {
+    await apply(from(), { action: 'detachVolume', name: sent });
+    await apply(from(), { action: 'renameVolume', volume: sent, to: copied });
+    await assertWhole(from(), copied);
+    await apply(from(), { action: 'restoreSnapshot', ...snapshot, volume: copied });
+    await assertWhole(from(), copied);
+    await apply(from(), { action: 'renameVolume', volume: copied, to: sent });
+  });
+
+  if (isTrashOnly) return;
 
   it('in a copy, which inherits the number of IDs', async () => {
     const isShared = shape.isShared === true ? { isShared: shape.isShared } : {};
