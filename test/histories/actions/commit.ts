@@ -1,11 +1,18 @@
 import { defineAction } from '../history/action.ts';
-import { build, buildSet, buildVolumeDevice } from '../scene.ts';
+import { build, buildSet, buildVolumeDevice, type SetShape } from '../scene.ts';
+
+interface Commit {
+  readonly shape: SetShape;
+  readonly isFirst: boolean;
+  /** It lacks the instance `g`. */
+  readonly isPruning?: boolean;
+}
 
 /** Commits the InstanceSet and the instance `g`. The first commit also adds the GitRepository. */
 export const commit = defineAction({
   weight: 3,
   opening: 1,
-  choose(random, model) {
+  choose(random, model): Commit | undefined {
     if (model.set === undefined) return undefined;
     const change = random.pick([{}, {}, { replicas: random.between(1, 3) }, { release: model.invent('v') }]);
     const isFirst = model.git === undefined;
@@ -13,15 +20,19 @@ export const commit = defineAction({
     model.instances.add('g');
     return { shape: (model.set = { ...model.set, ...change }), isFirst };
   },
-  async perform({ shape, isFirst }, run) {
+  async perform({ shape, isFirst, isPruning = false }, run) {
     const { intents } = run.recording;
     const last = intents.findLast(({ source }) => source === 'git');
+    const instance = {
+      ...build('Instance', 'g', { image: 'busybox', running: true, devices: buildVolumeDevice('v0') }),
+      metadata: { name: 'g', annotations: { 'muster.dev/prune': 'always' } },
+    };
     const objects = [
       buildSet(shape),
       build('StorageVolume', 'v0', { pool: 'local' }),
-      build('Instance', 'g', { image: 'busybox', running: true, devices: buildVolumeDevice('v0') }),
+      ...(isPruning ? [] : [instance]),
     ];
-    intents.push({ source: 'git', ...shape, startMs: performance.now(), endMs: Infinity });
+    intents.push({ source: 'git', ...shape, isPruning, startMs: performance.now(), endMs: Infinity });
     run.say(
       `echo '${JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects })}' >all.json && git commit -am change && git push`,
     );

@@ -18,6 +18,7 @@ export const restoreTrash = defineAction({
       .at(-back);
     if (item === undefined) return;
     const name = isBeside ? 'z' : item.spec.of.name;
+    if ((observer.get(instances, name)?.metadata.namespace ?? 'default') !== 'default') return;
     const read = (disk: string): readonly string[] =>
       listPoolEntries(world)
         .filter((one) => one.name === disk)

@@ -77,7 +77,7 @@ function listUnowned(observer: Observer, entries: readonly PoolEntry[]): readonl
   return entries.flatMap(({ member, name: entry }) => {
     if (inTrash.includes(`${member} ${entry.split('@')[0]}`)) return [];
     const [, standby, volume, name = '', snapshot] =
-      /^(standby\d_)?(volume_)?default_([^_]+)_[^@]*(?:@(.*))?$/.exec(entry) ?? [];
+      /^(standby\d_)?(volume_)?[^_]+_([^_]+)_[^@]*(?:@(.*))?$/.exec(entry) ?? [];
     const owner =
       volume === undefined ? observer.get(kinds.instances, name) : observer.get(kinds.storageVolumes, name);
     const key = `${standby} ${volume} ${name} ${snapshot}`;

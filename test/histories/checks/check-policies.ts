@@ -84,7 +84,9 @@ function checkCounts(recording: Recording): readonly Violation[] {
     if (after === undefined) current.delete(name);
     else current.set(name, after);
     const at = `at ${formatTime(atMs)}`;
-    const counted = [...current.values()].filter(({ spec }) => spec.renamedFrom === undefined);
+    const counted = [...current.values()].filter(
+      ({ metadata, spec }) => metadata.namespace === 'default' && spec.renamedFrom === undefined,
+    );
     if (
       before === undefined &&
       counted.length > maxInstances &&

@@ -35,6 +35,7 @@ export function listExcuses(recording: Recording): readonly Excuse[] {
     ...excuseCommands(recording),
     ...excuseHealings(recording),
     ...excuseReplicas(recording),
+    ...excusePrunes(recording),
     // back-up.md: a restored cluster has what the backup has.
     ...recording.disasters.map(({ backup, startMs, endMs }) => ({
       startMs: backup.startMs,
@@ -146,6 +147,17 @@ function excuseReplicas(recording: Recording): readonly Excuse[] {
   });
 }
 
+/** gitops.md: an instance is pruned only while the newest commit lacks it. */
+function excusePrunes(recording: Recording): readonly Excuse[] {
+  return recording.observer.listChanges(instances).flatMap(({ atMs, name, before, after }) => {
+    const isMarked =
+      before?.metadata.deletionTimestamp === undefined && after?.metadata.deletionTimestamp !== undefined;
+    return name === 'g' && isMarked && isIntended(recording, 'isPruning', true, atMs)
+      ? { uid: after.metadata.uid, ...always, fromMs: atMs, isDeletion: true }
+      : [];
+  });
+}
+
 /** The set restores the snapshot that it took before it changed the replica. */
 function excuseRollback(
   { observer }: Recording,
@@ -169,7 +181,7 @@ function excuseRollback(
 
 function isIntended(
   { intents, suspensions, disasters }: Recording,
-  key: 'release' | 'replicas',
+  key: 'isPruning' | 'release' | 'replicas',
   value: unknown,
   atMs: number,
 ): boolean {

@@ -6,11 +6,16 @@ import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 
 const resources = Object.values({ ...builtin, ...kinds }) as Resource<KubernetesObject>[];
 
-/** Does what `kubectl apply --server-side --force-conflicts` does in the namespace `default`. */
-export async function applyObject(api: ClusterApi, given: object, signal: AbortSignal): Promise<void> {
+/** Does what `kubectl apply --server-side --force-conflicts` does. */
+export async function applyObject(
+  api: ClusterApi,
+  given: object,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<void> {
   const object = given as KubernetesObject;
   const resource = resources.find(({ kind }) => kind === object.kind);
   if (resource === undefined) throw new Error(`there is no kind ${object.kind}`);
-  const metadata = { ...object.metadata, ...(resource.namespaced && { namespace: 'default' }) };
+  const metadata = { ...object.metadata, ...(resource.namespaced && { namespace }) };
   await api.apply(resource, { ...object, metadata }, { fieldManager: 'kubectl', isForced: true }, signal);
 }

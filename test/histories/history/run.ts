@@ -66,16 +66,23 @@ export class Run {
     });
   }
 
-  apply(objects: readonly object[]): Promise<Command> {
+  apply(objects: readonly object[], namespace = 'default'): Promise<Command> {
     const list = JSON.stringify(
       objects.length === 1 ? objects[0] : { apiVersion: 'v1', kind: 'List', items: objects },
     );
     return this.#kubectl(
-      `apply --server-side --force-conflicts -f - <<<'${list}'`,
+      `apply --server-side --force-conflicts -n ${namespace} -f - <<<'${list}'`,
       undefined,
       async (api, signal) => {
-        for (const object of objects) await applyObject(api, object, signal);
+        for (const object of objects) await applyObject(api, object, namespace, signal);
       },
+    );
+  }
+
+  /** For a kind without a namespace. */
+  remove(resource: Resource<KubernetesObject>, name: string): Promise<Command> {
+    return this.#kubectl(`delete ${resource.plural} ${name} --wait=false`, undefined, (api, signal) =>
+      api.delete(resource, { name }, {}, signal),
     );
   }
 

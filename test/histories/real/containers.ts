@@ -63,7 +63,7 @@ export function listGuests(cluster: TestCluster): Promise<readonly Guest[]> {
     cluster.runs.listRunning().map(async (run) => {
       const host = findHost(cluster, run.member);
       const mounts = await readMounts(host, await findInit(host, run));
-      return { member: run.member, name: run.name.replace('default_', ''), mounts };
+      return { member: run.member, name: run.name.replace(/^[^_]+_/, ''), mounts };
     }),
   );
 }

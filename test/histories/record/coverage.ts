@@ -1,4 +1,5 @@
 import * as kinds from '../../../src/api/generated/resources.ts';
+import type { TrashItemSpec } from '../../../src/api/generated/trash-item.ts';
 import { overlap, type Recording } from './recording.ts';
 
 /** A run of many histories that never reaches one of these proves too little. */
@@ -11,6 +12,9 @@ const required = [
   ),
   ...['Shared', 'Standby'].map((disk) => `healing from ${disk}`),
   ...['Complete', 'Partial'].map((state) => `backup ${state}`),
+  ...['Deleted', 'NamespaceDeleted', 'Pruned', 'Rebuilt', 'ReplicaDeleted', 'Restored'].map(
+    (reason) => `trash ${reason}`,
+  ),
   'cluster restored',
   'stray',
   'evacuate + roll-out',
@@ -34,6 +38,9 @@ export function listReached({ observer, steps, disasters }: Recording): readonly
       .listChanges(kinds.backupSchedules)
       .map(({ after }) => after?.status?.lastRun && `backup ${after.status.lastRun.state}`),
     ...observer.listChanges(kinds.members).map(({ after }) => after?.status?.strays && 'stray'),
+    ...observer
+      .listChanges(kinds.trashItems)
+      .map(({ after }) => after && `trash ${isPruned(after.spec) ? 'Pruned' : after.spec.reason}`),
     ...disasters.map(() => 'cluster restored'),
   ];
   const pairs = steps.flatMap((one, index) =>
@@ -44,6 +51,11 @@ export function listReached({ observer, steps, disasters }: Recording): readonly
   );
   return [...new Set([...phases, ...pairs])].filter((name) => name !== undefined).toSorted();
 }
+
+function isPruned({ reason, erasedBy }: TrashItemSpec): boolean {
+  return reason === 'Deleted' && erasedBy === 'system:serviceaccount:default:git';
+}
+
 /** Counts the histories that have reached each phase and pair. */
 export class Coverage {
   readonly #counts = new Map<string, number>();

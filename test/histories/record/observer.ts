@@ -30,7 +30,7 @@ export interface Change<T> {
   readonly after: T | undefined;
 }
 
-/** Every state of the observed objects, with its time. Histories use one namespace, so a name is enough. */
+/** Every state of the observed objects, with its time. No two namespaces have the same name at once, so a name is enough. */
 export class Observer {
   /** The latest write to any object, apart from Events and standby copies, for a report that the cluster does not come to rest. */
   lastWrite = { atMs: 0, key: '' };

@@ -70,6 +70,8 @@ export interface Intent extends Span {
   readonly source: 'git' | 'hand';
   readonly replicas?: number;
   readonly release?: string;
+  /** The commit lacks the instance `g`. */
+  readonly isPruning?: boolean;
 }
 
 export interface Probe {

@@ -20,7 +20,7 @@ function listRunning(machines: readonly Machine[]): readonly Running[] {
 export function listGuests(machines: readonly Machine[]): readonly Guest[] {
   return listRunning(machines).map(({ machine, spec }) => ({
     member: machine.name,
-    name: spec.name.replace('default_', ''),
+    name: spec.name.replace(/^[^_]+_/, ''),
     mounts: machine.kernel.listMounts(spec),
   }));
 }

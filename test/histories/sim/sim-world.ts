@@ -244,7 +244,9 @@ export class SimWorld implements World {
       this.observer.replace(resource.kind, committed.range(prefixOf(resource)).entries.map(decode));
     const kindsByPrefix = observed.map((resource) => [prefixOf(resource), resource.kind] as const);
     const follow = (key: string, entry: StoredEntry | undefined): void => {
-      this.trace.update(`${performance.now()} ${key}\n`);
+      // An Event's name ends with a hash of its message, which can have the path of this process's directory.
+      const stable = key.startsWith(eventPrefix) ? key.replace(/\.\w+$/, '') : key;
+      this.trace.update(`${performance.now()} ${stable}\n`);
       const kind = kindsByPrefix.find(([prefix]) => key.startsWith(prefix))?.[1];
       const object = kind === undefined ? undefined : entry && decode(entry);
       this.#logger.debug({ key, object }, 'commit');
