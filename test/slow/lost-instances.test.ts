@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { runMusterd, stopMember } from '../../scripts/lab/member-process.ts';
 import { musterProgram } from '../../scripts/lab/musterd-program.ts';
@@ -138,8 +137,8 @@ describe('cluster: instances whose objects are lost', function () {
     const [id] = /volume_default_data_\S+/.exec(await muster(2, 'stray', 'list')) ?? assert.fail();
     await assert.rejects(muster(2, 'stray', 'adopt', id), /is a volume/);
     await assert.rejects(muster(2, 'stray', 'discard', id, '--yes'), /an instance on n2 is using/);
-    await cluster().kubectl(['annotate', 'member/n2', `${discardAnnotation}=${id}`], { member: 2 });
-    await delay(2_000);
+    const annotate = ['annotate', 'member/n2', `${discardAnnotation}=${id}`];
+    await assert.rejects(cluster().kubectl(annotate, { member: 2 }), /an instance is using the stray volume/);
     assert((await listPool()).includes(id));
     held.volume = id;
   });
@@ -148,6 +147,7 @@ describe('cluster: instances whose objects are lost', function () {
     await muster(2, 'stray', 'discard', 'late', '--yes');
     const { default_late: _gone, ...others } = held.containers;
     assert.deepEqual(await readContainers(member(2)), others);
+    await eventually('an unused volume', 30_000, () => muster(2, 'stray', 'discard', held.volume, '--yes'));
     await eventually('no strays', 30_000, async () =>
       assert.doesNotMatch(await muster(2, 'stray', 'list'), /default/),
     );
