@@ -18,6 +18,7 @@ const reasonDirectories = [
   'manifests',
   'membership',
   'reconcilers',
+  'restore',
 ];
 
 /**

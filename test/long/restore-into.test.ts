@@ -171,7 +171,7 @@ describe('long: restoring into the running cluster', function () {
     await cluster().kubectl(['patch', 'profile/default', '-n', 'plain', '--type=merge', '-p', nested]);
     assert.match(
       (await tryRestore('--instance web --target-project plain')).stderr,
-      /the restore failed: Instance web: .*nesting/,
+      /the restore failed: web: .*nesting/,
     );
     assert.deepEqual([await listNames('plain'), await listNames()], ['', before]);
   });
