@@ -5,7 +5,7 @@ import { instancePrefix } from '../quota/prefixes.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { storageKey } from '../registry/storage-key.ts';
 import type { JsonObject } from '../../base/json-object.ts';
-import { findDeleter } from '../verbs/write/record-deletion.ts';
+import { findDeleter } from '../registry/find-deleter.ts';
 import { editStored, removeStored, withoutFinalizer, type StoredObject } from './edit-stored.ts';
 import type { ControllerContext } from './controller-context.ts';
 

@@ -4,7 +4,7 @@ import type { StoreReader, StoredEntry } from '../../consensus/store/store.ts';
 import { followEntries } from '../registry/follow-prefix.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
-import { findDeleter } from '../verbs/write/record-deletion.ts';
+import { findDeleter } from '../registry/find-deleter.ts';
 
 /** The keys of the objects that garbage collection must check. */
 export interface OwnershipIndex {

@@ -24,13 +24,6 @@ interface Deletion extends Pick<AdmissionRequest, 'kind' | 'place' | 'user'> {
   readonly purge: true | undefined;
 }
 
-/** Returns the user who deleted a set or an instance. On other kinds, a user could have written these fields. */
-export function findDeleter(object: JsonObject): string | undefined {
-  if (object['kind'] === instanceSets.kind) return metadataOf(object).annotations?.[deletedByAnnotation];
-  const by = object['kind'] === instances.kind ? valueAt(object, ['status', 'deletion', 'by']) : undefined;
-  return typeof by === 'string' ? by : undefined;
-}
-
 /** Notes who deletes an object with a disk, a namespace or a set, and whether the disk skips the trash. */
 export function recordDeletion(
   { authorizer, store }: WriteDeps,

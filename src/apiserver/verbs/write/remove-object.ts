@@ -6,6 +6,7 @@ import type { WriteDeps } from '../../admission/admission-rule.ts';
 import { admitDelete } from '../../admission/admit.ts';
 import { commitWrite, replaceStored, type Write, type WriteResult } from '../../registry/commit-write.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
+import { findDeleter } from '../../registry/find-deleter.ts';
 import { LostRace, requireNewest, withFreshState } from '../../registry/fresh-state.ts';
 import { metadataOf, withMetadata } from '../../registry/metadata-of.ts';
 import { withRevision } from '../../registry/object-codec.ts';
@@ -17,7 +18,7 @@ import type { DeleteOptions, PropagationPolicy } from './delete-options.ts';
 import { forecastWarnings } from './forecast-warnings.ts';
 import { findStored } from '../object-place.ts';
 import { listDependents } from '../../audit/list-dependents.ts';
-import { findDeleter, recordDeletion } from './record-deletion.ts';
+import { recordDeletion } from './record-deletion.ts';
 
 interface Removal {
   readonly kind: ResourceKind;
