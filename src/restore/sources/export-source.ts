@@ -143,7 +143,7 @@ function wrongDigest(entry: string, comparison: string): Error {
 }
 
 /** Names the archive's entry, because the member that checks a disk knows it only as the content of a temporary Image. */
-function explainDamage(entry: string, error: unknown): never {
+export function explainDamage(entry: string, error: unknown): never {
   const message = describeError(error);
   if (/its digest is \S+, expected/.test(message))
     throw wrongDigest(entry, 'differs from the one in its index');
