@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { instances, storagePools } from '../../src/api/generated/resources.ts';
 import { useCephCluster } from '../support/ceph/ceph-cluster.ts';
 import { usePrompt } from '../support/clients/prompt.ts';
+import { itUsesTheTrash } from '../support/contracts/trash-on-pool.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage } from '../support/workloads/instances.ts';
 import { findTraces } from '../support/workloads/moves.ts';
@@ -34,6 +35,8 @@ describe('long: moves into Ceph and out of it', function () {
       assert.deepEqual([status?.sharedPool, await inside('web', 'cat /note')], [sharedPool, pool]);
     });
   }
+
+  itUsesTheTrash(cluster, { root: 'shared', volume: 'shared' });
 
   it('has taken its snapshot along, and left nothing that keeps the pool from going', async () => {
     await muster('restore web early');

@@ -4,6 +4,7 @@ import { runCommand } from '../../scripts/lab/run-command.ts';
 import { storageVolumes } from '../../src/api/generated/resources.ts';
 import { endClients, useCephCluster } from '../support/ceph/ceph-cluster.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
+import { itUsesTheTrash } from '../support/contracts/trash-on-pool.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyImage, buildInstance, buildList, waitUntilReady } from '../support/workloads/instances.ts';
 import { driveMachine } from '../support/workloads/machines.ts';
@@ -135,6 +136,8 @@ describe('long: a volume on CephFS', () => {
     await muster('volume create shared disk size=4MiB --type block');
     await untilVolumeSays('disk', /supports only filesystem volumes/);
   });
+
+  itUsesTheTrash(cluster, { root: 'local', volume: 'shared' });
 
   it('goes with its pool', async () => {
     await muster('delete --force a b c');

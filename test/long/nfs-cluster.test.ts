@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { identifyProcess, sendSignal } from '../../scripts/lab/processes.ts';
 import { instances, members, storagePools, storageVolumes } from '../../src/api/generated/resources.ts';
 import { usePrompt } from '../support/clients/prompt.ts';
+import { itUsesTheTrash } from '../support/contracts/trash-on-pool.ts';
 import { eventually } from '../support/eventually.ts';
 import { useNfsCluster } from '../support/nfs/nfs-cluster.ts';
 import { healingWaitMs, turnHealingOn, untilHealing, untilHeld } from '../support/workloads/healing.ts';
@@ -56,6 +57,8 @@ describe('long: three members on an NFS server', function () {
     await muster(`storage create nas nfs source=${address}:/export ${options}`);
     await untilStates('Created');
   });
+
+  itUsesTheTrash(cluster, { root: 'nas', volume: 'nas' });
 
   it('moves a container with its snapshot and its volume, without copying', async () => {
     await muster('volume create nas data --target n2');
