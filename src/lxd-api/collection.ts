@@ -1,13 +1,14 @@
+import { toLxdName } from '../api/formats/lxd-name.ts';
 import { defaultNamespace } from '../api/names.ts';
 import { createPacer } from '../base/pacer.ts';
 import { parseFilter } from '../lxd/views/parse-filter.ts';
 import type { Call } from './call.ts';
-import { sync, type Reply } from './reply.ts';
+import { formatJson, sync, type Reply } from './reply.ts';
 
 /** Returns `/1.0/SEGMENTS`, with `?project=` unless that is the default one. */
 export function pathOf(segments: readonly string[], project = defaultNamespace): string {
-  const query = project === defaultNamespace ? '' : `?project=${encodeURIComponent(project)}`;
-  return `/1.0/${segments.map(encodeURIComponent).join('/')}${query}`;
+  const query = project === defaultNamespace ? '' : `?project=${encodeURIComponent(toLxdName(project))}`;
+  return `/1.0/${segments.map((one) => encodeURIComponent(toLxdName(one))).join('/')}${query}`;
 }
 
 /** Replies with the objects that pass `?filter=`, or without `?recursion=` with their paths. */
@@ -16,10 +17,11 @@ export async function replyWithList<T extends object>(
   views: readonly T[],
   locate: (view: T) => string,
 ): Promise<Reply> {
-  const [passes, pace] = [parseFilter(query.get('filter') ?? ''), createPacer(clock)];
+  const filter = query.get('filter') ?? '';
+  const [passes, pace] = [parseFilter(filter), createPacer(clock)];
   const chosen = [];
   for (const view of views) {
-    if (passes(view)) chosen.push(view);
+    if (passes(filter === '' ? view : (JSON.parse(formatJson(view)) as T))) chosen.push(view);
     await pace();
   }
   return sync(recursion === 0 ? chosen.map(locate) : chosen);

@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { toObjectName } from '../api/formats/lxd-name.ts';
 import { defaultNamespace } from '../api/names.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeStack } from '../base/describe-error.ts';
@@ -105,7 +106,7 @@ async function answer(
 
 /** Clients send these parameters empty when they are not set. */
 function readScope(query: URLSearchParams): Pick<Call, 'namespace' | 'recursion' | 'target'> {
-  const namespace = query.get('project') || defaultNamespace;
+  const namespace = toObjectName(query.get('project') || defaultNamespace, 'project');
   if (!/^[a-z0-9-]{1,63}$/.test(namespace)) throw notFound('Project');
   const recursion = Number(/^\d/.exec(query.get('recursion') ?? '')?.[0] ?? 0);
   return { namespace, recursion, target: query.get('target') || undefined };

@@ -1,3 +1,4 @@
+import { toObjectName } from '../api/formats/lxd-name.ts';
 import type { Call, Route } from './call.ts';
 import { LxdError } from './reply.ts';
 
@@ -5,6 +6,8 @@ export interface Match extends Pick<Call, 'collection'> {
   readonly route: Route;
   readonly params: ReadonlyMap<string, string>;
 }
+
+const objectParams = [':name', ':pool', ':snapshot'];
 
 /** `pathname` begins with `/1.0`. Returns undefined if no route has this method and path. */
 export function findRoute(routes: readonly Route[], method: string, pathname: string): Match | undefined {
@@ -35,7 +38,8 @@ function match(pattern: readonly string[], segments: readonly string[]): Map<str
   const params = new Map<string, string>();
   for (const [index, part] of pattern.entries()) {
     if (part.startsWith('*')) params.set(part.slice(1), segments.slice(index).join('/'));
-    else if (part.startsWith(':')) params.set(part.slice(1), segments[index] ?? '');
+    else if (part.startsWith(':'))
+      params.set(part.slice(1), (objectParams.includes(part) ? toObjectName : String)(segments[index] ?? ''));
     else if (part !== segments[index]) return undefined;
   }
   return params;

@@ -1,8 +1,9 @@
 import { ignoreReasons, isApiError } from '../api/api-error.ts';
+import { isLxdName, toLxdName, toObjectName } from '../api/formats/lxd-name.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
-import { mergeDiff } from '../runtime/commit.ts';
 import { asObject } from '../base/json-object.ts';
+import { mergeDiff } from '../runtime/commit.ts';
 import { retryOnConflict } from '../runtime/retry-on-conflict.ts';
 import type { Call } from './call.ts';
 import { LxdError, notFound } from './reply.ts';
@@ -16,8 +17,11 @@ const possibleName = /^[a-z0-9][a-z0-9.:@-]{0,252}$/;
 export function findObject<T extends KubernetesObject>(
   { clusterApi, namespace, signal }: Client,
   resource: Resource<T>,
-  name: string,
+  given: string,
 ): Promise<T | undefined> {
+  // The names of members and of RBAC objects are never mapped, and may have other characters.
+  const isOwn = resource.kind !== 'Namespace' && possibleName.test(given) && !resource.namespaced;
+  const name = isOwn ? given : toObjectName(given, resource.kind === 'Namespace' ? 'project' : 'any');
   if (!possibleName.test(name)) return Promise.resolve(undefined);
   return clusterApi.get(resource, resource.namespaced ? { namespace, name } : { name }, signal);
 }
@@ -87,10 +91,38 @@ export async function changeObject<T extends KubernetesObject>(
   });
 }
 
-/** Rejects a new name that Kubernetes does not allow. `what` is a noun for the message, such as `instance`. */
+/** These are also the names of interfaces and hosts, so they are not mapped. */
+const unmapped = ['network', 'cluster group'];
+
+/** Returns the object name for a new name, or rejects that. `what` is a noun for the message, such as `instance`. */
 export function checkName(what: string, name: string | undefined): string {
   if (name === undefined) throw new LxdError(400, 'No name provided');
-  if (/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/.test(name)) return name;
-  const rule = 'names consist of lower-case letters, digits and dashes, with no dash first or last';
-  throw new LxdError(400, `Invalid ${what} name "${name.slice(0, 300)}": in Muster, ${rule}`);
+  const own = toObjectName(name, what === 'project' || what === 'volume' ? what : 'any');
+  const isHostname = /^[a-z]([a-z\d-]*[a-z\d])?$/i.test(name);
+  const [, rule] =
+    [
+      [
+        what === 'instance' && !isHostname,
+        'it can have only letters, digits and dashes, and must begin with a letter and not end with a dash',
+      ],
+      [
+        !isLxdName(name),
+        'it cannot be "." or "..", or have slashes, quotes, angle brackets or control characters',
+      ],
+      [what === 'snapshot' && name.includes(' '), 'it cannot have spaces'],
+      [
+        what === 'project' && /[ _*]/.test(toLxdName(name)),
+        'it cannot have spaces, underscores or asterisks',
+      ],
+      [
+        own !== name && unmapped.includes(what),
+        'in Muster, it can have only lower-case letters, digits and dashes',
+      ],
+      [
+        own.length > (own === name ? 253 : 63),
+        'it is too long; lower-case letters, digits and dashes take less space than other characters',
+      ],
+    ].find(([isBroken]) => isBroken) ?? [];
+  if (rule === undefined) return own;
+  throw new LxdError(400, `Invalid ${what} name ${JSON.stringify(name.slice(0, 300))}: ${rule}`);
 }

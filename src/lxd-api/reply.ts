@@ -1,5 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { isApiError } from '../api/api-error.ts';
+import { withLxdNames } from '../api/formats/lxd-name.ts';
 import { describeError } from '../base/describe-error.ts';
 import { UsageError } from '../base/usage-error.ts';
 
@@ -61,8 +62,18 @@ export function sendError(response: ServerResponse, { code, message }: LxdError)
   send(response, code, { ...envelope, error_code: code, error: message, metadata: null });
 }
 
+/** Gives each object the name under which LXD's clients know it. Users' own text stays as it is. */
+export function formatJson(value: object): string {
+  const json = JSON.stringify(value);
+  if (!json.includes('--x')) return json;
+  const isText = /^(description$|(cloud-init|environment|raw|user)\.)/;
+  return JSON.stringify(value, (key, one: unknown) =>
+    typeof one === 'string' && !isText.test(key) ? withLxdNames(one) : one,
+  );
+}
+
 function send(response: ServerResponse, code: number, envelope: object, headers = {}): void {
-  const body = Buffer.from(`${JSON.stringify(envelope)}\n`);
+  const body = Buffer.from(`${formatJson(envelope)}\n`);
   response.writeHead(code, { ...headers, 'content-type': 'application/json', 'content-length': body.length });
   response.end(body);
 }

@@ -1,19 +1,20 @@
 import { networkSettings } from '../../api/defaults.ts';
-import { deviceId, nicHwaddr } from '../../api/instance/device-names.ts';
-import { awaitsAddress, holdsAddress, isAddressRefused } from '../../api/instance/is-address-refused.ts';
+import { parseRate } from '../../api/formats/quantity.ts';
 import type { Instance, InstanceDeviceNic } from '../../api/generated/instance.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
+import { deviceId, nicHwaddr } from '../../api/instance/device-names.ts';
+import { awaitsAddress, holdsAddress, isAddressRefused } from '../../api/instance/is-address-refused.ts';
+import { listDnsAliases } from '../../api/instance/list-dns-aliases.ts';
+import { defaultNamespace } from '../../api/names.ts';
 import { admitsNamespace, describeNotAdmitted, spansMembers } from '../../api/network/network.ts';
 import { validateNicRequests } from '../../api/network/nic-grants.ts';
 import { isParentType, parentOn } from '../../api/network/parent-network.ts';
-import { parseRate } from '../../api/formats/quantity.ts';
-import { defaultNamespace } from '../../api/names.ts';
 import type { NetworkHost } from '../network/driver.ts';
 import { describeNic, wireToParent } from '../network/parent/describe-nic.ts';
 import { wireNic } from '../network/wire-nic.ts';
 import type { DeviceTrouble, NicAttachment, NicSpec, ResolvedNic } from './driver.ts';
-import { isServed, describeUnserved, withPort } from './with-port.ts';
+import { describeUnserved, isServed, withPort } from './with-port.ts';
 
 export function resolveNic(
   instance: Instance,
@@ -116,6 +117,7 @@ export function buildNetworkHost(
   // The NIC keeps its present addresses meanwhile.
   const { ipv4Address, ipv6Address } = findAwaited(instance, nic, network) === undefined ? nic : {};
   const { granted, denied } = validateNicRequests({ namespace, name }, nic, network);
+  const aliases = listDnsAliases({ metadata: { name }, spec });
   const isMachine = spec.type === 'virtual-machine';
   const nicInfo = describeNic({ instance: { namespace, name }, isMachine, device, nic, denied }, network);
   // No other instance can have the default MAC address.
@@ -126,7 +128,7 @@ export function buildNetworkHost(
     owner: { namespace, instance: name, labels, acls: nic.acls ?? [] },
     ...(networkSettings(network).dns.mode === 'none'
       ? {}
-      : { name: { name, namespace, ...(spec.dnsAliases && { aliases: spec.dnsAliases }) } }),
+      : { name: { name, namespace, ...(aliases && { aliases }) } }),
     ...(ipv4Address === undefined ? {} : { ipv4Address }),
     ...(ipv6Address === undefined ? {} : { ipv6Address }),
     ...(ingressLimit === undefined ? {} : { ingressRate: parseRate(ingressLimit) }),

@@ -1,22 +1,23 @@
 import { wantsFrozen } from '../../api/defaults.ts';
-import { isHeld, isStopStateful } from '../../api/placement/evacuation.ts';
-import { isStopForced, nameRun } from '../../api/instance/force-stop.ts';
+import { toHostname } from '../../api/formats/lxd-name.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type {
   Instance,
   InstanceStatusLivenessFailure,
   InstanceStatusOperation,
 } from '../../api/generated/instance.ts';
-import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import { isStopForced, nameRun } from '../../api/instance/force-stop.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
+import { isHeld, isStopStateful } from '../../api/placement/evacuation.ts';
 import type { Clock } from '../../base/clock.ts';
+import { withoutTiedMemory } from './backend/memory-ties.ts';
 import type { InstanceObservation, InstanceSpec } from './driver.ts';
 import type { DiskRecord } from './instance-records.ts';
-import { predictDiskID } from './status/describe-carried-out.ts';
-import { planInstance, type InstancePlan, type DesiredInstance } from './plan.ts';
+import { planInstance, type DesiredInstance, type InstancePlan } from './plan.ts';
 import type { InstanceParts, Resolution } from './spec/resolve-instance.ts';
-import type { Restart, RestartPolicy } from './start/restart-policy.ts';
 import type { Lifecycle } from './start/decide-lifecycle.ts';
-import { withoutTiedMemory } from './backend/memory-ties.ts';
-import { shouldRun } from '../../api/instance/should-run.ts';
+import type { Restart, RestartPolicy } from './start/restart-policy.ts';
+import { predictDiskID } from './status/describe-carried-out.ts';
 
 export interface PlanDeps {
   readonly clock: Clock;
@@ -190,7 +191,7 @@ export function buildSpec({ stored, hostName, disk, rootfs, parts }: Described):
     name: hostName,
     uid,
     epoch: status?.epoch ?? 0,
-    hostname: name,
+    hostname: toHostname(name),
     rootfs,
     environment: parts.environment,
     limits: parts.limits,

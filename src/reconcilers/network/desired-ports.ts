@@ -2,6 +2,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { deviceId, nicHwaddr } from '../../api/instance/device-names.ts';
+import { listDnsAliases } from '../../api/instance/list-dns-aliases.ts';
 import { musterApiVersion } from '../../api/meta.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { admitsNamespace, spansMembers } from '../../api/network/network.ts';
@@ -32,6 +33,7 @@ export function listDesiredPorts(
     const network = nic && getNetwork(nic.network);
     if (!nic || !network || !spansMembers(network) || !admitsNamespace(network, namespace)) return [];
     const { routes, isUnfiltered } = validateNicRequests({ namespace, name }, nic, network).granted;
+    const dnsAliases = listDnsAliases(instance);
     const port: NetworkPort = {
       apiVersion: musterApiVersion,
       kind: 'NetworkPort',
@@ -51,7 +53,7 @@ export function listDesiredPorts(
         ipv6Address: nic.ipv6Address && canonicalIp(nic.ipv6Address),
         routes: routes && [...routes],
         acls: nic.acls,
-        ...(instance.spec.dnsAliases && { dnsAliases: instance.spec.dnsAliases }),
+        ...(dnsAliases && { dnsAliases }),
         unfiltered: isUnfiltered || undefined,
       },
     };

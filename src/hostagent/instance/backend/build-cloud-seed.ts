@@ -1,3 +1,4 @@
+import { toHostname } from '../../../api/formats/lxd-name.ts';
 import type { Instance, InstanceCloudInit } from '../../../api/generated/instance.ts';
 import { cloudInitIdAnnotation } from '../../../api/instance/adoption.ts';
 
@@ -15,7 +16,7 @@ export function buildCloudSeed(
   const earlier = annotations?.[cloudInitIdAnnotation];
   const id = earlier === undefined ? uid : JSON.stringify(earlier);
   return {
-    'meta-data': `instance-id: ${id}\nlocal-hostname: ${name}\n`,
+    'meta-data': `instance-id: ${id}\nlocal-hostname: ${toHostname(name)}\n`,
     // cloud-init ignores a seed without this file.
     'user-data': userData ?? '#cloud-config\n',
     ...(vendorData === undefined ? {} : { 'vendor-data': vendorData }),

@@ -1,9 +1,10 @@
 import { ignoreReasons, isApiError } from '../../../api/api-error.ts';
+import { toObjectName } from '../../../api/formats/lxd-name.ts';
 import { members, storageVolumes } from '../../../api/generated/resources.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { knownOf } from '../../../base/json-object.ts';
-import { rememberConfig, writeConfig } from '../../../lxd/views/config-view.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
+import { rememberConfig, writeConfig } from '../../../lxd/views/config-view.ts';
 import { volumeRules } from '../../../lxd/volume-settings.ts';
 import { buildCopyTarget } from '../../../operations/plan-copy.ts';
 import type { Body } from '../../body.ts';
@@ -11,8 +12,8 @@ import type { Call } from '../../call.ts';
 import { changeObject, checkName, findObject, getObject, listObjects } from '../../objects.ts';
 import { created, LxdError, notSupported, type Reply } from '../../reply.ts';
 import { runTransfer } from '../../run-transfer.ts';
-import { build, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
 import { listUsers } from '../users.ts';
+import { build, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
 import {
   getSnapshot,
   getVolume,
@@ -120,7 +121,10 @@ async function copyVolume(call: Call, source: Body, wanted: StorageVolume): Prom
 export async function moveVolume(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const volume = await getVolume(call);
-  const [name, pool] = [checkName('volume', body.text('name')), body.text('pool') ?? volume.spec.pool];
+  const [name, pool] = [
+    checkName('volume', body.text('name')),
+    toObjectName(body.text('pool') ?? volume.spec.pool),
+  ];
   const targetNamespace = checkName('project', body.text('project') ?? call.namespace);
   body.finish(['volume_only']);
   await requirePool(call, pool);

@@ -1,4 +1,5 @@
 import { ignoreReasons } from '../../../api/api-error.ts';
+import { toObjectName } from '../../../api/formats/lxd-name.ts';
 import { snapshots, storagePools, storageVolumes } from '../../../api/generated/resources.ts';
 import type { Snapshot } from '../../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
@@ -34,7 +35,7 @@ export async function getVolume(
   name = call.param('name'),
 ): Promise<StorageVolume> {
   const named = (await listObjects(call, storageVolumes)).filter(
-    (one) => one.spec.pool === pool && nameInPool(one) === name,
+    (one) => one.spec.pool === toObjectName(pool) && nameInPool(one) === toObjectName(name, 'volume'),
   );
   const [found, other] = named.filter(
     ({ status }) => named.length === 1 || call.target === undefined || status?.member === call.target,
@@ -58,7 +59,7 @@ export async function listSnapshots(call: Call, volume?: StorageVolume): Promise
 }
 
 export async function getSnapshot(call: Call, volume: StorageVolume, name: string): Promise<Snapshot> {
-  const found = (await listSnapshots(call, volume)).find((one) => shortNameOf(one) === name);
+  const found = (await listSnapshots(call, volume)).find((one) => shortNameOf(one) === toObjectName(name));
   if (found === undefined) throw notFound('Storage pool volume snapshot');
   return found;
 }
