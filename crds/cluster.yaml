@@ -322,6 +322,11 @@ spec:
                           type: string
                           maxLength: 127
                           pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?/(\*|[a-z]([a-z0-9-]*[a-z0-9])?))$
+                      automaticSince:
+                        description: >-
+                          When lxdAPI.grantIn last extended this grant. LXD's API removes such a grant once its instance is gone.
+                        type: string
+                        format: date-time
                       paths:
                         description: >-
                           Host directories that disk devices may mount, including everything below them. Symbolic links below
@@ -746,6 +751,18 @@ spec:
                       description: >-
                         Also serves /1.0 on the HTTPS port of every member. Default: false. LXD: core.https_address.
                       type: boolean
+                    grantIn:
+                      description: >-
+                        The namespaces in which an administrator's request to LXD's API grants the host access that it asks for,
+                        also through a profile. List only namespaces whose profiles no tenant can change. Default: none.
+                      type: array
+                      maxItems: 500
+                      x-kubernetes-list-type: set
+                      items:
+                        description: The name of a namespace, or * for all.
+                        type: string
+                        maxLength: 63
+                        pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?)$
                 proxy:
                   description: >-
                     The HTTP proxies through which members reach image servers, registries, Git servers, the identity

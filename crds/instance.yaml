@@ -2784,6 +2784,9 @@ spec:
                       interface:
                         description: The interface name in the instance.
                         type: string
+                      guestInterface:
+                        description: The name that a VM's guest gives the interface, such as enp5s0, if that differs.
+                        type: string
                       family:
                         description: inet for IPv4, inet6 for IPv6.
                         type: string

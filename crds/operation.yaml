@@ -92,6 +92,11 @@ spec:
                       type: string
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
+                withSettings:
+                  description: >-
+                    For Restore of an instance: also brings back the settings that the snapshot holds, before the disk. The
+                    placement, the image and the root disk's device stay as they are. Default false.
+                  type: boolean
                 force:
                   description: >-
                     For Restart: kill the instance instead of waiting for its shutdown, even if its spec is not resolved. Default

@@ -148,7 +148,7 @@ spec:
                       format: date-time
                 renamedFrom:
                   description: >-
-                    Internal. Set by the controller when an instance is renamed: the Snapshot that this one replaces. No new
+                    Internal. Set when an instance or a snapshot is renamed: the Snapshot that this one replaces. No new
                     snapshot is taken.
                   type: object
                   required: [name, uid, takenAt]
@@ -180,6 +180,19 @@ spec:
                     type: string
                     maxLength: 253
                     pattern: ^[a-z0-9][a-z0-9.-]*$
+                settings:
+                  description: >-
+                    The instance's settings when the Snapshot was created, as JSON. A restore with settings and LXD's clients
+                    use them. Set by the API server, or by whatever recreates a snapshot. Cannot be changed.
+                  type: string
+                  maxLength: 1048576
+                replaces:
+                  description: >-
+                    Renames a snapshot: the name of a Snapshot of the same instance or volume. This one takes over its content and
+                    its spec, and that object is deleted in the same write. Has no effect after the creation.
+                  type: string
+                  maxLength: 253
+                  pattern: ^[a-z0-9][a-z0-9.-]*$
                 stateful:
                   description: >-
                     Includes the memory state of a running virtual machine, which resumes from that point when the snapshot is

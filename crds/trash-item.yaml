@@ -161,6 +161,10 @@ spec:
                           Its description, shortened to 256 characters.
                         type: string
                         maxLength: 256
+                      settings:
+                        description: Its spec.settings. Older snapshots lose theirs if all together exceed 256 KiB.
+                        type: string
+                        maxLength: 262144
                       storedName:
                         description: >-
                           Internal. The name of the Snapshot that took it.

@@ -2,13 +2,14 @@ import { randomBytes } from 'node:crypto';
 import { apiError } from '../api/api-error.ts';
 import { carryMarks } from '../api/carry-marks.ts';
 import { findCondition, isTrue } from '../api/conditions.ts';
-import { diskEntry, snapshotEntry, type ExportIndex } from '../api/formats/export-index.ts';
+import { diskEntry, maxIndexBytes, snapshotEntry, type ExportIndex } from '../api/formats/export-index.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../api/generated/snapshot.ts';
 import { explainNotCreated } from '../api/storage/new-volume.ts';
 import { exportedAnnotation } from '../api/storage/snapshot-content.ts';
 import { nameSnapshotOf, selectSnapshots, shortNameOf } from '../api/storage/snapshot-names.ts';
+import { limitSettings } from '../api/storage/snapshot-settings.ts';
 import { nameSource } from '../api/storage/snapshot-source.ts';
 import { systemClock } from '../base/clock.ts';
 import { tarEnd } from '../base/tar/header.ts';
@@ -46,12 +47,15 @@ export async function* exportArchive(
     const now = await takeTemporary(job, of);
     const exported = [];
     for (const one of taken) {
-      const [name, { expiresAt, description }] = [shortNameOf(one), one.spec];
+      const [name, { expiresAt, description, settings }] = [shortNameOf(one), one.spec];
       const { disk } = yield* exportDisk(client, one, snapshotEntry(name), spoolDirectory);
-      exported.push({ name, expiresAt, description, ...disk });
+      exported.push({ name, expiresAt, description, settings, ...disk });
     }
     const { disk, idCount } = yield* exportDisk(client, now, diskEntry, spoolDirectory);
-    yield formatIndex({ ...withIdCount(subject, idCount), disk, snapshots: exported }, systemClock.now());
+    yield formatIndex(
+      { ...withIdCount(subject, idCount), disk, snapshots: limitSettings(exported, maxIndexBytes / 4) },
+      systemClock.now(),
+    );
     yield tarEnd;
   } finally {
     // If this fails, the snapshot expires.

@@ -41,6 +41,8 @@ export interface ServerFacts {
   readonly listNetworks: () => readonly Network[];
   readonly listPools: () => readonly StoragePool[];
   readonly findRestriction: (namespace: string) => RestrictionSpec | undefined;
+  /** `spec.lxdAPI.grantIn` of the Cluster, from a cache, because every write needs it. */
+  readonly listGrantingNamespaces: () => readonly string[];
   /** Returns undefined while HTTPS is disabled for LXD's API. */
   readonly describeHttps: () => Promise<HttpsFacts | undefined>;
   /**

@@ -5,10 +5,11 @@ import { transfers } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import type { Transfer, TransferSpec } from '../api/generated/transfer.ts';
 import { referToTarget } from '../api/operation.ts';
+import { snapshotSources } from '../api/storage/snapshot-source.ts';
+import { waitFor, waitUntil } from '../runtime/wait-for.ts';
 import type { Call } from './call.ts';
 import { diskPatienceMs } from './instances/follow.ts';
 import { LxdError } from './reply.ts';
-import { waitUntil } from '../runtime/wait-for.ts';
 
 /** Copies or moves an instance or volume with its snapshots, also to another project. */
 export async function runTransfer(
@@ -29,6 +30,13 @@ export async function runTransfer(
   };
   try {
     await waitUntil(call, transfers, created, check, diskPatienceMs);
+    if (wanted.mode === 'Move')
+      await waitFor<Instance | StorageVolume>(
+        call,
+        snapshotSources[spec.of.kind],
+        source,
+        () => 'deleting the original',
+      );
   } finally {
     // Deleting the Transfer cancels it if it has stalled. When this member is stopping, it is left running.
     if (!call.lasting.aborted) await clusterApi.delete(transfers, metadata, {}, call.lasting);

@@ -1,10 +1,10 @@
 import { acmeSettings } from '../api/cluster/acme.ts';
 import { clusterSettings } from '../api/defaults.ts';
 import type { Cluster } from '../api/generated/cluster.ts';
+import { nameKnown } from '../base/name-known.ts';
 import { clientSecretKey, clusterKeys, refuseClientSecret } from './key-tables.ts';
 import { proxyKeys } from './proxy-keys.ts';
 import { patchConfig, readSetting, type ConfigRules } from './translate-config.ts';
-import { nameKnown } from '../base/name-known.ts';
 
 export const clusterRules: ConfigRules = {
   keys: clusterKeys.keys,
@@ -14,6 +14,25 @@ export const clusterRules: ConfigRules = {
     const known = [...Object.keys(clusterKeys.keys), ...proxyKeys.keys(), 'core.trust_password'];
     return `the cluster has no setting "${key}"; ${nameKnown(key, known)}`;
   },
+};
+
+/** The keys of `/1.0` in LXD's API. In a preseed, `core.https_address` is the address of the member instead. */
+export const serverRules: ConfigRules = {
+  ...clusterRules,
+  keys: {
+    ...clusterRules.keys,
+    // Members serve LXD's API on the HTTPS port that they already have.
+    'core.https_address': {
+      path: ['lxdAPI', 'https'],
+      read: (value) => (/^[\w.:[\]-]+$/.test(value) ? true : undefined),
+      expects: 'an address',
+      format: (isOn) => (isOn === true ? '[::]' : ''),
+    },
+  },
+  explain: (key) =>
+    key === 'core.trust_password'
+      ? 'clients cannot log in with a password; create a token with "lxc config trust add"'
+      : clusterRules.explain?.(key),
 };
 
 /** Whether an argument in the position of a member's name is a cluster-wide key instead. */

@@ -213,6 +213,13 @@ const olderKeys: KeyTable['keys'] = {
   ),
   // Incus' name for security.devlxd. It is treated like an older key, so security.devlxd wins if both are set.
   'security.guestapi': flag('security', 'guestSocket'),
+  // Later releases of LXD have this key in place of security.secureboot and security.csm.
+  'boot.mode': {
+    path: ['security', 'secureBoot'],
+    read: (value) => (/^uefi-(no)?secureboot$/.test(value) ? !value.includes('no') : undefined),
+    expects: 'uefi-secureboot, uefi-nosecureboot or bios',
+    or: { ...text('boot', 'firmware'), read: (value) => (value === 'bios' ? 'BIOS' : undefined) },
+  },
 };
 
 /** The keys that instances, profiles and volumes share. */

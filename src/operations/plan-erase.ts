@@ -3,6 +3,9 @@ import { findCondition, isTrue } from '../api/conditions.ts';
 import type { InstanceStatusOperation } from '../api/generated/instance.ts';
 import { classifyProgress } from '../api/instance/instance-progress.ts';
 import { findDueRequests, readDiskID, type DiskOwner } from '../api/storage/disk-requests.ts';
+import { withSettingsOf } from '../api/storage/snapshot-settings.ts';
+import { asObject } from '../base/json-object.ts';
+import { mergeDiff } from '../runtime/commit.ts';
 import { planSnapshotWait } from './plan-snapshot.ts';
 import {
   fail,
@@ -10,12 +13,16 @@ import {
   follow,
   handOver,
   hasDisk,
+  isInstance,
+  planClaimWait,
   readImage,
   waitForMember,
   type Facts,
   type Step,
-  planClaimWait,
 } from './step.ts';
+
+/** On an instance: the UID of the last Operation that has restored its settings. */
+const settingsAnnotation = 'muster.dev/settings-restored-by';
 
 /** Plans the actions Restore and Rebuild. */
 export function planErase(facts: Facts): Step {
@@ -37,7 +44,22 @@ export function planErase(facts: Facts): Step {
   return spec.action === 'Rebuild'
     ? beginRebuild(facts)
     : (planSnapshotWait(facts) ??
+        planSettings(facts) ??
         handOver(facts, { action: 'Restore', diskID: spec.diskID, snapshot: spec.snapshot }));
+}
+
+/** The settings go first, so that the disk stays as it is if the API refuses them. */
+function planSettings({ operation: { metadata, spec }, snapshot, target }: Facts): Step | undefined {
+  if (spec.withSettings !== true || snapshot === undefined || !isInstance(target)) return undefined;
+  // Admission may add defaults, so a difference does not show that the write is still due.
+  if (target.metadata.annotations?.[settingsAnnotation] === metadata.uid) return undefined;
+  const wanted = withSettingsOf(target, snapshot);
+  if (wanted === undefined)
+    return fail('NoSettings', 'the snapshot holds only the disk; restore it without settings');
+  if (mergeDiff(target.spec, wanted.spec) === undefined) return undefined;
+  const annotations = { ...wanted.metadata.annotations, [settingsAnnotation]: metadata.uid };
+  const patch = asObject(mergeDiff(target, { ...wanted, metadata: { ...wanted.metadata, annotations } }));
+  return { kind: 'patch', object: target, patch };
 }
 
 function beginRebuild(facts: Facts): Step {

@@ -36,6 +36,7 @@ export interface ExportedSnapshot extends ExportedDisk {
   readonly name: string;
   readonly expiresAt?: string | undefined;
   readonly description?: string | undefined;
+  readonly settings?: string | undefined;
 }
 
 /** One line of the response of the subresource `import`. */

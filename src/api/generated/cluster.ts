@@ -203,6 +203,10 @@ export interface ClusterHostAcces {
    */
   instances?: string[] | undefined;
   /**
+   * When lxdAPI.grantIn last extended this grant. LXD's API removes such a grant once its instance is gone.
+   */
+  automaticSince?: string | undefined;
+  /**
    * Host directories that disk devices may mount, including everything below them. Symbolic links below these directories are not followed, also after the grant is revoked.
    *
    * @maxItems 100
@@ -477,6 +481,12 @@ export interface ClusterLxdAPI {
    * Also serves /1.0 on the HTTPS port of every member. Default: false. LXD: core.https_address.
    */
   https?: boolean | undefined;
+  /**
+   * The namespaces in which an administrator's request to LXD's API grants the host access that it asks for, also through a profile. List only namespaces whose profiles no tenant can change. Default: none.
+   *
+   * @maxItems 500
+   */
+  grantIn?: string[] | undefined;
 }
 /**
  * The HTTP proxies through which members reach image servers, registries, Git servers, the identity provider, S3 and the ACME CA. Traffic between members and to linked clusters never uses them. LXD: core.proxy_*.

@@ -1844,6 +1844,10 @@ export interface InstanceStatusAddress {
    */
   interface: string;
   /**
+   * The name that a VM's guest gives the interface, such as enp5s0, if that differs.
+   */
+  guestInterface?: string | undefined;
+  /**
    * inet for IPv4, inet6 for IPv6.
    */
   family: 'inet' | 'inet6';

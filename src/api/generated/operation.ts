@@ -23,6 +23,10 @@ export interface OperationSpec {
     'Restart' | 'ForceStop' | 'Restore' | 'Rebuild' | 'Copy' | 'Publish' | 'RestoreBackup' | 'RestoreTrash';
   of: OperationOf;
   /**
+   * For Restore of an instance: also brings back the settings that the snapshot holds, before the disk. The placement, the image and the root disk's device stay as they are. Default false.
+   */
+  withSettings?: boolean | undefined;
+  /**
    * For Restart: kill the instance instead of waiting for its shutdown, even if its spec is not resolved. Default false.
    */
   force?: boolean | undefined;

@@ -31,6 +31,14 @@ export interface SnapshotSpec {
    */
   group?: string[] | undefined;
   /**
+   * The instance's settings when the Snapshot was created, as JSON. A restore with settings and LXD's clients use them. Set by the API server, or by whatever recreates a snapshot. Cannot be changed.
+   */
+  settings?: string | undefined;
+  /**
+   * Renames a snapshot: the name of a Snapshot of the same instance or volume. This one takes over its content and its spec, and that object is deleted in the same write. Has no effect after the creation.
+   */
+  replaces?: string | undefined;
+  /**
    * Includes the memory state of a running virtual machine, which resumes from that point when the snapshot is restored. Default false. LXD: lxc snapshot --stateful.
    */
   stateful?: boolean | undefined;
@@ -69,7 +77,7 @@ export interface SnapshotFrom {
   takenAt?: string | undefined;
 }
 /**
- * Internal. Set by the controller when an instance is renamed: the Snapshot that this one replaces. No new snapshot is taken.
+ * Internal. Set when an instance or a snapshot is renamed: the Snapshot that this one replaces. No new snapshot is taken.
  */
 export interface SnapshotRenamedFrom {
   /**

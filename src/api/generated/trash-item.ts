@@ -97,6 +97,10 @@ export interface TrashItemSnapshot {
    */
   description?: string | undefined;
   /**
+   * Its spec.settings. Older snapshots lose theirs if all together exceed 256 KiB.
+   */
+  settings?: string | undefined;
+  /**
    * Internal. The name of the Snapshot that took it.
    */
   storedName: string;

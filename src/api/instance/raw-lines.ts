@@ -16,6 +16,22 @@ export function findRawLxcProblem(text: string | undefined): string | undefined 
   return findProblem(text, /^(lxc\.[\w.-]+)\s*=/, 'lxc.KEY = VALUE', reservedLxcKeys);
 }
 
+/** The first word of each key in lxc.container.conf(5). */
+const lxcSections =
+  'apparmor arch autodev cap cgroup cgroup2 console environment execute group hook idmap include init keyring log monitor mount ' +
+  'namespace net no_new_privs prlimit proc pty rootfs sched seccomp selinux signal start sysctl time tty uts';
+
+/** Returns the keys of `raw.lxc` that no release of LXC since 4.0 knows. */
+export function listUnknownLxcKeys(text: string | undefined): readonly string[] {
+  return listRawLines(text)
+    .map((line) => line.split(/[\s=]/)[0] ?? '')
+    .filter(
+      (key) =>
+        !lxcSections.split(' ').includes(key.split('.')[1] ?? '') &&
+        findRawLxcProblem(`${key}=`) === undefined,
+    );
+}
+
 export function findRawDnsmasqProblem(text: string | undefined): string | undefined {
   return findProblem(text, /^([a-z][a-z\d-]*)\s*(?:$|[=#])/, 'OPTION or OPTION=VALUE', reservedDnsmasqKeys);
 }

@@ -1,16 +1,18 @@
 import { clusters } from '../../api/generated/resources.ts';
 import { musterGroup } from '../../api/meta.ts';
+import type { JsonObject } from '../../base/json-object.ts';
 import type { Condition, WriteOperation } from '../../consensus/store/store.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
-import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule, Admitted, ObjectRule, WriteDeps } from './admission-rule.ts';
+import { admitAttachments } from './attachments.ts';
 import { admitBackupRestore } from './backup-restore.ts';
 import { admitBackupSchedule } from './backup-schedule.ts';
+import { admitCapacity } from './capacity.ts';
 import { admitClaim } from './claim.ts';
-import { admitExcusedSnapshot } from './excused-snapshot.ts';
 import { admitDefinition } from './definition.ts';
 import { admitDevices } from './devices.ts';
 import { admitEvacuation } from './evacuation.ts';
+import { admitExcusedSnapshot } from './excused-snapshot.ts';
 import { admitFeatureLevel } from './feature-level.ts';
 import { admitGitRepository } from './git-repository.ts';
 import { admitGuestOS, admitHardwareVersion } from './hardware-version.ts';
@@ -19,12 +21,11 @@ import { admitLimitRange } from './limit-range.ts';
 import { admitLinkSnapshot, admitLinkUse } from './link-use.ts';
 import { admitLiveTransfer } from './live-transfer.ts';
 import { admitIdentity, admitLink, admitSession, admitTokenSecret } from './logins.ts';
-import { admitMemberScope } from './member-scope.ts';
 import { admitMarks } from './marks.ts';
+import { admitMemberScope } from './member-scope.ts';
 import { admitMemberChange } from './member.ts';
 import { admitMessages } from './messages.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
-import { admitStateChange } from './state-change.ts';
 import { admitNotifier, admitOwnEvent } from './notifier.ts';
 import { admitOperation } from './operation.ts';
 import { admitOwnership } from './ownership.ts';
@@ -40,12 +41,13 @@ import { admitReports } from './reports.ts';
 import { admitRequestedBy } from './requested-by.ts';
 import { admitRestorePoint } from './restore-point.ts';
 import { admitRestriction } from './restriction.ts';
-import { admitCapacity } from './capacity.ts';
-import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
-import { admitTrashItem } from './trash-item.ts';
-import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
-import { admitVolumeMove } from './volume-move.ts';
 import { admitEphemeral, admitSettingTexts } from './settings.ts';
+import { admitSnapshotRename, admitSnapshotSettings } from './snapshot.ts';
+import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
+import { admitStateChange } from './state-change.ts';
+import { admitTrashItem } from './trash-item.ts';
+import { admitVolumeMove } from './volume-move.ts';
+import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 
 /** The Cluster object holds all cluster settings, such as the number of voters, so it cannot be deleted. */
 const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
@@ -92,6 +94,7 @@ const rules: readonly AdmissionRule[] = [
   admitRestorePoint,
   admitTrashItem,
   admitExcusedSnapshot,
+  admitSnapshotSettings,
   admitNotifier,
   admitOwnEvent,
   admitMessages,
@@ -101,12 +104,15 @@ const rules: readonly AdmissionRule[] = [
   admitEvacuation,
   admitInstanceSet,
   admitDevices,
+  admitAttachments,
   admitProfileLimits,
   admitReferences,
   admitRequestedBy,
   ...objectRules,
   admitEphemeral,
   admitRestriction,
+  // After the rules that would refuse the fields that it sets.
+  admitSnapshotRename,
   admitLimitRange,
   admitQuota,
   admitCapacity,

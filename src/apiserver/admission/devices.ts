@@ -4,6 +4,7 @@ import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { images, instances, instanceSets, profiles } from '../../api/generated/resources.ts';
 import { hwaddrsAnnotation, readKeptHwaddrs } from '../../api/instance/kept-hwaddrs.ts';
 import { listDeviceFaults, type DeviceFault } from '../../api/instance/list-device-faults.ts';
+import { listUnknownLxcKeys } from '../../api/instance/raw-lines.ts';
 import { linkOfUser } from '../../api/link/link.ts';
 import { transferUser } from '../../api/link/replica.ts';
 import { musterGroup } from '../../api/meta.ts';
@@ -21,7 +22,7 @@ const specPaths: ReadonlyMap<string, readonly string[]> = new Map([
   [instanceSets.plural, ['spec', 'template', 'spec']],
 ]);
 
-/** Rejects new devices that can never work. Those that an earlier release has accepted stay, also in a copy of their object. */
+/** Rejects new devices and LXC keys that can never work. Those that an earlier release has accepted stay, also in a copy of their object. */
 export const admitDevices: AdmissionRule = (request, deps) => {
   const { kind, object, place, stored, subresource } = request;
   const path = kind.served.group === musterGroup ? specPaths.get(kind.served.plural) : undefined;
@@ -34,12 +35,19 @@ export const admitDevices: AdmissionRule = (request, deps) => {
   }
   const list = (of: JsonObject): readonly DeviceFault[] => {
     const spec = asObject(valueAt(of, path)) as InstanceSpec; // validated before admission, or by admitInstanceSet for a template
-    return listDeviceFaults(spec.devices ?? {}, spec.type === 'virtual-machine');
+    const faults = listDeviceFaults(spec.devices ?? {}, spec.type === 'virtual-machine');
+    return [
+      ...faults.map((one) => ({ ...one, field: `devices.${one.field}` })),
+      ...listUnknownLxcKeys(spec.raw?.lxc).map((key) => ({
+        field: 'raw.lxc',
+        problem: `LXC has no key ${key}`,
+      })),
+    ];
   };
   const known = stored === undefined ? [] : list(stored);
   const causes = list(object)
     .filter((fault) => !known.some((one) => isDeepStrictEqual(one, fault)))
-    .map(({ field, problem }) => fieldCause.forbidden([...path, 'devices', field].join('.'), problem));
+    .map(({ field, problem }) => fieldCause.forbidden([...path, field].join('.'), problem));
   if (causes.length > 0 && !isCopy(request, deps)) throw invalidObject(kind.served, place.name, causes);
   return undefined;
 };

@@ -149,7 +149,10 @@ const novelties: readonly Novelty[] = [
   [4, networkForwards, 'spec', 'drainSeconds'],
   [4, restrictions, 'spec', 'interception'],
   [5, clusters, 'spec', 'trash'],
+  [5, clusters, 'spec', 'lxdAPI', 'grantIn'],
   [5, operations, 'spec', 'trashItem'],
+  [5, operations, 'spec', 'withSettings'],
+  [5, snapshots, 'spec', 'replaces'],
   [5, backupRestores, 'spec', 'trashItem'],
   [5, instances, 'metadata', 'annotations', hwaddrsAnnotation],
 ];

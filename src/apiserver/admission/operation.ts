@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { StatusCause } from '../../api/api-error.ts';
+import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation, OperationSpec } from '../../api/generated/operation.ts';
 import { images, operations } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { controllersGroup, operationFinalizer } from '../../api/names.ts';
-import { nameTarget, bringsBack } from '../../api/operation.ts';
+import { bringsBack, nameTarget } from '../../api/operation.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
-import type { Instance } from '../../api/generated/instance.ts';
-import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
-import type { StatusCause } from '../../api/api-error.ts';
 import { valueAt } from '../../base/json-object.ts';
 import { checkRight } from '../authz/authorizer.ts';
 import { controllerUser } from '../builtin-controllers/controller-context.ts';
@@ -23,7 +23,7 @@ const actionFields: Readonly<Record<OperationSpec['action'], { required?: string
   {
     Restart: { optional: ['force'] },
     ForceStop: {},
-    Restore: { required: ['snapshot', 'diskID'], optional: ['request'] },
+    Restore: { required: ['snapshot', 'diskID'], optional: ['request', 'withSettings'] },
     Rebuild: { required: ['diskID'], optional: ['image', 'request'] },
     Copy: { required: ['to'], optional: ['snapshot', 'to.patch'] },
     Publish: { required: ['to'], optional: ['snapshot', 'to.replace'] },
@@ -125,6 +125,8 @@ function checkFields(spec: OperationSpec, isController: boolean): readonly Statu
         'volumes support only Restore, Copy, RestoreBackup and RestoreTrash',
       ),
     );
+  if (of.kind === 'StorageVolume' && spec.withSettings !== undefined)
+    causes.push(fieldCause.forbidden('spec.withSettings', 'only the snapshot of an instance has settings'));
   return causes;
 }
 

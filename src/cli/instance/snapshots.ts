@@ -2,21 +2,22 @@ import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { images, snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
 import {
   chooseName,
   nameSnapshot,
   parseSnapshotWord,
   shortNameOf,
 } from '../../api/storage/snapshot-names.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
+import { findUsageHint } from '../program/lxc-words.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
+import { runOperation } from '../shared/run-operation.ts';
 import { reportVolumes } from './shared/attached-volumes.ts';
 import { getInstance } from './shared/instance-access.ts';
-import { getSnapshot, listSnapshots, explainSnapshot } from './shared/snapshot-access.ts';
+import { explainSnapshot, getSnapshot, listSnapshots } from './shared/snapshot-access.ts';
 import { takeSnapshotOf } from './shared/take-snapshot.ts';
-import { findUsageHint } from '../program/lxc-words.ts';
-import { UsageError } from '../../base/usage-error.ts';
-import { runOperation } from '../shared/run-operation.ts';
-import { shouldRun } from '../../api/instance/should-run.ts';
 
 interface SnapshotFlags {
   readonly expiry?: string;
@@ -66,12 +67,18 @@ export async function restoreSnapshot(
   connection: ClusterConnection,
   name: string,
   snapshot: string,
+  { withSettings }: { readonly withSettings?: boolean },
 ): Promise<void> {
+  if (withSettings === true) await requireFeatureLevel(connection, 5, 'restore --with-settings');
   const instance = await getInstance(connection, name);
   const found = await getSnapshot(connection, instance, snapshot);
   if (!isTrue(found.status, 'Ready')) throw new Error(`${name}/${snapshot}: ${explainSnapshot(found)}`);
   await reportVolumes(connection, instance, 'is not restored; use "muster volume restore" for it');
-  await runOperation(connection, instance, { action: 'Restore', snapshot: found.metadata.name });
+  await runOperation(connection, instance, {
+    action: 'Restore',
+    snapshot: found.metadata.name,
+    withSettings,
+  });
   console.error(`Instance ${name} restored from snapshot ${name}/${shortNameOf(found)}`);
 }
 

@@ -23,7 +23,9 @@ export function addSnapshotCommands(program: Command): void {
     program,
     'restore <instance> <snapshot>',
     'restore an instance from a snapshot; later changes are lost',
-  ).action(doesInCluster(async () => (await load()).restoreSnapshot, instanceCommandMs));
+  )
+    .option('--with-settings', 'also restore the settings that the instance had then')
+    .action(doesInCluster(async () => (await load()).restoreSnapshot, instanceCommandMs));
   program
     .command('publish <instance>')
     .description(

@@ -157,14 +157,14 @@ async function fetchOne(
   if (!isMove && original.metadata.labels?.[overwrittenLabel] !== undefined) return undefined;
   if (original.status?.takenAt === undefined)
     return isMove ? waitFor(`snapshot ${original.metadata.name}`, source, original) : undefined;
-  const { description, expiresAt } = original.spec;
+  const { description, expiresAt, settings } = original.spec;
   const found =
     ours.get(name) ??
     // Looks the name up before creating the snapshot, because a snapshot of another disk may have that name.
     (await target.get(snapshots, name)) ??
     (await target.create(snapshots, {
       metadata: { name, ...carryMarks(original.metadata) },
-      spec: { of, description, expiresAt, from: pointAt(passage, original) },
+      spec: { of, description, expiresAt, settings, from: pointAt(passage, original) },
     }));
   return evaluateFetched(passage, original, found);
 }

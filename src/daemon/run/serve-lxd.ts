@@ -60,6 +60,8 @@ export async function serveLxd(deps: ServeLxdDeps, starting: AsyncDisposableStac
     listImageRemotes: () => viewStore(deps.store).list(imageRemotes),
     listNetworks: () => viewStore(deps.store).list(networks),
     listPools: () => viewStore(deps.store).list(storagePools),
+    listGrantingNamespaces: () =>
+      viewStore(deps.store).get(clusters, { name: clusterName })?.spec?.lxdAPI?.grantIn ?? [],
     findRestriction: (namespace) =>
       viewStore(deps.store).get(restrictions, { namespace, name: restrictionName })?.spec,
     redeemToken: (secret, certificate, signal) =>

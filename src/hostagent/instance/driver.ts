@@ -381,6 +381,8 @@ export interface InstanceUsage {
   /** Absent if the instance has no limit of its own. */
   readonly memoryLimitBytes?: number;
   readonly processCount: number;
+  /** For a VM: its agent has reported the memory and the processes. */
+  readonly isFromGuest?: boolean | undefined;
   readonly disk: { readonly readBytes: number; readonly writtenBytes: number };
   /** By their names in the instance, excluding loopback. */
   readonly interfaces: Readonly<Record<string, InterfaceUsage>>;
@@ -397,6 +399,8 @@ export interface Traffic {
 
 export interface InstanceAddress {
   readonly interface: string;
+  /** The name that a VM's guest gives the interface, if that differs. */
+  readonly guestInterface?: string;
   readonly family: 'inet' | 'inet6';
   readonly address: string;
 }

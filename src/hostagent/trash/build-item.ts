@@ -7,6 +7,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { TrashItem, TrashItemSpec } from '../../api/generated/trash-item.ts';
 import { referToTarget } from '../../api/operation.ts';
 import { shortNameOf, standbyLabel } from '../../api/storage/snapshot-names.ts';
+import { limitSettings } from '../../api/storage/snapshot-settings.ts';
 import { trashFinalizer } from '../../api/storage/trash.ts';
 import { uidOf } from '../agent-tools.ts';
 
@@ -22,6 +23,7 @@ export interface Erasure extends Pick<
 }
 
 const maxSnapshots = 1_000;
+const maxSettingsChars = 256 * 1_024;
 
 /** The name follows from the disk, so that a repeated attempt finds the item of the first. */
 export function buildItem(
@@ -47,7 +49,10 @@ export function buildItem(
       erasedAt,
       expiresAt: formatTimestamp(nowMs + retentionHours * 3_600_000),
       manifest: JSON.stringify(describeOwner(owner)),
-      snapshots: snapshots.flatMap((one) => describeSnapshot(one, erasedAt)).slice(0, maxSnapshots),
+      snapshots: limitSettings(
+        snapshots.flatMap((one) => describeSnapshot(one, erasedAt)).slice(0, maxSnapshots),
+        maxSettingsChars,
+      ),
     },
   };
 }
@@ -86,6 +91,7 @@ function describeSnapshot(snapshot: Snapshot, erasedAt: string): NonNullable<Tra
       takenAt,
       expiresAt: isTemporary(snapshot) ? erasedAt : spec.expiresAt,
       description: spec.description?.slice(0, 256),
+      settings: spec.settings,
       storedName: name,
       storedUID: uid,
     },

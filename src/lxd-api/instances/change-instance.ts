@@ -1,5 +1,7 @@
 import { findCondition } from '../../api/conditions.ts';
+import { toLxdName } from '../../api/formats/lxd-name.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import type { Operation } from '../../api/generated/operation.ts';
 import { instances } from '../../api/generated/resources.ts';
 import {
   classifyProgress,
@@ -7,20 +9,34 @@ import {
   findUnresolved,
   type Progress,
 } from '../../api/instance/instance-progress.ts';
-import { mergeDiff } from '../../runtime/commit.ts';
 import { asObject } from '../../base/json-object.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
 import { showInstance, showStatus, showWritable, type Surroundings } from '../../lxd/views/instance-view.ts';
+import { mergeDiff } from '../../runtime/commit.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { checkEtag, etagOf } from '../etag.ts';
 import { changeObject, getObject } from '../objects.ts';
 import { LxdError, notSupported, sync, type Reply } from '../reply.ts';
 import { resolveImage } from '../resources/resolve-image.ts';
-import { createOperation, followInstance, followOperation, resourcesOf } from './follow.ts';
+import {
+  createOperation,
+  diskPatienceMs,
+  endOperation,
+  followInstance,
+  followOperation,
+  resourcesOf,
+} from './follow.ts';
+import { grantNew, revokeAutomatic } from './grants.ts';
 import { getInstance, readSurroundings } from './read-surroundings.ts';
 import { getSnapshot } from './snapshot-routes.ts';
-import { readLayer, readOnlyFields, refuseVolatileHwaddr, writeInstance } from './write-layer.ts';
+import {
+  readLayer,
+  readOnlyFields,
+  readProfiles,
+  refuseVolatileHwaddr,
+  writeInstance,
+} from './write-layer.ts';
 
 const nothingAround: Surroundings = { profiles: new Map(), images: new Map(), poolsOfVolumes: new Map() };
 
@@ -34,6 +50,7 @@ export async function changeInstance(call: Call): Promise<Reply> {
   const changed = await changeObject(call, instances, instance, (stored) =>
     applyBody(call, (before = stored), body, isPatch),
   );
+  await grantNew(call, [[before, changed]]);
   const run = (waiting: Call): Promise<void> => followChange(waiting, before, changed);
   if (!isPatch)
     return call.startOperation({
@@ -57,7 +74,7 @@ async function applyBody(call: Call, stored: Instance, body: Body, isPatch: bool
   const wanted = {
     ...readLayer(body, kept),
     ephemeral,
-    profiles: body.texts('profiles') ?? kept?.profiles ?? [],
+    profiles: readProfiles(body) ?? kept?.profiles ?? [],
   };
   if ((body.text('architecture') ?? shown.architecture) !== shown.architecture)
     throw notSupported('A change of the architecture');
@@ -82,14 +99,21 @@ function needsMember(before: Instance, changed: Instance): boolean {
 }
 
 /** Waits for a change, and reverts it if it cannot be resolved or applied, because LXD does not store a failed change. */
-export async function followChange(call: Call, before: Instance, changed: Instance): Promise<void> {
+export async function followChange(
+  call: Call,
+  before: Instance,
+  changed: Instance,
+  patienceMs?: number,
+): Promise<void> {
   if (!needsMember(before, changed)) return;
   const findNewFailure = (current: Instance) => (findFailure(before) ? undefined : findFailure(current));
-  const after = await followInstance(call, changed, evaluateApplied).catch(async (error: unknown) => {
-    const current = await getObject(call, instances, changed.metadata.name);
-    if (findNewFailure(current) === undefined) throw error;
-    return current;
-  });
+  const after = await followInstance(call, changed, evaluateApplied, patienceMs).catch(
+    async (error: unknown) => {
+      const current = await getObject(call, instances, changed.metadata.name);
+      if (findNewFailure(current) === undefined) throw error;
+      return current;
+    },
+  );
   const problem = after && (findUnresolved(after) ?? findNewFailure(after));
   if (after === undefined || problem === undefined || problem === findUnresolved(before)) return;
   const undo = mergeDiff(changed.spec, before.spec) ?? {};
@@ -110,21 +134,33 @@ function evaluateApplied(current: Instance): Progress {
 
 function findFailure({ status }: Instance): string | undefined {
   const { reason, message } = findCondition(status, 'Ready') ?? {};
-  return reason === 'Failed' ? message : undefined;
+  return reason === 'Failed' || reason === 'NotAllowed' ? message : undefined;
 }
 
 async function restoreInstance(call: Call, instance: Instance, name: string): Promise<Reply> {
-  const snapshot = await getSnapshot(call, instance, name.replace(`${instance.metadata.name}/`, ''));
+  const snapshot = await getSnapshot(
+    call,
+    instance,
+    name.replace(`${toLxdName(instance.metadata.name)}/`, ''),
+  );
   const operation = await createOperation(call, instance, {
     action: 'Restore',
     snapshot: snapshot.metadata.name,
+    withSettings: snapshot.spec.settings === undefined ? undefined : true,
   });
   const resources = resourcesOf(call, instance.metadata.name);
   return call.startOperation({
     description: 'Restoring snapshot',
     resources,
-    run: (lasting) => followOperation(lasting, operation),
+    run: (lasting) => followUntilApplied(lasting, instance, operation),
   });
+}
+
+/** The Operation also waits for addresses, which may never come. LXD does not, so the Operation is then cancelled. */
+async function followUntilApplied(call: Call, { metadata }: Instance, operation: Operation): Promise<void> {
+  await followOperation(call, operation, diskPatienceMs, ({ status }) => status?.applied === true);
+  await followInstance(call, await getObject(call, instances, metadata.name), evaluateApplied);
+  await endOperation(call, operation);
 }
 
 export async function rebuildInstance(call: Call): Promise<Reply> {
@@ -161,6 +197,7 @@ export async function deleteInstance(call: Call): Promise<Reply> {
     resources: resourcesOf(call, name),
     async run(lasting) {
       await followInstance(lasting, instance, evaluate);
+      await revokeAutomatic(lasting, instance);
     },
   });
 }

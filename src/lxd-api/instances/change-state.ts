@@ -1,6 +1,6 @@
-import { ignoreReasons } from '../../api/api-error.ts';
+import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { instances, operations } from '../../api/generated/resources.ts';
+import { instances } from '../../api/generated/resources.ts';
 import {
   evaluateFrozen,
   evaluateRunning,
@@ -9,15 +9,14 @@ import {
 } from '../../api/instance/instance-progress.ts';
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import { hasExited, shouldRun } from '../../api/instance/should-run.ts';
-import { findCondition } from '../../api/conditions.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { showStatus } from '../../lxd/views/instance-view.ts';
+import { waitFor } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { getObject, listObjects } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
-import { waitFor } from '../../runtime/wait-for.ts';
-import { createOperation, followInstance, followOperation, resourcesOf } from './follow.ts';
+import { createOperation, endOperation, followInstance, followOperation, resourcesOf } from './follow.ts';
 import { getInstance } from './read-surroundings.ts';
 
 interface StateChange {
@@ -48,7 +47,6 @@ const actions = {
   unfreeze: { description: 'Unfreezing instance', from: ['Frozen'], refusal: "The container isn't running" },
 } as const;
 const changesAtOnce = 16;
-const addressPatienceMs = 3_000;
 
 export async function changeState(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
@@ -125,9 +123,7 @@ async function restart(call: Call, instance: Instance, { force, timeoutMs }: Sta
   await followOperation(call, operation, timeoutMs, ({ status }) => status?.applied === true);
   const ended = await getObject(call, instances, instance.metadata.name);
   await followInstance(call, ended, (current) => evaluateStart(current, instance));
-  await followOperation(call, operation, addressPatienceMs).catch(() =>
-    call.clusterApi.delete(operations, operation.metadata, {}, call.signal).catch(ignoreReasons('Forbidden')),
-  );
+  await endOperation(call, operation);
 }
 
 async function freeze(call: Call, instance: Instance): Promise<void> {

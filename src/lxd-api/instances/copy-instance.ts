@@ -1,6 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { withoutIdentity } from '../../api/instance/without-history.ts';
+import { withSettingsOf } from '../../api/storage/snapshot-settings.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
 import { showWritable } from '../../lxd/views/instance-view.ts';
 import { pickSpellings } from '../../lxd/views/spellings.ts';
@@ -13,9 +14,10 @@ import { notSupported, type Reply } from '../reply.ts';
 import { runTransfer } from '../run-transfer.ts';
 import { followChange } from './change-instance.ts';
 import { createOperation, followOperation, resourcesOf } from './follow.ts';
+import { grantLike } from './grants.ts';
 import { readSurroundings } from './read-surroundings.ts';
 import { getSnapshot, listSnapshots } from './snapshot-routes.ts';
-import { readLayer, writeInstance } from './write-layer.ts';
+import { readLayer, readProfiles, writeInstance } from './write-layer.ts';
 
 /** Copies an instance. `empty` is the Instance built from the request, whose name and spec override those of the original. */
 export async function copyInstance(call: Call, body: Body, empty: Instance): Promise<Reply> {
@@ -33,7 +35,9 @@ export async function copyInstance(call: Call, body: Body, empty: Instance): Pro
   const snapshot = snapshotName === undefined ? undefined : await getSnapshot(there, original, snapshotName);
   const isElsewhere = there.namespace !== call.namespace;
   if (isElsewhere && snapshot !== undefined) throw notSupported('A copy of a snapshot to another project');
-  const draft = await describeCopy(call, body, { empty, original });
+  const model = (snapshot && withSettingsOf(original, snapshot)) ?? original;
+  const draft = await describeCopy(call, body, { empty, original: model });
+  await grantLike(call, original, draft);
   // An Operation copies one disk, at once where the pool can clone it. A Transfer also takes snapshots, and leaves the project.
   const needsTransfer = isElsewhere || (!isBare && (await listSnapshots(there, original)).length > 0);
   const to = buildCopyTarget(original, empty.metadata.name, draft.spec);
@@ -79,7 +83,7 @@ async function describeCopy(
   const wanted = {
     ...readLayer(body, shown),
     ephemeral: body.flag('ephemeral') ?? false,
-    profiles: body.texts('profiles') ?? shown.profiles,
+    profiles: readProfiles(body) ?? shown.profiles,
   };
   body.finish(['architecture', 'type', 'stateful']);
   const draft = await writeInstance(call, like, wanted, { around, shown });

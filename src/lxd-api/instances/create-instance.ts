@@ -1,26 +1,27 @@
 import { randomBytes } from 'node:crypto';
+import { ignoreReasons } from '../../api/api-error.ts';
+import { namespaces } from '../../api/builtin.ts';
 import { imageType } from '../../api/defaults.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { clusterGroups, instances, members } from '../../api/generated/resources.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { defaultProfile } from '../../api/names.ts';
 import { keyBeside } from '../../api/resource.ts';
-import { namespaces } from '../../api/builtin.ts';
-import { ignoreReasons } from '../../api/api-error.ts';
 import { instanceRules } from '../../lxd/instance-settings.ts';
 import { rememberConfig, showConfig } from '../../lxd/views/config-view.ts';
-import { type Surroundings } from '../../lxd/views/instance-view.ts';
+import type { Surroundings } from '../../lxd/views/instance-view.ts';
+import { waitFor } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { checkName, findObject, getObject } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
-import { importBackup } from '../streams/backups.ts';
 import { resolveImage } from '../resources/resolve-image.ts';
-import { waitFor } from '../../runtime/wait-for.ts';
+import { importBackup } from '../streams/backups.ts';
 import { copyInstance } from './copy-instance.ts';
 import { diskPatienceMs, followInstance, resourcesOf } from './follow.ts';
+import { grantNew } from './grants.ts';
 import { readSurroundings } from './read-surroundings.ts';
-import { readLayer, refuseVolatileHwaddr, writeInstance } from './write-layer.ts';
+import { readLayer, readProfiles, refuseVolatileHwaddr, writeInstance } from './write-layer.ts';
 
 const cleanUpMs = 5_000;
 
@@ -71,7 +72,7 @@ async function createFromImage(call: Call, body: Body, empty: Instance): Promise
   const wanted = {
     ...readLayer(body),
     ephemeral: body.flag('ephemeral') ?? false,
-    profiles: body.texts('profiles') ?? shown.profiles,
+    profiles: readProfiles(body) ?? shown.profiles,
   };
   const architecture = body.text('architecture') as InstanceSpec['architecture']; // the API checks it
   body.finish();
@@ -91,10 +92,9 @@ async function createFromImage(call: Call, body: Body, empty: Instance): Promise
         architecture,
         ...(isMachine && { type: 'virtual-machine' as const }),
       };
-      await followCreation(
-        lasting,
-        await lasting.clusterApi.create(instances, { ...draft, spec }, lasting.signal),
-      );
+      const created = await lasting.clusterApi.create(instances, { ...draft, spec }, lasting.signal);
+      await grantNew(lasting, [[undefined, created]]);
+      await followCreation(lasting, created);
     },
   });
 }

@@ -1,3 +1,4 @@
+import { ignoreReasons } from '../../api/api-error.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
@@ -6,15 +7,18 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { findUnplaced, type Progress } from '../../api/instance/instance-progress.ts';
 import { buildOperation, type OperationRequest } from '../../api/operation.ts';
 import { hasFinished } from '../../operations/advance-operation.ts';
+import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 import type { Call, OperationOrder } from '../call.ts';
 import { pathOf } from '../collection.ts';
-import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 
 /** A disk that is being written reports no progress. */
 export const diskPatienceMs = 3 * 3_600_000;
 
 /** Enough for a pool or network that was just created, or for a few retries. Muster itself would keep trying. */
 const troublePatienceMs = 10_000;
+const addressPatienceMs = 3_000;
+/** Enough for a grant that was just added to reach the controller and the member. */
+const grantPatienceMs = 1_500;
 
 export function resourcesOf(call: Call, name: string): NonNullable<OperationOrder['resources']> {
   // The paths omit `?project=`, as in LXD 5.0, because clients take the name from the end of the path.
@@ -33,17 +37,25 @@ export function followInstance(
     if (progress.kind === 'done') return true;
     if (progress.isMemberOffline)
       throw new Error(`Cluster member "${current.status?.member ?? ''}" is offline`);
-    if (progress.isStalled) throw new Error(findUnplaced(current) ?? progress.message);
+    if (progress.isStalled && !isRefused(current)) throw new Error(findUnplaced(current) ?? progress.message);
     return findUnplaced(current) ?? progress.message;
   };
-  const patience = (current: Instance): number | undefined =>
-    findUnplaced(current) !== undefined || isFailing(current) ? troublePatienceMs : patienceMs;
+  const patience = (current: Instance): number | undefined => {
+    if (isRefused(current)) return grantPatienceMs;
+    return findUnplaced(current) !== undefined || hasReason(current, 'Failed')
+      ? troublePatienceMs
+      : patienceMs;
+  };
   return waitFor(call, instances, instance, check, patience);
 }
 
-function isFailing({ metadata, status }: Instance): boolean {
+function isRefused(instance: Instance): boolean {
+  return hasReason(instance, 'NotAllowed');
+}
+
+function hasReason({ metadata, status }: Instance, wanted: string): boolean {
   const { reason, observedGeneration } = findCondition(status, 'Ready') ?? {};
-  return reason === 'Failed' && observedGeneration === metadata.generation;
+  return reason === wanted && observedGeneration === metadata.generation;
 }
 
 export function createOperation(
@@ -71,4 +83,11 @@ export async function followOperation(
   const last = await waitUntil(call, operations, created, check, patienceMs);
   const { phase, message } = last.status?.outcome ?? {};
   if (hasFinished(last) && phase !== 'Succeeded') throw new Error(message);
+}
+
+/** For an Operation that only waits for addresses: cancels it unless they come at once. */
+export async function endOperation(call: Call, operation: Operation): Promise<void> {
+  await followOperation(call, operation, addressPatienceMs).catch(() =>
+    call.clusterApi.delete(operations, operation.metadata, {}, call.signal).catch(ignoreReasons('Forbidden')),
+  );
 }

@@ -1,25 +1,32 @@
+import { toObjectName } from '../../api/formats/lxd-name.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { instances } from '../../api/generated/resources.ts';
-import { classifyProgress, type Progress } from '../../api/instance/instance-progress.ts';
+import { instances, profiles } from '../../api/generated/resources.ts';
 import { buildRenamed } from '../../api/instance/build-renamed.ts';
-import { findMoveHindrance, isAtTarget, describeMoveProgress } from '../../api/placement/move-target.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { classifyProgress, type Progress } from '../../api/instance/instance-progress.ts';
+import { describeMoveProgress, findMoveHindrance, isAtTarget } from '../../api/placement/move-target.ts';
 import { buildCancelPatch } from '../../api/placement/move.ts';
 import { withdrawRename } from '../../operations/withdraw-rename.ts';
-import type { Call } from '../call.ts';
-import { checkName, findObject } from '../objects.ts';
-import { LxdError, notSupported, type Reply } from '../reply.ts';
-import { runTransfer } from '../run-transfer.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
-import { isUp } from './change-instance.ts';
+import type { Call } from '../call.ts';
+import { changeObject, checkName, findObject, getObject, listObjects } from '../objects.ts';
+import { LxdError, notSupported, type Reply } from '../reply.ts';
+import { requirePool } from '../resources/volumes/volume-access.ts';
+import { runTransfer } from '../run-transfer.ts';
+import { followChange, isUp } from './change-instance.ts';
 import { readPlacement } from './create-instance.ts';
 import { diskPatienceMs, followInstance, resourcesOf } from './follow.ts';
+import { grantLike, revokeAutomatic } from './grants.ts';
 import { getInstance } from './read-surroundings.ts';
 
 /** `POST /instances/NAME` renames, or with `migration` and `?target=` moves to another member. */
 export async function moveInstance(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
-  const [name = instance.metadata.name, isMigration] = [body.text('name'), body.flag('migration')];
-  const [project, pool] = [body.text('project'), body.text('pool')];
+  const [name, isMigration] = [
+    checkName('instance', body.text('name') ?? instance.metadata.name),
+    body.flag('migration'),
+  ];
+  const [project, pool] = [body.text('project'), toObjectName(body.text('pool') ?? '') || undefined];
   const withoutSnapshots = [body.flag('instance_only'), body.flag('container_only')].includes(true);
   // `migration.stateful` decides whether a VM moves live.
   body.finish(['live', 'allow_inconsistent']);
@@ -28,18 +35,15 @@ export async function moveInstance(call: Call): Promise<Reply> {
     const targetNamespace = checkName('project', project ?? call.namespace);
     const wanted = {
       mode: 'Move',
-      name: checkName('instance', name),
+      name,
       targetNamespace,
       pool,
       member: call.target,
       withoutSnapshots,
     } as const;
     const isInPlace = targetNamespace === call.namespace && name === instance.metadata.name;
-    if (isInPlace)
-      throw new LxdError(
-        501,
-        'To move an instance to another pool under the same name, use "muster move --storage"',
-      );
+    if (isInPlace) return moveToPool(call, instance, pool, withoutSnapshots);
+    await grantLike(call, instance, { ...instance, metadata: { namespace: targetNamespace, name } });
     const run = (lasting: Call): Promise<void> => runTransfer(lasting, instance, wanted);
     return call.startOperation({
       description: 'Migrating instance',
@@ -49,31 +53,79 @@ export async function moveInstance(call: Call): Promise<Reply> {
   }
   if (withoutSnapshots) throw notSupported('A move to another member without snapshots');
   if (call.target === undefined) throw notSupported('A migration to another server');
-  if (name !== instance.metadata.name) throw notSupported('A rename during a move');
-  return move(call, instance, call.target);
+  if (name !== instance.metadata.name) await checkRename(call, instance, name);
+  return move(call, instance, call.target, name);
 }
 
 async function rename(call: Call, former: Instance, name: string): Promise<Reply> {
-  if ((await findObject(call, instances, name)) !== undefined)
-    throw new LxdError(409, `Name "${name}" already in use`);
+  await checkRename(call, former, name);
   return call.startOperation({
     description: 'Renaming instance',
     resources: resourcesOf(call, former.metadata.name),
+    run: (lasting) => runRename(lasting, former, name),
+  });
+}
+
+async function checkRename(call: Call, former: Instance, name: string): Promise<void> {
+  if ((await findObject(call, instances, name)) !== undefined)
+    throw new LxdError(409, `Name "${name}" already in use`);
+  if (call.target !== undefined && isUp(former))
+    throw new LxdError(400, 'Instance must be stopped to be renamed');
+}
+
+async function runRename(call: Call, former: Instance, name: string): Promise<void> {
+  const { clusterApi, signal } = call;
+  if (isUp(former)) throw new Error('Renaming of running container not allowed');
+  const wanted = buildRenamed(former, name);
+  await grantLike(call, former, wanted);
+  const created = await clusterApi.create(instances, wanted, signal);
+  await followInstance(call, created, classifyProgress).catch(async (error: unknown) => {
+    await withdrawRename(call, created);
+    throw error;
+  });
+  await waitFor(call, instances, former, () => 'deleting the former name');
+  await clusterApi.mergePatch(instances, created.metadata, { spec: { renamedFrom: null } }, {}, signal);
+  await revokeAutomatic(call, former);
+}
+
+/** Moves the root disk to another pool of the same member, and reverts the request if that fails. */
+async function moveToPool(
+  call: Call,
+  instance: Instance,
+  pool: string | undefined,
+  withoutSnapshots: boolean,
+): Promise<Reply> {
+  if (withoutSnapshots || (call.target ?? instance.status?.member) !== instance.status?.member)
+    throw notSupported('A move to another pool under the same name, without snapshots or to another member,');
+  if (isUp(instance)) throw new LxdError(400, 'Instance must be stopped to be moved');
+  const known = await listObjects(call, profiles);
+  const { devices } = expandPresent(instance, (name) => known.find(({ metadata }) => metadata.name === name));
+  const [name = 'root', root] = [...devices].find(([, { disk }]) => disk?.path === '/') ?? [];
+  if (pool === undefined || pool === root?.disk?.pool)
+    throw new LxdError(400, 'The instance is already in that project and pool');
+  await requirePool(call, pool);
+  const device = { type: 'disk', disk: { ...root?.disk, path: '/', pool } } as const;
+  const changed = await changeObject(call, instances, instance, (stored) => ({
+    ...stored,
+    spec: { ...stored.spec, moveToPool: pool, devices: { ...stored.spec.devices, [name]: device } },
+  }));
+  return call.startOperation({
+    description: 'Migrating instance',
+    resources: resourcesOf(call, instance.metadata.name),
     async run(lasting) {
-      const { clusterApi, signal } = lasting;
-      if (isUp(former)) throw new Error('Renaming of running container not allowed');
-      const created = await clusterApi.create(instances, buildRenamed(former, name), signal);
-      await followInstance(lasting, created, classifyProgress).catch(async (error: unknown) => {
-        await withdrawRename(lasting, created);
-        throw error;
-      });
-      await waitFor(lasting, instances, former, () => 'deleting the former name');
-      await clusterApi.mergePatch(instances, created.metadata, { spec: { renamedFrom: null } }, {}, signal);
+      await followChange(lasting, instance, changed, diskPatienceMs);
+      await lasting.clusterApi.mergePatch(
+        instances,
+        instance.metadata,
+        { spec: { moveToPool: null } },
+        {},
+        lasting.signal,
+      );
     },
   });
 }
 
-async function move(call: Call, instance: Instance, target: string): Promise<Reply> {
+async function move(call: Call, instance: Instance, target: string, name: string): Promise<Reply> {
   if (instance.status?.member === target)
     throw new LxdError(400, "Target must be different than instance's current location");
   // `placement.member` is cleared, because it would take precedence over a group.
@@ -106,6 +158,8 @@ async function move(call: Call, instance: Instance, target: string): Promise<Rep
           );
         throw error;
       }
+      if (name !== instance.metadata.name)
+        await runRename(lasting, await getObject(lasting, instances, instance.metadata.name), name);
     },
   });
 }

@@ -5,12 +5,13 @@ import { instances, profiles } from '../../api/generated/resources.ts';
 import { defaultProfile } from '../../api/names.ts';
 import { showProfile } from '../../lxd/views/instance-view.ts';
 import { renameProfile } from '../../operations/rename-profile.ts';
+import { waitFor } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
 import { checkEtag, etagOf } from '../etag.ts';
 import { changeObject, checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
 import { created, LxdError, sync, type Reply } from '../reply.ts';
-import { waitFor } from '../../runtime/wait-for.ts';
+import { grantForProfile } from './grants.ts';
 import { readPoolsOfVolumes } from './read-surroundings.ts';
 import { readLayer, readOnlyFields, writeLayer } from './write-layer.ts';
 
@@ -88,7 +89,9 @@ async function createProfile(call: Call): Promise<Reply> {
 
 async function changeProfile(call: Call): Promise<Reply> {
   const [profile, body] = await Promise.all([getObject(call, profiles, call.param('name')), call.readBody()]);
+  let before = profile;
   await changeObject(call, profiles, profile, async (stored) => {
+    before = stored;
     const around = { poolsOfVolumes: await readPoolsOfVolumes(call, [stored]) };
     const shown = showProfile(stored, around);
     checkEtag(call, etagOf(shown));
@@ -96,6 +99,7 @@ async function changeProfile(call: Call): Promise<Reply> {
     body.finish(readOnlyFields);
     return writeLayer(call, stored, layer, around);
   });
+  await grantForProfile(call, before);
   return sync();
 }
 

@@ -68,7 +68,7 @@ async function showFull(
     return {
       ...view,
       state,
-      snapshots: byInstance.get(keyOf(instance))?.map((one) => showSnapshot(one, view)) ?? null,
+      snapshots: byInstance.get(keyOf(instance))?.map((one) => showSnapshot(one, instance, around)) ?? null,
       backups: null,
     };
   });

@@ -1,18 +1,20 @@
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { addDuration } from '../../api/formats/duration.ts';
+import { toObjectName } from '../../api/formats/lxd-name.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { formatTimestamp } from '../../api/formats/timestamp.ts';
-import { chooseName, nameSnapshot, shortNameOf } from '../../api/storage/snapshot-names.ts';
+import { chooseName, nameSnapshot, nameSnapshotOf, shortNameOf } from '../../api/storage/snapshot-names.ts';
 import { selectShownSnapshots, showInstance, showSnapshot } from '../../lxd/views/instance-view.ts';
+import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
-import type { Call, Route } from '../call.ts';
+import type { Call, OperationOrder, Route } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
 import { checkEtag, etagOf } from '../etag.ts';
-import { changeObject, checkName, listObjects } from '../objects.ts';
+import { changeObject, checkName, findObject, listObjects } from '../objects.ts';
 import { LxdError, notFound, notSupported, sync, type Reply } from '../reply.ts';
-import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
+import { create, waitUntilReady } from '../resources/writes.ts';
 import { diskPatienceMs, resourcesOf } from './follow.ts';
 import { getInstance, readSurroundings } from './read-surroundings.ts';
 import { readOnlyFields } from './write-layer.ts';
@@ -25,11 +27,7 @@ export const snapshotRoutes: readonly Route[] = [
   { method: 'GET', path: one, handle: readSnapshot },
   { method: 'PUT', path: one, handle: changeSnapshot },
   { method: 'PATCH', path: one, handle: changeSnapshot },
-  {
-    method: 'POST',
-    path: one,
-    handle: () => Promise.reject(notSupported('Renaming or migrating a snapshot')),
-  },
+  { method: 'POST', path: one, handle: moveSnapshot },
   { method: 'DELETE', path: one, handle: deleteSnapshot },
 ];
 
@@ -38,25 +36,29 @@ export async function listSnapshots(call: Call, { metadata }: Instance): Promise
 }
 
 export async function getSnapshot(call: Call, instance: Instance, name: string): Promise<Snapshot> {
-  const found = (await listSnapshots(call, instance)).find((snapshot) => shortNameOf(snapshot) === name);
+  const found = (await listSnapshots(call, instance)).find(
+    (snapshot) => shortNameOf(snapshot) === toObjectName(name),
+  );
   if (found === undefined) throw notFound('Instance snapshot');
   return found;
 }
 
 async function listViews(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
-  const view = showInstance(instance, await readSurroundings(call, [instance]));
-  const views = (await listSnapshots(call, instance)).map((snapshot) => showSnapshot(snapshot, view));
+  const around = await readSurroundings(call, [instance]);
+  const views = (await listSnapshots(call, instance)).map((snapshot) =>
+    showSnapshot(snapshot, instance, around),
+  );
   return replyWithList(call, views, ({ name }) =>
-    pathOf([call.collection, view.name, 'snapshots', name], call.namespace),
+    pathOf([call.collection, instance.metadata.name, 'snapshots', name], call.namespace),
   );
 }
 
 async function readSnapshot(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const snapshot = await getSnapshot(call, instance, call.param('snapshot'));
-  const view = showInstance(instance, await readSurroundings(call, [instance]));
-  return sync(showSnapshot(snapshot, view), etagOf([snapshot.spec.expiresAt]));
+  const around = await readSurroundings(call, [instance]);
+  return sync(showSnapshot(snapshot, instance, around), etagOf([snapshot.spec.expiresAt]));
 }
 
 async function createSnapshot(call: Call): Promise<Reply> {
@@ -132,6 +134,36 @@ async function changeSnapshot(call: Call): Promise<Reply> {
     description: 'Updating snapshot',
     resources: resourcesOf(call, instance.metadata.name),
     run: () => Promise.resolve(),
+  });
+}
+
+async function moveSnapshot(call: Call): Promise<Reply> {
+  const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
+  if (body.flag('migration') === true) throw notSupported('A migration of a snapshot');
+  const name = body.text('name');
+  body.finish();
+  const snapshot = await getSnapshot(call, instance, call.param('snapshot'));
+  return renameSnapshot(call, snapshot, name, resourcesOf(call, instance.metadata.name));
+}
+
+/** Renames the snapshot of an instance or a volume. */
+export async function renameSnapshot(
+  call: Call,
+  { metadata, spec: { of } }: Snapshot,
+  given: string | undefined,
+  resources: NonNullable<OperationOrder['resources']>,
+): Promise<Reply> {
+  const name = nameSnapshotOf(of, checkName('snapshot', given));
+  if ((await findObject(call, snapshots, name)) !== undefined)
+    throw new LxdError(409, `Name "${given ?? ''}" already in use`);
+  const renamed = await create(call, snapshots, { name }, { spec: { of, replaces: metadata.name } });
+  return call.startOperation({
+    description: 'Renaming snapshot',
+    resources,
+    // Not `followSnapshot`, which would delete it after a failure.
+    async run(lasting) {
+      await waitUntilReady(lasting, snapshots, renamed);
+    },
   });
 }
 

@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
+import { toObjectName } from '../../api/formats/lxd-name.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { profiles } from '../../api/generated/resources.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { instanceRules, profileRules } from '../../lxd/instance-settings.ts';
+import type { Values } from '../../lxd/lxd-objects.ts';
 import { writeConfig } from '../../lxd/views/config-view.ts';
 import { showDevices, writeDevices } from '../../lxd/views/device-view.ts';
 import {
@@ -31,9 +33,27 @@ export function readLayer(body: Body, shown?: Layer): Layer {
     description: body.text('description') ?? ('description' in body.json ? '' : (shown?.description ?? '')),
     config: { ...shown?.config, ...body.values('config') },
     devices: Object.fromEntries(
-      devices.filter(([, device]) => shown === undefined || Object.keys(device).length > 0),
+      devices
+        .filter(([, device]) => shown === undefined || Object.keys(device).length > 0)
+        .map(([name, device]) => [name, readDevice(device)]),
     ),
   };
+}
+
+/** As in LXD, an empty value is the same as no key. */
+function readDevice(device: Values): Values {
+  const read = (key: string, value: string): string => {
+    if (key === 'security.acls') return value.replaceAll(/[^\s,]+/g, (name) => toObjectName(name));
+    if (key === 'source' && device['pool']) return toObjectName(value, 'volume');
+    return key === 'pool' ? toObjectName(value) : value;
+  };
+  return Object.fromEntries(
+    Object.entries(device).flatMap(([key, value]) => (value === '' ? [] : [[key, read(key, value)]])),
+  );
+}
+
+export function readProfiles(body: Body): readonly string[] | undefined {
+  return body.texts('profiles')?.map((name) => toObjectName(name));
 }
 
 export async function writeLayer<T extends Instance | Profile>(

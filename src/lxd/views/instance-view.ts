@@ -7,6 +7,7 @@ import { findDefaultHwaddr } from '../../api/instance/device-names.ts';
 import { transferLabel } from '../../api/link/replica.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { selectSnapshots, shortNameOf } from '../../api/storage/snapshot-names.ts';
+import { withSettingsOf } from '../../api/storage/snapshot-settings.ts';
 import { instanceRules, profileRules } from '../instance-settings.ts';
 import type { LxdDevices, Values } from '../lxd-objects.ts';
 import { showConfig } from './config-view.ts';
@@ -124,8 +125,8 @@ export function selectShownSnapshots(all: readonly Snapshot[]): readonly Snapsho
   );
 }
 
-/** A snapshot holds only the disk, so its settings are those that the instance has now. */
-export function showSnapshot(snapshot: Snapshot, instance: InstanceView) {
+/** A snapshot without settings, such as one of an earlier release, shows those that the instance has now. */
+export function showSnapshot(snapshot: Snapshot, instance: Instance, around: Surroundings) {
   const {
     architecture,
     config,
@@ -135,7 +136,7 @@ export function showSnapshot(snapshot: Snapshot, instance: InstanceView) {
     expanded_devices,
     profiles,
     last_used_at,
-  } = instance;
+  } = showInstance(withSettingsOf(instance, snapshot) ?? instance, around);
   return {
     architecture,
     config,

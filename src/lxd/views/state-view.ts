@@ -17,6 +17,7 @@ export interface Usage {
   readonly cpuSeconds: number;
   readonly memoryBytes: number;
   readonly processCount: number;
+  readonly isFromGuest?: boolean | undefined;
   readonly interfaces: Readonly<Record<string, Readonly<Record<'received' | 'sent', Traffic>>>>;
   readonly space?: { readonly usedBytes: number } | undefined;
 }
@@ -51,8 +52,11 @@ export function showState(
     memory: { usage: usage?.memoryBytes ?? 0, usage_peak: 0, swap_usage: 0, swap_usage_peak: 0 },
     network: isUp ? { ...showInterfaces(instance, view, usage, networks), lo: loopback } : null,
     pid: instance.status?.pid ?? 0,
-    // The last measurement may be older than the start.
-    processes: usage?.processCount ?? Number(isUp),
+    // Clients take a positive count as the sign that a VM's agent is up. The last measurement may be older than the start.
+    processes:
+      isUp && view.type === 'virtual-machine' && usage?.isFromGuest !== true
+        ? -1
+        : (usage?.processCount ?? Number(isUp)),
     cpu: { usage: Math.round((usage?.cpuSeconds ?? 0) * 1e9) },
   };
 }
@@ -75,7 +79,7 @@ function showInterfaces(
     const { received = idle, sent = idle } = usage?.interfaces[name] ?? {};
     const link = describeLink(metadata, device, nic, networks);
     return [
-      name,
+      own[0]?.guestInterface ?? name,
       {
         addresses: own.map((one) => showAddress(one, networks)),
         counters: showCounters(received, sent),

@@ -114,6 +114,7 @@ export function renameSnapshot(
       of: { kind: 'Instance', name: heir },
       renamedFrom: spec.renamedFrom ?? { name, uid, takenAt },
       description: spec.description,
+      settings: spec.settings,
       // A snapshot that is being deleted has moved with the disk too, and needs an object, already expired, to be removed.
       expiresAt: deletionTimestamp ?? spec.expiresAt,
     },

@@ -83,7 +83,7 @@ export function withImage(subject: Subject, image: string): Subject {
 
 export function buildSnapshot(
   subject: Subject,
-  { name, ...spec }: Pick<Snapshot['spec'], 'description' | 'expiresAt'> & { readonly name: string },
+  { name, description, expiresAt, settings }: Omit<Snapshot['spec'], 'of'> & { readonly name: string },
 ): Snapshot {
   const { apiVersion, kind } = snapshots;
   const of = referToTarget(subject);
@@ -92,7 +92,7 @@ export function buildSnapshot(
     apiVersion,
     kind,
     metadata,
-    spec: { of, description: spec.description, expiresAt: spec.expiresAt },
+    spec: { of, description, expiresAt, settings },
   };
 }
 

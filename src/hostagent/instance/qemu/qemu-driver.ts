@@ -1,8 +1,13 @@
 import { mebibyte } from '../../../base/sizes.ts';
+import { readUsage } from '../../cgroup/read-usage.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { ProcessWatch } from '../../exec/process-watch.ts';
 import type { Session } from '../../exec/session.ts';
+import { ConsoleLogs } from '../backend/console-log/console-logs.ts';
+import { readLog } from '../backend/console-log/read-log.ts';
+import { describeFileWork } from '../backend/file-work.ts';
+import { usualEnvironment } from '../backend/usual-environment.ts';
 import type {
   FileWork,
   InputValues,
@@ -16,11 +21,6 @@ import type {
   LogOptions,
   MachineMemory,
 } from '../driver.ts';
-import { describeFileWork } from '../backend/file-work.ts';
-import { ConsoleLogs } from '../backend/console-log/console-logs.ts';
-import { readLog } from '../backend/console-log/read-log.ts';
-import { usualEnvironment } from '../backend/usual-environment.ts';
-import { readUsage } from '../../cgroup/read-usage.ts';
 import { parseInstanceHostName } from '../names.ts';
 import { connectIn } from './connect-in.ts';
 import { parseGuestAddresses, parseLeasedAddresses, readLeaseLines } from './guest/machine-addresses.ts';
@@ -142,7 +142,7 @@ class QemuDriver implements MachineDriver {
     const told = (await isAtRest(machine))
       ? undefined
       : await machine.agent.readUsage(sizeOf(start.spec.limits).memoryMib * mebibyte);
-    return { ...usage, ...told, interfaces: Object.fromEntries(interfaces) };
+    return { ...usage, ...told, isFromGuest: told !== undefined, interfaces: Object.fromEntries(interfaces) };
   }
 
   async whileStill(name: string, maxMs: number, work: () => Promise<void>): Promise<boolean> {

@@ -213,9 +213,15 @@ const addressesMax = 32;
 function nameNetworks({ addresses, nics }: InstanceFacts): InstanceStatusAddress[] {
   const networkOf = new Map(nics.map(({ network, spec }) => [spec.name, network.metadata.name]));
   const named = addresses
-    .map(({ interface: name, family, address }) => {
+    .map(({ interface: name, family, address, guestInterface }) => {
       const network = networkOf.get(name);
-      return { interface: name, family, address, ...(network === undefined ? {} : { network }) };
+      return {
+        interface: name,
+        family,
+        address,
+        ...(guestInterface && { guestInterface }),
+        ...(network === undefined ? {} : { network }),
+      };
     })
     .toSorted(byFamilyThenName);
   if (named.length <= addressesMax) return named;

@@ -16,7 +16,14 @@ export function parseGuestAddresses(lines: string, nics: readonly NicSpec[]): re
     const [, hwaddr, inside = '', address = ''] = /^(\S+) ([!-~]{1,15}) ([\da-f.:]+)$/.exec(line) ?? [];
     if (isIP(address) === 0 || /^(fe80:|169\.254\.)/.test(address)) return [];
     const name = nics.find((nic) => nic.hwaddr === hwaddr)?.name ?? inside;
-    return [{ interface: name, family: isIP(address) === 4 ? 'inet' : 'inet6', address } as const];
+    return [
+      {
+        interface: name,
+        family: isIP(address) === 4 ? 'inet' : 'inet6',
+        address,
+        ...(inside !== name && { guestInterface: inside }),
+      } as const,
+    ];
   });
 }
 

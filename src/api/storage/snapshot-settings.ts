@@ -1,0 +1,74 @@
+import { asObject, isJsonObject, parseJson, valueAt } from '../../base/json-object.ts';
+import type { Instance, InstanceSpec } from '../generated/instance.ts';
+import type { Snapshot } from '../generated/snapshot.ts';
+import { spellingsAnnotation } from '../names.ts';
+
+/** What a snapshot keeps of the spec. The rest describes the disk, the place, the power state or a request. */
+const fields = [
+  'application',
+  'backup',
+  'boot',
+  'cloudInit',
+  'config',
+  'description',
+  'devices',
+  'dnsAliases',
+  'env',
+  'envFrom',
+  'evacuation',
+  'files',
+  'linux',
+  'liveness',
+  'migration',
+  'profiles',
+  'raw',
+  'readiness',
+  'resources',
+  'security',
+  'snapshots',
+] as const satisfies readonly (keyof InstanceSpec)[];
+
+/** Returns the value of a Snapshot's `spec.settings`. */
+export function formatSettings({ metadata, spec }: Instance): string {
+  const kept = Object.fromEntries(fields.map((field) => [field, spec[field]]));
+  return JSON.stringify({ spec: kept, spellings: metadata.annotations?.[spellingsAnnotation] });
+}
+
+/**
+ * Returns the instance with the settings of the snapshot, or undefined if that has none. The result has not been validated.
+ * Its root disk stays as it is, because the disk may have grown or moved to another pool.
+ */
+export function withSettingsOf(
+  instance: Instance,
+  { spec: { settings = '' } }: Pick<Snapshot, 'spec'>,
+): Instance | undefined {
+  const { spec: saved, spellings } = asObject(parseJson(settings));
+  if (!isJsonObject(saved)) return undefined;
+  const select = (devices: unknown, isRoot: boolean): (readonly [string, unknown])[] =>
+    Object.entries(asObject(devices)).filter(
+      ([, one]) => (valueAt(one, ['disk', 'path']) === '/') === isRoot,
+    );
+  const all = [...select(saved['devices'], false), ...select(instance.spec.devices, true)];
+  const devices = all.length === 0 ? undefined : Object.fromEntries(all);
+  const spec = {
+    ...instance.spec,
+    ...Object.fromEntries(fields.map((field) => [field, saved[field]])),
+    devices,
+  };
+  const { [spellingsAnnotation]: _newer, ...others } = instance.metadata.annotations ?? {};
+  const annotations =
+    typeof spellings === 'string' ? { ...others, [spellingsAnnotation]: spellings } : others;
+  return { ...instance, metadata: { ...instance.metadata, annotations }, spec: spec as InstanceSpec };
+}
+
+/** For a list that must fit into one object or file: drops the settings of the oldest snapshots beyond `maxChars`. */
+export function limitSettings<T extends { readonly settings?: string | undefined }>(
+  oldestFirst: readonly T[],
+  maxChars: number,
+): T[] {
+  let total = 0;
+  return oldestFirst
+    .toReversed()
+    .map((one) => ((total += one.settings?.length ?? 0) > maxChars ? { ...one, settings: undefined } : one))
+    .toReversed();
+}

@@ -1,0 +1,174 @@
+import { isDeepStrictEqual } from 'node:util';
+import { carryMarks } from '../../api/carry-marks.ts';
+import { backupLabel } from '../../api/cluster/backup.ts';
+import { isTrue } from '../../api/conditions.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import {
+  instances,
+  operations,
+  snapshots,
+  storageVolumes,
+  transfers,
+} from '../../api/generated/resources.ts';
+import type { Snapshot } from '../../api/generated/snapshot.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { transferLabel } from '../../api/link/replica.ts';
+import { musterGroup } from '../../api/meta.ts';
+import { snapshotFinalizer } from '../../api/names.ts';
+import { findDueRequests } from '../../api/storage/disk-requests.ts';
+import { standbyLabel } from '../../api/storage/snapshot-names.ts';
+import { formatSettings } from '../../api/storage/snapshot-settings.ts';
+import { nameSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
+import { isJsonObject, parseJson, valueAt } from '../../base/json-object.ts';
+import type { StoreReader } from '../../consensus/store/store.ts';
+import { checkRight } from '../authz/authorizer.ts';
+import { prefixOf, storageKey } from '../registry/storage-key.ts';
+import { fieldCause, invalidObject } from '../schema/field-cause.ts';
+import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
+import { viewStore } from './store-view.ts';
+
+const prefix = prefixOf(snapshots);
+const maxSettingsChars = 1024 ** 2;
+
+/** Records an instance's settings in its new snapshot, and keeps them there. */
+export const admitSnapshotSettings: AdmissionRule = (request, deps) => {
+  const { kind, place, subresource, user } = request;
+  if (kind.prefix !== prefix || subresource !== undefined || request.object === undefined) return undefined;
+  const [before, after] = [request.stored, request.object] as unknown as [Snapshot | undefined, Snapshot]; // validated before admission
+  const given = after.spec.settings;
+  if (before !== undefined && given !== undefined && given !== before.spec.settings)
+    throw invalidObject(kind.served, place.name, [
+      fieldCause.forbidden('spec.settings', 'cannot be changed'),
+    ]);
+  if (before === undefined && given !== undefined) {
+    if (after.spec.of.kind !== 'Instance' || !isJsonObject(valueAt(parseJson(given), ['spec'])))
+      throw invalidObject(kind.served, place.name, [
+        fieldCause.forbidden('spec.settings', 'must be those of a snapshot of an instance'),
+      ]);
+    // Whoever restores the snapshot applies them with their own permissions.
+    checkRight(deps.authorizer, user, {
+      verb: 'create',
+      group: musterGroup,
+      resource: instances.plural,
+      namespace: place.namespace ?? '',
+    });
+  }
+  const settings =
+    given ?? (before === undefined ? readSettings(request, after, deps) : before.spec.settings);
+  return settings === given ? undefined : { object: { ...after, spec: { ...after.spec, settings } } };
+};
+
+/** Returns undefined unless the snapshot is a lasting one of the present disk, and its creator may read the instance. */
+function readSettings(
+  { place, user }: AdmissionRequest,
+  { metadata, spec }: Snapshot,
+  { authorizer, store }: WriteDeps,
+): string | undefined {
+  const isTemporary = [backupLabel, standbyLabel, transferLabel].some(
+    (label) => metadata.labels?.[label] !== undefined,
+  );
+  if (
+    spec.of.kind !== 'Instance' ||
+    isTemporary ||
+    (spec.from ?? spec.image ?? spec.renamedFrom ?? spec.replaces) !== undefined
+  )
+    return undefined;
+  const named = { namespace: place.namespace ?? '', name: spec.of.name };
+  const mayRead = authorizer.decide(user, {
+    ...named,
+    verb: 'get',
+    group: musterGroup,
+    resource: instances.plural,
+  }).isAllowed;
+  const instance = mayRead ? viewStore(store).get(instances, named) : undefined;
+  const settings = instance && formatSettings(instance);
+  return settings !== undefined && settings.length <= maxSettingsChars ? settings : undefined;
+}
+
+/**
+ * Renames a snapshot in one write. The former object vanishes without a deletion timestamp, so its member never removes the
+ * content.
+ */
+export const admitSnapshotRename: AdmissionRule = (
+  { kind, object, operation, place, user },
+  { authorizer, store },
+) => {
+  if (kind.prefix !== prefix || operation !== 'create') return undefined;
+  const wanted = object as unknown as Snapshot; // validated before admission
+  const { replaces: name, of, renamedFrom, from, image, group } = wanted.spec;
+  // A saved manifest of a renamed snapshot has both fields, and replaces nothing again.
+  if (name === undefined || renamedFrom !== undefined) return undefined;
+  const named = { namespace: place.namespace ?? '', name };
+  for (const verb of ['get', 'delete'])
+    checkRight(authorizer, user, { ...named, verb, group: musterGroup, resource: snapshots.plural });
+  const key = storageKey(prefix, named);
+  const [entry, former] = [store.get(key), viewStore(store).get(snapshots, named)];
+  const refuse = (problem: string): Error =>
+    invalidObject(kind.served, place.name, [fieldCause.invalid('spec.replaces', name, problem)]);
+  if (entry === undefined || former === undefined || !isDeepStrictEqual(former.spec.of, of))
+    throw refuse(`${nameSource(of)} has no such snapshot`);
+  const problem =
+    (from ?? image ?? group) === undefined
+      ? findObstacle(former, store)
+      : 'it excludes from, image and group';
+  if (problem !== undefined) throw refuse(problem);
+  const { metadata, spec, status } = former;
+  const { description, expiresAt, settings, stateful } = spec;
+  const origin = spec.renamedFrom ?? { name, uid: metadata.uid, takenAt: status?.takenAt };
+  return {
+    object: {
+      ...wanted,
+      metadata: {
+        ...carryMarks(metadata),
+        ...wanted.metadata,
+        ownerReferences: metadata.ownerReferences,
+        finalizers: [snapshotFinalizer],
+      },
+      spec: { description, expiresAt, ...wanted.spec, settings, stateful, renamedFrom: origin },
+    },
+    conditions: [{ key, revision: entry.revision }],
+    companions: [{ kind: 'delete', key }],
+  };
+};
+
+function findObstacle(snapshot: Snapshot, store: StoreReader): string | undefined {
+  const {
+    metadata: { deletionTimestamp, finalizers = [], labels = {}, name, namespace = '' },
+    spec: { of },
+  } = snapshot;
+  if (!isTrue(snapshot.status, 'Ready') || deletionTimestamp !== undefined)
+    return 'it is not ready, or is being deleted';
+  if (
+    Object.keys(labels).some((label) => label.startsWith(`${musterGroup}/`)) ||
+    finalizers.some((one) => one !== snapshotFinalizer)
+  )
+    return 'a controller manages it by its name';
+  const view = viewStore(store);
+  const source = view.get<Instance | StorageVolume>(snapshotSources[of.kind], { namespace, name: of.name });
+  const isBusy =
+    source === undefined ||
+    source.metadata.deletionTimestamp !== undefined ||
+    ['claim', 'move', 'operation', 'renamedTo'].some(
+      (field) => valueAt(source.status, [field]) !== undefined,
+    ) ||
+    source.spec.hold !== undefined;
+  if (isBusy) return `${nameSource(of)} is busy or is being deleted; try again later`;
+  const isNeeded =
+    view
+      .list(operations, namespace)
+      .some(({ spec, status }) => spec.snapshot === name && status?.outcome === undefined) ||
+    view
+      .list(transfers, namespace)
+      .some(
+        ({ spec, status }) =>
+          isDeepStrictEqual(spec.of, of) && !['Completed', 'Failed'].includes(status?.phase ?? ''),
+      ) ||
+    findDueRequests(source).restore?.snapshot === name ||
+    view
+      .list(instances, namespace)
+      .some(({ spec, status }) => spec.from?.name === name && status?.imageDigest === undefined) ||
+    view
+      .list(storageVolumes, namespace)
+      .some(({ spec, status }) => spec.from?.name === name && status?.path === undefined);
+  return isNeeded ? 'a restore, a copy or a transfer needs it; try again later' : undefined;
+}
