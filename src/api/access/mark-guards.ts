@@ -28,7 +28,7 @@ const names: Readonly<Record<MarkGuard, readonly string[]>> = {
     ...['acme-directory', 'aggregate-to', 'assume-no-strays', 'compromised', 'definition-hash'],
     ...['discard-strays', 'feature-level', 'fenced', 'force-removal', 'inherit-backups', 'join-token'],
     ...['lxd-pending', 'maas-machine', 'made-host', 'manifest-directory', 'rename-to', 'replica-cluster'],
-    ...['replica-mode', 'scheduling-before-cordon', 'deleted-by'],
+    ...['replica-mode', 'scheduling-before-cordon', 'deleted-by', 'settings-restored-by'],
     // A sync prunes only what its inventory lists, which is in muster-system.
     ...['git-repository', 'manifest', 'manifest-sha256'],
     // These do no more than a change of the same object's spec can.

@@ -4,6 +4,7 @@ import { backupLabel } from '../../api/cluster/backup.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
+  clusters,
   instances,
   operations,
   snapshots,
@@ -14,7 +15,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { transferLabel } from '../../api/link/replica.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { snapshotFinalizer } from '../../api/names.ts';
+import { clusterName, snapshotFinalizer } from '../../api/names.ts';
 import { findDueRequests } from '../../api/storage/disk-requests.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { formatSettings } from '../../api/storage/snapshot-settings.ts';
@@ -28,6 +29,7 @@ import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rul
 import { viewStore } from './store-view.ts';
 
 const prefix = prefixOf(snapshots);
+const settingsLevel = 5;
 const maxSettingsChars = 1024 ** 2;
 
 /** Records an instance's settings in its new snapshot, and keeps them there. */
@@ -45,7 +47,7 @@ export const admitSnapshotSettings: AdmissionRule = (request, deps) => {
       throw invalidObject(kind.served, place.name, [
         fieldCause.forbidden('spec.settings', 'must be those of a snapshot of an instance'),
       ]);
-    // Whoever restores the snapshot applies them with their own permissions.
+    // A restore applies them with the permissions of its own user.
     checkRight(deps.authorizer, user, {
       verb: 'create',
       group: musterGroup,
@@ -61,7 +63,7 @@ export const admitSnapshotSettings: AdmissionRule = (request, deps) => {
 /** Returns undefined unless the snapshot is a lasting one of the present disk, and its creator may read the instance. */
 function readSettings(
   { place, user }: AdmissionRequest,
-  { metadata, spec }: Snapshot,
+  { metadata, spec, status }: Snapshot,
   { authorizer, store }: WriteDeps,
 ): string | undefined {
   const isTemporary = [backupLabel, standbyLabel, transferLabel].some(
@@ -70,7 +72,7 @@ function readSettings(
   if (
     spec.of.kind !== 'Instance' ||
     isTemporary ||
-    (spec.from ?? spec.image ?? spec.renamedFrom ?? spec.replaces) !== undefined
+    (spec.from ?? spec.image ?? spec.renamedFrom ?? spec.replaces ?? status?.takenAt) !== undefined
   )
     return undefined;
   const named = { namespace: place.namespace ?? '', name: spec.of.name };
@@ -80,7 +82,11 @@ function readSettings(
     group: musterGroup,
     resource: instances.plural,
   }).isAllowed;
-  const instance = mayRead ? viewStore(store).get(instances, named) : undefined;
+  const view = viewStore(store);
+  // An older leader could not restore them.
+  const isKnown =
+    (view.get(clusters, { name: clusterName })?.status?.featureLevel ?? settingsLevel) >= settingsLevel;
+  const instance = mayRead && isKnown ? view.get(instances, named) : undefined;
   const settings = instance && formatSettings(instance);
   return settings !== undefined && settings.length <= maxSettingsChars ? settings : undefined;
 }

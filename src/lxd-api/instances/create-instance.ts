@@ -19,7 +19,7 @@ import { resolveImage } from '../resources/resolve-image.ts';
 import { importBackup } from '../streams/backups.ts';
 import { copyInstance } from './copy-instance.ts';
 import { diskPatienceMs, followInstance, resourcesOf } from './follow.ts';
-import { grantNew } from './grants.ts';
+import { grantNew, revokeAutomatic } from './grants.ts';
 import { readSurroundings } from './read-surroundings.ts';
 import { readLayer, readProfiles, refuseVolatileHwaddr, writeInstance } from './write-layer.ts';
 
@@ -131,6 +131,7 @@ async function followCreation(call: Call, created: Instance): Promise<void> {
         .delete(instances, left.metadata, { uid, resourceVersion }, lasting)
         .catch(ignoreReasons('Forbidden', 'Conflict'));
       await waitFor(call, instances, left, () => 'deleting', cleanUpMs).catch(() => undefined);
+      await revokeAutomatic({ ...call, signal: lasting }, left);
     }
     throw error;
   }

@@ -171,7 +171,7 @@ describe("lxd-api: instances through LXD's API", function () {
 
   it('refuses by name what it does not support, and leaves nothing behind', async () => {
     const refused = [
-      [{ name: 'Upper' }, /^400 Invalid instance name "Upper"/],
+      [{ name: 'a_b' }, /^400 Invalid instance name "a_b"/],
       [{ config: { 'nvidia.runtime': 'true' } }, /^400 .*"nvidia\.runtime"/],
       [{ config: { 'limits.cpu': 2 } }, /^400 The field "config" must be a map of strings/],
       [{ config: { 'volatile.eth0.hwaddr': '00:16:3e:00:00:01' } }, /^400 .*set hwaddr on the NIC/],
