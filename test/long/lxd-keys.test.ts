@@ -128,8 +128,8 @@ describe('long: the keys that LXD profiles use', function () {
 
   it('names a wrong line of raw.lxc and a missing module, and starts once they are fixed', async () => {
     await refuse("muster config set low 'raw.lxc=no key'", /spec\.raw\.lxc.*is not of the form/);
-    await run("muster config set low 'raw.lxc=lxc.aa_profile = unconfined'; muster stop --force low");
-    await refuse('muster start low', /does not accept the key lxc\.aa_profile/);
+    await run("muster config set low 'raw.lxc=lxc.apparmor.nothing = unconfined'; muster stop --force low");
+    await refuse('muster start low', /does not accept the key lxc\.apparmor\.nothing/);
     await run('muster config unset low raw.lxc; muster cluster grant default/low kernelModules=no_such');
     await refuse(
       'muster config set low linux.kernel_modules=no_such; muster stop --force low; muster start low',

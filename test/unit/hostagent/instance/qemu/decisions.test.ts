@@ -90,7 +90,7 @@ describe('virtual machines', () => {
       '- a 1.2.3.999',
     ];
     assert.deepEqual(parseGuestAddresses(lines.join('\n'), [nic('eth0')]), [
-      { interface: 'eth0', family: 'inet', address: '10.0.0.2' },
+      { interface: 'eth0', family: 'inet', address: '10.0.0.2', guestInterface: 'enp5s0' },
       { interface: 'wg0', family: 'inet6', address: 'fd00::1' },
     ]);
   });
