@@ -1,58 +1,70 @@
+import { asObject, asText } from '../base/json-object.ts';
 import { nameKnown } from '../base/name-known.ts';
 import { UsageError } from '../base/usage-error.ts';
+import { findRule, flag, integer, list, setByPath, text, type KeyTable } from './key-tables.ts';
+import { patchSpec } from './translate-config.ts';
 
-type Key = readonly [field: string, read?: (value: string, key: string) => unknown];
+const clusterFile = (driver: string) => ({
+  ...text(driver, 'configFile'),
+  read: (name: string) => `/etc/ceph/${name}.conf`,
+  format: (file: unknown) => String(file).replace(/^\/etc\/ceph\/(.*)\.conf$/, '$1'),
+});
 
-/** Maps LXD's pool keys to fields of the spec. The API validates which driver supports which field. */
-const keys: ReadonlyMap<string, Key> = new Map<string, Key>([
-  ['size', ['size']],
-  ['volume.size', ['volumeSize']],
-  ['btrfs.preallocate', ['btrfs.preallocate', readSwitch]],
-  ['ceph.cluster_name', ['ceph.configFile', locateCephConfig]],
-  ['ceph.user.name', ['ceph.user']],
-  ['ceph.osd.pool_name', ['ceph.osdPool']],
-  ['ceph.osd.pg_num', ['ceph.placementGroups', readCount]],
-  ['ceph.osd.pool_size', ['ceph.replicas', readCount]],
-  ['ceph.osd.data_pool_name', ['ceph.dataPool']],
-  ['ceph.osd.force_reuse', ['takeOver', readSwitch]],
-  ['cephfs.cluster_name', ['cephfs.configFile', locateCephConfig]],
-  ['cephfs.user.name', ['cephfs.user']],
-  ['cephfs.path', ['cephfs', readCephfsPath]],
-  ['lvm.use_thinpool', ['lvm.provisioning', (value, key) => (readSwitch(value, key) ? 'Thin' : 'Thick')]],
-  ['lvm.thinpool_name', ['lvm.thinPool']],
-  ['lvm.thinpool_metadata_size', ['lvm.metadataSize']],
-  ['lvm.vg.force_reuse', ['takeOver', readSwitch]],
-  ['nfs.export', ['nfs', readNfsExport]],
-  ['nfs.mount_options', ['nfs', (value) => ({ mountOptions: value.split(',') })]],
-  ['zfs.pool_name', ['zfs.poolName']],
-  ['volume.zfs.block_mode', ['zfs.blockMode', readSwitch]],
-  ['volume.zfs.blocksize', ['zfs.recordSize']],
-  ['source.take_over', ['takeOver', readSwitch]],
-]);
+/** LXD's pool keys. The API validates which driver supports which field. */
+const poolKeys: KeyTable['keys'] = {
+  size: text('size'),
+  'volume.size': text('volumeSize'),
+  'btrfs.preallocate': flag('btrfs', 'preallocate'),
+  'ceph.cluster_name': clusterFile('ceph'),
+  'ceph.user.name': text('ceph', 'user'),
+  'ceph.osd.pool_name': text('ceph', 'osdPool'),
+  'ceph.osd.pg_num': integer('ceph', 'placementGroups'),
+  'ceph.osd.pool_size': integer('ceph', 'replicas'),
+  'ceph.osd.data_pool_name': text('ceph', 'dataPool'),
+  'ceph.osd.force_reuse': flag('takeOver'),
+  'cephfs.cluster_name': clusterFile('cephfs'),
+  'cephfs.user.name': text('cephfs', 'user'),
+  'cephfs.path': { ...text('cephfs'), read: readCephfsPath, format: formatCephfsPath },
+  'lvm.use_thinpool': {
+    ...flag('lvm', 'provisioning'),
+    read: (value) => ({ true: 'Thin', false: 'Thick' })[String(flag().read(value))],
+    format: (value) => String(value === 'Thin'),
+  },
+  'lvm.thinpool_name': text('lvm', 'thinPool'),
+  'lvm.thinpool_metadata_size': text('lvm', 'metadataSize'),
+  'lvm.vg.force_reuse': flag('takeOver'),
+  'nfs.export': {
+    path: ['nfs'],
+    read: readNfsExport,
+    format: formatNfsExport,
+    expects: 'SERVER:/PATH or [IPV6]:/PATH',
+  },
+  'nfs.mount_options': list('nfs', 'mountOptions'),
+  'zfs.pool_name': text('zfs', 'poolName'),
+  'volume.zfs.block_mode': flag('zfs', 'blockMode'),
+  'volume.zfs.blocksize': text('zfs', 'recordSize'),
+  'source.take_over': flag('takeOver'),
+};
 
-const userKey: Key = ['config', (value, key) => ({ [key]: value })];
+export function selectPoolKeys(isChosen: (key: string) => boolean): KeyTable['keys'] {
+  return Object.fromEntries(Object.entries(poolKeys).filter(([key]) => isChosen(key)));
+}
 
 /** Translates LXD's pool keys to a partial StoragePool spec. */
 export function readPoolSettings(settings: Readonly<Record<string, string>>): object {
-  const plain: Record<string, unknown> = {};
-  const groups: Record<string, object> = {};
-  for (const [key, text] of Object.entries(settings)) {
-    const [field, read] = key.startsWith('user.') ? userKey : (keys.get(key) ?? []);
-    if (field === undefined)
+  const patches = Object.entries(settings).map(([key, given]) => {
+    const rule = key.startsWith('user.') ? text('config', key) : findRule(poolKeys, key);
+    if (rule === undefined)
       throw new UsageError(
-        `a storage pool has no setting "${key}"; ${nameKnown(key, [...keys.keys(), 'source', 'user.*'])}`,
+        `a storage pool has no setting "${key}"; ${nameKnown(key, [...Object.keys(poolKeys), 'source', 'user.*'])}`,
       );
-    const value = read === undefined ? text : read(text, key);
-    const [outer = '', inner] = field.split('.');
-    if (typeof value === 'object') groups[outer] = { ...groups[outer], ...value };
-    else if (inner === undefined) plain[outer] = value;
-    else groups[outer] = { ...groups[outer], [inner]: value };
-  }
-  return { ...plain, ...groups };
-}
-
-function locateCephConfig(cluster: string): string {
-  return `/etc/ceph/${cluster}.conf`;
+    const [patch, value] = [{}, rule.read(given)];
+    if (value === undefined) throw new UsageError(`${key} must be ${rule.expects}, not "${given}"`);
+    setByPath(patch, rule.path, value);
+    return patch;
+  });
+  // Some keys stand for several fields of a section that other keys also write to.
+  return patches.reduce<object>(patchSpec, {});
 }
 
 function readCephfsPath(value: string): object {
@@ -60,20 +72,17 @@ function readCephfsPath(value: string): object {
   return directories.length === 0 ? { fileSystem } : { fileSystem, path: `/${directories.join('/')}` };
 }
 
-function readNfsExport(value: string): object {
+function formatCephfsPath(section: unknown): string {
+  const { fileSystem = '', path = '' } = asObject(section);
+  return asText(fileSystem) + asText(path);
+}
+
+function readNfsExport(value: string): object | undefined {
   const [, bracketed, plain, path] = /^(?:\[(.+)\]|([^:/]+)):(\/.*?)\/?$/.exec(value) ?? [];
-  if (path === undefined)
-    throw new UsageError(`an NFS export must be SERVER:/PATH or [IPV6]:/PATH, not "${value}"`);
-  return { server: bracketed ?? plain, path };
+  return path === undefined ? undefined : { server: bracketed ?? plain, path };
 }
 
-function readCount(value: string, key: string): number {
-  if (!/^\d+$/.test(value)) throw new UsageError(`${key} must be an integer, not "${value}"`);
-  return Number(value);
-}
-
-function readSwitch(value: string, key: string): boolean {
-  if (value !== 'true' && value !== 'false')
-    throw new UsageError(`${key} must be true or false, not "${value}"`);
-  return value === 'true';
+function formatNfsExport(section: unknown): string {
+  const { server, path } = asObject(section);
+  return `${asText(server).replace(/.*:.*/, '[$&]')}:${asText(path)}`;
 }

@@ -1,32 +1,19 @@
 import { dirname } from 'node:path';
 import type { StoragePoolSpec } from '../api/generated/storage-pool.ts';
-import { integer, text } from './key-tables.ts';
 import type { LxdPool, Translation } from './lxd-objects.ts';
-import { describe, translateConfig, type ConfigRules } from './translate-config.ts';
+import { selectPoolKeys } from './pool-settings.ts';
+import { describe, translateConfig } from './translate-config.ts';
 
 const drivers = ['btrfs', 'ceph', 'cephfs', 'dir', 'lvm', 'zfs'] as const;
 
-const clusterFile = (...path: string[]) => ({
-  ...text(...path),
-  read: (name: string) => `/etc/ceph/${name}.conf`,
-});
-const ownKeys: Readonly<Record<string, ConfigRules['keys']>> = {
-  ceph: {
-    'ceph.cluster_name': clusterFile('ceph', 'configFile'),
-    'ceph.osd.data_pool_name': text('ceph', 'dataPool'),
-    'ceph.osd.pg_num': integer('ceph', 'placementGroups'),
-    'ceph.user.name': text('ceph', 'user'),
-    'volume.size': text('volumeSize'),
-  },
-  cephfs: {
-    'cephfs.cluster_name': clusterFile('cephfs', 'configFile'),
-    'cephfs.path': { ...text('cephfs', 'fileSystem'), read: (path) => path.replace(/\/.*/s, '') },
-    'cephfs.user.name': text('cephfs', 'user'),
-  },
-  lvm: { 'volume.size': text('volumeSize') },
+/** The keys that the new pool of each driver takes over. */
+const carried: Readonly<Record<string, RegExp>> = {
+  ceph: /^(ceph\.(cluster_name|osd\.data_pool_name|osd\.pg_num|user\.name)|volume\.size)$/,
+  cephfs: /^cephfs\.(cluster_name|user\.name)$/,
+  lvm: /^volume\.size$/,
 };
 // These keys locate the old pool's storage, which the new pool does not share.
-const needless = /^(source|size|zfs\.pool_name|lvm\.(vg|thinpool)_name|ceph\.osd\.pool_name)=/;
+const needless = /^(source|size|zfs\.pool_name|lvm\.(vg|thinpool)_name|ceph\.osd\.pool_name|cephfs\.path)=/;
 
 /**
  * Plans a pool of the same driver beside the old one, never inside it: deleting the old pool wipes its whole backing
@@ -39,8 +26,13 @@ export function translatePool(
 ): Translation<StoragePoolSpec> | undefined {
   const driver = drivers.find((known) => known === pool.driver);
   if (driver === undefined) return undefined;
-  const rules = { keys: ownKeys[driver] ?? {}, free: /^user\./, needless };
+  const rules = {
+    keys: selectPoolKeys((key) => carried[driver]?.test(key) === true),
+    free: /^user\./,
+    needless,
+  };
   const { spec, left } = translateConfig(pool.config ?? {}, rules) as Translation<Partial<StoragePoolSpec>>; // the rules determine the shape
+  const fileSystem = pool.config?.['cephfs.path']?.replace(/\/.*/s, '');
   const configs = Object.entries(pool.memberConfigs);
   const size = configs.map(([, config]) => config['size']).find(Boolean);
   const members = configs.flatMap(([member, { source = '' }]) => {
@@ -56,7 +48,9 @@ export function translatePool(
       ...spec,
       ...(size !== undefined && ['btrfs', 'lvm', 'zfs'].includes(driver) && { size }),
       ...(driver === 'ceph' && { ceph: { ...spec.ceph, osdPool: `muster-${name}` } }),
-      ...(driver === 'cephfs' && { cephfs: { ...spec.cephfs, path: `/muster-${name}` } }),
+      ...(driver === 'cephfs' && {
+        cephfs: { ...spec.cephfs, ...(fileSystem && { fileSystem }), path: `/muster-${name}` },
+      }),
       ...(members.length > 0 && { members }),
     },
     left,

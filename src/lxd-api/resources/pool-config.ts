@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { poolForm } from '../../lxd/forms/storage-forms.ts';
-import { text } from '../../lxd/key-tables.ts';
 import type { Values } from '../../lxd/lxd-objects.ts';
+import { selectPoolKeys } from '../../lxd/pool-settings.ts';
 import type { ConfigRules } from '../../lxd/translate-config.ts';
 import { rememberConfig, showConfig } from '../../lxd/views/config-view.ts';
 import { LxdError } from '../reply.ts';
@@ -10,24 +10,8 @@ import { LxdError } from '../reply.ts';
 /** LXD's member-specific keys. Only `source` can differ between the members of a StoragePool. */
 export const ownPoolKeys = /^(source|size|zfs\.pool_name|lvm\.(thinpool|vg)_name|lvm\.vg\.force_reuse)$/;
 
-/** These rules only show a pool as LXD's keys. `poolForm` translates keys to the spec. */
-const rules: ConfigRules = {
-  keys: {
-    size: text('size'),
-    'volume.size': text('volumeSize'),
-    'ceph.osd.data_pool_name': text('ceph', 'dataPool'),
-    'ceph.osd.pg_num': text('ceph', 'placementGroups'),
-    'ceph.osd.pool_name': text('ceph', 'osdPool'),
-    'ceph.user.name': text('ceph', 'user'),
-    'cephfs.user.name': text('cephfs', 'user'),
-    'lvm.thinpool_metadata_size': text('lvm', 'metadataSize'),
-    'lvm.thinpool_name': text('lvm', 'thinPool'),
-    'lvm.use_thinpool': { ...text('lvm', 'provisioning'), format: (value) => String(value === 'Thin') },
-    'volume.zfs.block_mode': text('zfs', 'blockMode'),
-    'volume.zfs.blocksize': text('zfs', 'recordSize'),
-    'zfs.pool_name': text('zfs', 'poolName'),
-  },
-};
+/** Three keys set `takeOver`, so each is shown only if it was written. */
+const rules: ConfigRules = { keys: selectPoolKeys((key) => !/\.(force_reuse|take_over)$/.test(key)) };
 const note = (): undefined => undefined;
 
 export function showPoolConfig(pool: StoragePool, member: string | undefined): Values {
