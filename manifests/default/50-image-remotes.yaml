@@ -34,6 +34,22 @@ spec:
 apiVersion: muster.dev/v1alpha1
 kind: ImageRemote
 metadata:
+  name: ubuntu-minimal-daily
+spec:
+  description: Minimal Ubuntu as it was built last night
+  url: https://cloud-images.ubuntu.com/minimal/daily
+---
+apiVersion: muster.dev/v1alpha1
+kind: ImageRemote
+metadata:
+  name: lxd-images
+spec:
+  description: Canonical's builds of many distributions, which current LXD clients call "images"
+  url: https://images.lxd.canonical.com
+---
+apiVersion: muster.dev/v1alpha1
+kind: ImageRemote
+metadata:
   name: docker
 spec:
   description: Applications of Docker Hub
