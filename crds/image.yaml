@@ -103,6 +103,9 @@ spec:
                     - rule: has(self.file) || !has(self.member)
                       fieldPath: .member
                       message: member is only for a file
+                    - rule: has(self.snapshot) || !has(self.compression)
+                      fieldPath: .compression
+                      message: compression is only for a snapshot
                     - rule: has(self.remote) == has(self.alias)
                       fieldPath: .alias
                       message: an image from a remote needs its alias there, such as debian/13
@@ -155,6 +158,12 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 253
+                    compression:
+                      description: >-
+                        How the snapshot's files are compressed. The member needs that program. Default: gzip at its fastest
+                        level. LXD: lxc publish --compression.
+                      type: string
+                      enum: [bzip2, gzip, none, xz, zstd]
                 digest:
                   description: >-
                     The required digest of the file, as "sha256:" and 64 hex digits. Any other file is refused, and the file is

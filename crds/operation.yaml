@@ -179,6 +179,10 @@ spec:
                         For Publish: if the Image exists, give it the new content. It keeps its old content on failure. Default
                         false.
                       type: boolean
+                    compression:
+                      description: 'For Publish: spec.source.compression of the Image.'
+                      type: string
+                      enum: [bzip2, gzip, none, xz, zstd]
                 cancel:
                   description: >-
                     Set to true to cancel the operation; deleting the object does the same. A shutdown or a disk replacement that

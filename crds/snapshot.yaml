@@ -182,8 +182,8 @@ spec:
                     pattern: ^[a-z0-9][a-z0-9.-]*$
                 settings:
                   description: >-
-                    The instance's settings when the Snapshot was created, as JSON. A restore with settings and LXD's clients
-                    use them. Set by the API server, or by whatever recreates a snapshot. Cannot be changed.
+                    The instance's settings, or the volume's config, when the Snapshot was created, as JSON. A restore with
+                    settings and LXD's clients use them. Set by the API server, or by whatever recreates a snapshot. Cannot be changed.
                   type: string
                   maxLength: 1048576
                 replaces:

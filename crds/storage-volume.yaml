@@ -196,6 +196,15 @@ spec:
                       type: string
                       maxLength: 64
                       pattern: ^([0-9]{1,9}[SMHdwmy]( +|$))*$
+                config:
+                  description: Free-form keys for your own use; each starts with "user.".
+                  type: object
+                  maxProperties: 200
+                  x-muster-served: [user.]
+                  additionalProperties:
+                    description: The value of the key.
+                    type: string
+                    maxLength: 65536
                 description:
                   description: A free-form description.
                   type: string

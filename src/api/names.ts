@@ -100,3 +100,6 @@ export const cloudNames = {
 
 /** The first name in the certificate that LXD's clients pin, which they then send as the TLS server name. */
 export const lxdServerName = 'lxd.muster.internal';
+
+/** On an Image: what LXD stores about an image or an alias, and for which an Image has no field. */
+export const imageNotesAnnotation = 'muster.dev/lxd-image';

@@ -1,3 +1,4 @@
+import { sharedKinds } from '../api/sharing.ts';
 import { controllerComponent } from '../api/names.ts';
 import type { OvnSigner } from '../api/network/ovn.ts';
 import type { CompileExpression } from '../api/placement/placement-program.ts';
@@ -39,6 +40,7 @@ import { createPlacementGroupController } from './placement-group.ts';
 import { createProfileController } from './profile.ts';
 import { createRenameController } from './rename.ts';
 import { createRestrictionController } from './restriction.ts';
+import { createSharingController } from './sharing.ts';
 import { createSnapshotController } from './snapshot.ts';
 import { createSnapshotScheduleController, withProfileSchedules } from './snapshot-schedule.ts';
 import { createStoragePoolController } from './storage-pool.ts';
@@ -138,6 +140,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createFailoverController(world, { ...tools, ...fenceAgents, clusterApi }),
     createImageController(world, tools),
     createProfileController(world, tools),
+    ...sharedKinds.map((kind) => createSharingController(kind, informers, clusterApi, tools)),
     createSnapshotController(world, tools),
     createSnapshotScheduleController(
       'snapshot-schedule',

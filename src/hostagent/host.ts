@@ -9,6 +9,7 @@ import { createSessionRunner } from './exec/session-runner.ts';
 import { removeDrafts } from './exec/write-file-atomic.ts';
 import { createHostPaths, type HostPaths } from './host-paths.ts';
 import { makePlaces, type HostPlaces } from './host-places.ts';
+import { createCompressor, type Compress } from './image/compress.ts';
 import { createImageStore, type ImageStore } from './image/image-store.ts';
 import { createRegistryFinder, type FindInRegistry } from './image/oci/pull-image.ts';
 import { removeWorkshop } from './image/oci/workshop.ts';
@@ -80,6 +81,8 @@ export interface Host {
   readonly guard: Guard;
   readonly imageStore: ImageStore;
   /** Absent where instances are simulated. */
+  readonly compress?: Compress;
+  /** Absent where instances are simulated. */
   readonly findInRegistry?: FindInRegistry;
   readonly virtualAddress: VirtualAddressDriver;
   readonly zones: ZoneServer;
@@ -132,6 +135,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
       readHostSettings(dataDir, lxcfsDirectory, (program, args, timeoutMs) =>
         commands.run({ program, args, timeoutMs }, signal),
       ),
+    compress: createCompressor(sessions),
     findInRegistry: createRegistryFinder({ commands, sessions, clock, directory: places.pulls }),
     ids,
     fill: (...given) => fillFromDirectory(trees, ...given),

@@ -100,10 +100,12 @@ export async function readBody(
   throw new LxdError(400, 'The request body must be a JSON object');
 }
 
-/** Drains a refused upload. Go's client reads no reply while it writes, and would show "broken pipe" instead of the reason. */
+/**
+ * Drains the body of a refused request, because many clients read no reply while they write. The caller closes the connection
+ * if the request is still incomplete.
+ */
 export async function discardUpload(request: IncomingMessage, clock: Clock): Promise<void> {
-  const isUpload = /^(application\/octet-stream|multipart\/)/.test(request.headers['content-type'] ?? '');
-  if (!isUpload || request.complete || request.destroyed) return;
+  if (request.complete || request.destroyed) return;
   using deadline = createDeadline(clock, discardMs, 'discarding an upload');
   // An abandoned async iterator still listens, and would keep the stream paused.
   request.unpipe().removeAllListeners('readable').resume();

@@ -1,6 +1,4 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { toObjectName } from '../api/formats/lxd-name.ts';
-import { defaultNamespace } from '../api/names.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeStack } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
@@ -9,8 +7,10 @@ import { createClusterApi } from '../runtime/create-cluster-api.ts';
 import { discardUpload, readBody } from './body.ts';
 import { isTrusted, type Call, type Caller, type ServerFacts } from './call.ts';
 import { findRoute } from './find-route.ts';
+import { readProjectName } from './objects.ts';
 import { Operations } from './operations.ts';
 import { LxdError, notFound, sendError, sendReply, sync, toLxdError, type Reply } from './reply.ts';
+import { followSharing } from './resources/sharing.ts';
 import { groups } from './routes.ts';
 
 export interface LxdApiDeps {
@@ -39,7 +39,11 @@ export function createLxdApi(deps: LxdApiDeps): LxdApi {
         const reply = await answer(deps, operations, { request, response, caller });
         if (reply !== undefined) sendReply(response, reply);
       } catch (error) {
-        if (isTrusted({ caller }) && !response.headersSent) await discardUpload(request, deps.clock);
+        // A body that has missed its deadline is not waited for again.
+        const isLate = toLxdError(error)?.code === 408;
+        if (isTrusted({ caller }) && !response.headersSent && !isLate)
+          await discardUpload(request, deps.clock);
+        if (!request.complete && !response.headersSent) response.setHeader('connection', 'close');
         const isOver = response.headersSent || response.statusCode === 101 || request.socket.destroyed;
         const known = toLxdError(error);
         if (isOver) response.destroy();
@@ -98,7 +102,7 @@ async function answer(
     },
   };
   try {
-    return await found.route.handle(call);
+    return await found.route.handle(await followSharing(call, found.route));
   } finally {
     void Promise.all(started).then(() => clusterApi.close());
   }
@@ -106,7 +110,7 @@ async function answer(
 
 /** Clients send these parameters empty when they are not set. */
 function readScope(query: URLSearchParams): Pick<Call, 'namespace' | 'recursion' | 'target'> {
-  const namespace = toObjectName(query.get('project') || defaultNamespace, 'project');
+  const namespace = readProjectName(query);
   if (!/^[a-z0-9-]{1,63}$/.test(namespace)) throw notFound('Project');
   const recursion = Number(/^\d/.exec(query.get('recursion') ?? '')?.[0] ?? 0);
   return { namespace, recursion, target: query.get('target') || undefined };

@@ -1,6 +1,7 @@
 import { ignoreReasons, isApiError } from '../api/api-error.ts';
 import { isLxdName, toLxdName, toObjectName } from '../api/formats/lxd-name.ts';
 import type { KubernetesObject } from '../api/meta.ts';
+import { defaultNamespace } from '../api/names.ts';
 import type { Resource } from '../api/resource.ts';
 import { asObject } from '../base/json-object.ts';
 import { mergeDiff } from '../runtime/commit.ts';
@@ -13,6 +14,11 @@ type Client = Pick<Call, 'clusterApi' | 'listProjects' | 'namespace' | 'signal'>
 const fieldManager = 'lxd-api';
 /** A name that does not match is reported as not found, and must not reach a path or a selector. */
 const possibleName = /^[a-z0-9][a-z0-9.:@-]{0,252}$/;
+
+/** The namespace that the client has asked for. A call for what that project shares has another. */
+export function readProjectName(query: URLSearchParams): string {
+  return toObjectName(query.get('project') || defaultNamespace, 'project');
+}
 
 export function findObject<T extends KubernetesObject>(
   { clusterApi, namespace, signal }: Client,

@@ -94,7 +94,7 @@ function buildResult({ operation, target }: Facts): KubernetesObject & { readonl
       apiVersion,
       kind: images.kind,
       metadata,
-      spec: { source: { snapshot }, type: (target as Instance).spec.type },
+      spec: { source: { snapshot, compression: to?.compression }, type: (target as Instance).spec.type },
     }; // admission does not allow publishing a volume
   const spec = asObject(applyMergePatch(buildCopySpec(target), to?.patch ?? {}));
   return { apiVersion, kind, metadata, spec: { ...spec, from: { kind: 'Snapshot', name: snapshot } } };

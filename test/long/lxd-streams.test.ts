@@ -43,6 +43,32 @@ describe("long: exec, files, backups and the guest socket of LXD's API", functio
     await run('lxc exec near -- true; head -c 20M /dev/urandom >big');
   });
 
+  it('publishes with each compression, and starts the image in a project that shares it', async () => {
+    const lxc = 'lxc --project shared';
+    await run('lxc exec far -- sh -c "echo kept >/root/mark"; lxc snapshot far packed');
+    await run('lxc project create shared -c features.images=false -c features.profiles=false');
+    for (const [compression, ending] of Object.entries({ none: 'tar', xz: 'tar.xz', bzip2: 'tar.bz2' })) {
+      await run(
+        `lxc publish -q far/packed --alias packed --compression ${compression}; lxc image export -q packed packed`,
+      );
+      await run(`ls *.${ending}; ${lxc} launch -q packed one --target n1`);
+      assert.equal(await run(`${lxc} exec one -- cat /root/mark`), 'kept');
+      await run(`${lxc} delete -f one; lxc image delete packed`);
+    }
+    await run('lxc project delete shared; lxc delete far/packed');
+  });
+
+  it('exports a volume, and imports it with its files', async () => {
+    const [volume, pool] = ['lxc storage volume', await run('lxc profile device get default root pool')];
+    await run(`${volume} create ${pool} saved; ${volume} attach ${pool} saved near saved /saved`);
+    await run(
+      `lxc exec near -- sh -c "echo kept >/saved/mark"; ${volume} export -q ${pool} saved saved.tar.gz`,
+    );
+    await run(`${volume} import -q ${pool} saved.tar.gz twin; ${volume} attach ${pool} twin near twin /twin`);
+    assert.equal(await run('lxc exec near -- cat /twin/mark'), 'kept');
+    await run('lxc config device remove near saved twin');
+  });
+
   for (const name of ['near', 'far']) {
     it(`runs commands in an instance that is ${name}`, async () => {
       const script = 'cat; id -u; pwd; echo $A >&2; exit 3';

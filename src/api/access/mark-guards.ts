@@ -23,6 +23,7 @@ const names: Readonly<Record<MarkGuard, readonly string[]>> = {
   writer: [
     // Another admission rule checks these, or they are not stored.
     ...['backup', 'hwaddrs', 'replica-heir', 'restore', 'standby'],
+    ...['copy-of', 'shares-images', 'shares-profiles'],
     ...['changed-field-count', 'changed-fields', 'deleted-with', 'dry-run'],
     // These count only on cluster-scoped objects, or in the namespace muster-system.
     ...['acme-directory', 'aggregate-to', 'assume-no-strays', 'compromised', 'definition-hash'],

@@ -95,8 +95,8 @@ export function specForImport(spec: InstanceSpec, image: string): InstanceSpec {
 
 /** Keeps the fields that describe a volume's content, and drops its location and origin. */
 export function volumeSpecForImport(spec: StorageVolumeSpec): StorageVolumeSpec {
-  const { pool, contentType, shared, size, description, snapshots } = spec;
-  return { pool, contentType, shared, size, description, snapshots };
+  const { pool, contentType, shared, size, description, snapshots, config } = spec;
+  return { pool, contentType, shared, size, description, snapshots, config };
 }
 
 /** Drops an expiry that has passed: the snapshot would be deleted at once, and may be the reason for the import. */

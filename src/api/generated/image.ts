@@ -73,6 +73,10 @@ export interface ImageSource {
    * The name of a Snapshot in the same namespace to create the image from. The snapshot may be deleted once the Imported condition is True.
    */
   snapshot?: string | undefined;
+  /**
+   * How the snapshot's files are compressed. The member needs that program. Default: gzip at its fastest level. LXD: lxc publish --compression.
+   */
+  compression?: ('bzip2' | 'gzip' | 'none' | 'xz' | 'zstd') | undefined;
 }
 /**
  * What the members and the controllers report.

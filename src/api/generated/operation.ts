@@ -102,6 +102,10 @@ export interface OperationTo {
    * For Publish: if the Image exists, give it the new content. It keeps its old content on failure. Default false.
    */
   replace?: boolean | undefined;
+  /**
+   * For Publish: spec.source.compression of the Image.
+   */
+  compression?: ('bzip2' | 'gzip' | 'none' | 'xz' | 'zstd') | undefined;
 }
 /**
  * What the controller reports.

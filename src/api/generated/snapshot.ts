@@ -31,7 +31,7 @@ export interface SnapshotSpec {
    */
   group?: string[] | undefined;
   /**
-   * The instance's settings when the Snapshot was created, as JSON. A restore with settings and LXD's clients use them. Set by the API server, or by whatever recreates a snapshot. Cannot be changed.
+   * The instance's settings, or the volume's config, when the Snapshot was created, as JSON. A restore with settings and LXD's clients use them. Set by the API server, or by whatever recreates a snapshot. Cannot be changed.
    */
   settings?: string | undefined;
   /**

@@ -53,6 +53,14 @@ export interface StorageVolumeSpec {
   restore?: StorageVolumeRestore | undefined;
   snapshots?: StorageVolumeSnapshots | undefined;
   /**
+   * Free-form keys for your own use; each starts with "user.".
+   */
+  config?:
+    | {
+        [k: string]: string;
+      }
+    | undefined;
+  /**
    * A free-form description.
    */
   description?: string | undefined;

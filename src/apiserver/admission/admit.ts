@@ -42,6 +42,7 @@ import { admitRequestedBy } from './requested-by.ts';
 import { admitRestorePoint } from './restore-point.ts';
 import { admitRestriction } from './restriction.ts';
 import { admitEphemeral, admitSettingTexts } from './settings.ts';
+import { admitSharing } from './sharing.ts';
 import { admitSnapshotRename, admitSnapshotSettings } from './snapshot.ts';
 import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
 import { admitStateChange } from './state-change.ts';
@@ -99,6 +100,7 @@ const rules: readonly AdmissionRule[] = [
   admitOwnEvent,
   admitMessages,
   admitOwnership,
+  admitSharing,
   admitMarks,
   admitMemberChange,
   admitEvacuation,

@@ -10,6 +10,7 @@ import {
   fenceDevices,
   gitRepositories,
   identities,
+  images,
   instances,
   instanceSets,
   members,
@@ -155,6 +156,11 @@ const novelties: readonly Novelty[] = [
   [5, snapshots, 'spec', 'replaces'],
   [5, backupRestores, 'spec', 'trashItem'],
   [5, instances, 'metadata', 'annotations', hwaddrsAnnotation],
+  [5, storageVolumes, 'spec', 'config'],
+  [5, images, 'spec', 'source', 'compression'],
+  [5, operations, 'spec', 'to', 'compression'],
+  [5, resourceQuotas, 'spec', 'hard', /^muster\.dev\/(containers|processes|virtual-machines)$/],
+  [5, namespaces, 'metadata', 'annotations', /^muster\.dev\/shares-(images|profiles)$/],
 ];
 
 const noveltiesByPlural = Map.groupBy(

@@ -26,7 +26,7 @@ const actionFields: Readonly<Record<OperationSpec['action'], { required?: string
     Restore: { required: ['snapshot', 'diskID'], optional: ['request', 'withSettings'] },
     Rebuild: { required: ['diskID'], optional: ['image', 'request'] },
     Copy: { required: ['to'], optional: ['snapshot', 'to.patch'] },
-    Publish: { required: ['to'], optional: ['snapshot', 'to.replace'] },
+    Publish: { required: ['to'], optional: ['snapshot', 'to.replace', 'to.compression'] },
     RestoreBackup: { required: ['restorePoint'], optional: ['to', 'overwrite', 'diskID', 'keepVolumes'] },
     RestoreTrash: { required: ['trashItem'], optional: ['to', 'overwrite', 'diskID'] },
   };

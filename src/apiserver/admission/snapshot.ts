@@ -32,7 +32,7 @@ const prefix = prefixOf(snapshots);
 const settingsLevel = 5;
 const maxSettingsChars = 1024 ** 2;
 
-/** Records an instance's settings in its new snapshot, and keeps them there. */
+/** Records the settings of an instance or volume in its new snapshot, and keeps them there. */
 export const admitSnapshotSettings: AdmissionRule = (request, deps) => {
   const { kind, place, subresource, user } = request;
   if (kind.prefix !== prefix || subresource !== undefined || request.object === undefined) return undefined;
@@ -43,15 +43,15 @@ export const admitSnapshotSettings: AdmissionRule = (request, deps) => {
       fieldCause.forbidden('spec.settings', 'cannot be changed'),
     ]);
   if (before === undefined && given !== undefined) {
-    if (after.spec.of.kind !== 'Instance' || !isJsonObject(valueAt(parseJson(given), ['spec'])))
+    if (!isJsonObject(valueAt(parseJson(given), ['spec'])))
       throw invalidObject(kind.served, place.name, [
-        fieldCause.forbidden('spec.settings', 'must be those of a snapshot of an instance'),
+        fieldCause.forbidden('spec.settings', 'must be those of another snapshot'),
       ]);
     // A restore applies them with the permissions of its own user.
     checkRight(deps.authorizer, user, {
       verb: 'create',
       group: musterGroup,
-      resource: instances.plural,
+      resource: snapshotSources[after.spec.of.kind].plural,
       namespace: place.namespace ?? '',
     });
   }
@@ -60,7 +60,7 @@ export const admitSnapshotSettings: AdmissionRule = (request, deps) => {
   return settings === given ? undefined : { object: { ...after, spec: { ...after.spec, settings } } };
 };
 
-/** Returns undefined unless the snapshot is a lasting one of the present disk, and its creator may read the instance. */
+/** Returns undefined unless the snapshot is a lasting one of the present disk, and its creator may read the source. */
 function readSettings(
   { place, user }: AdmissionRequest,
   { metadata, spec, status }: Snapshot,
@@ -70,7 +70,6 @@ function readSettings(
     (label) => metadata.labels?.[label] !== undefined,
   );
   if (
-    spec.of.kind !== 'Instance' ||
     isTemporary ||
     (spec.from ?? spec.image ?? spec.renamedFrom ?? spec.replaces ?? status?.takenAt) !== undefined
   )
@@ -80,14 +79,16 @@ function readSettings(
     ...named,
     verb: 'get',
     group: musterGroup,
-    resource: instances.plural,
+    resource: snapshotSources[spec.of.kind].plural,
   }).isAllowed;
   const view = viewStore(store);
   // An older leader could not restore them.
   const isKnown =
     (view.get(clusters, { name: clusterName })?.status?.featureLevel ?? settingsLevel) >= settingsLevel;
-  const instance = mayRead && isKnown ? view.get(instances, named) : undefined;
-  const settings = instance && formatSettings(instance);
+  if (!mayRead || !isKnown) return undefined;
+  const instance = spec.of.kind === 'Instance' ? view.get(instances, named) : undefined;
+  const config = spec.of.kind === 'Instance' ? undefined : view.get(storageVolumes, named)?.spec.config;
+  const settings = instance ? formatSettings(instance) : config && JSON.stringify({ spec: { config } });
   return settings !== undefined && settings.length <= maxSettingsChars ? settings : undefined;
 }
 

@@ -3,7 +3,15 @@ import type { Profile } from '../../api/generated/profile.ts';
 import { expandPresent, type ExpandedInstance } from '../../api/instance/expand-instance.ts';
 import { demandOf } from '../../api/placement/demand.ts';
 
-const instanceResources = ['addresses', 'cpu', 'memory', 'storage'] as const;
+const instanceResources = [
+  'addresses',
+  'containers',
+  'cpu',
+  'machines',
+  'memory',
+  'processes',
+  'storage',
+] as const;
 export type InstanceResource = (typeof instanceResources)[number];
 type Amounts = Readonly<Record<InstanceResource, number>>;
 
@@ -13,7 +21,7 @@ export interface ComputeUse extends Amounts {
 }
 
 /** The parts of an instance or profile that determine its limits. */
-export type InstanceClaim = Pick<Instance['spec'], 'devices' | 'profiles' | 'resources'> &
+export type InstanceClaim = Pick<Instance['spec'], 'devices' | 'profiles' | 'resources' | 'type'> &
   Pick<InstanceStatus, 'runsWith'> & { readonly mayHoldData?: boolean };
 export type ProfileClaim = Pick<Profile['spec'], 'devices' | 'resources'>;
 
@@ -95,8 +103,14 @@ function measure(claim: InstanceClaim, profiles: ReadonlyMap<string, ProfileClai
     cpu: Math.max(cpus, claim.runsWith?.cpus ?? 0),
     memory: Math.max(memoryBytes, claim.runsWith?.memoryBytes ?? 0),
     storage: diskBytes,
+    containers: Number(claim.type !== 'virtual-machine'),
+    machines: Number(claim.type === 'virtual-machine'),
+    processes: claim.type === 'virtual-machine' ? 0 : (expanded.resources.processes ?? 0),
     unlimited: {
       addresses: 0,
+      containers: 0,
+      machines: 0,
+      processes: Number(claim.type !== 'virtual-machine' && expanded.resources.processes === undefined),
       cpu: Number(expanded.resources.cpus === undefined),
       // A memory limit in percent counts as unlimited: it has no size until the instance is placed, and a move changes its
       // size.

@@ -54,6 +54,9 @@ export function compareUse(measure: QuotaMeasure, write: CountedWrite, usage: Us
       if (kind.prefix === volumePrefix) return compareVolume(readUse(measure, namespace, usage), write);
       return compareCompute(measure, write, usage);
     case 'addresses':
+    case 'containers':
+    case 'machines':
+    case 'processes':
     case 'cpu':
     case 'memory':
       return compareCompute(measure, write, usage);

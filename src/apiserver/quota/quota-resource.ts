@@ -10,6 +10,10 @@ export type QuotaMeasure =
   | { readonly kind: 'memory' }
   /** The instances' NICs, each of which holds an address of its network. */
   | { readonly kind: 'addresses' }
+  /** The instances of one type, and the sum of the containers' process limits. */
+  | { readonly kind: 'containers' }
+  | { readonly kind: 'machines' }
+  | { readonly kind: 'processes' }
   /** The sizes of the instances' root disks and of the volumes. */
   | { readonly kind: 'storage' }
   /** The sizes of the image files. */
@@ -28,6 +32,9 @@ const byName: ReadonlyMap<string, QuotaMeasure> = new Map<string, QuotaMeasure>(
   ['requests.storage', { kind: 'storage' }],
   [imageBytesResource, { kind: 'images' }],
   ['muster.dev/addresses', { kind: 'addresses' }],
+  ['muster.dev/containers', { kind: 'containers' }],
+  ['muster.dev/virtual-machines', { kind: 'machines' }],
+  ['muster.dev/processes', { kind: 'processes' }],
 ]);
 
 const countPattern = /^count\/([a-z0-9-]+)(?:\.([a-z0-9.-]+))?$/u;

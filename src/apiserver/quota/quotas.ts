@@ -97,6 +97,9 @@ export function readUse(measure: QuotaMeasure, namespace: string, usage: UsageIn
     case 'bytes':
       return usage.bytesOf(namespace);
     case 'addresses':
+    case 'containers':
+    case 'machines':
+    case 'processes':
     case 'cpu':
     case 'memory':
       return usage.computeOf(namespace).total[measure.kind];

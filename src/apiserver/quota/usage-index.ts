@@ -94,8 +94,8 @@ function noteClaim(ledger: ComputeLedger, key: string, entry: StoredEntry | unde
 /** Extracts the claim of an instance or profile, so that the rest of the object is not kept in memory. */
 export function claimOf(object: unknown): InstanceClaim & ProfileClaim {
   const { spec, status } = object as Partial<Instance>; // validated against its schema
-  const { devices, profiles, resources } = spec ?? {};
-  return { devices, profiles, resources, runsWith: status?.runsWith, mayHoldData: mayHoldData(object) };
+  const { devices, profiles, resources, type } = spec ?? {};
+  return { devices, profiles, resources, type, runsWith: status?.runsWith, mayHoldData: mayHoldData(object) };
 }
 
 /** Whether an instance or volume has a disk, or is about to get the data of another. */

@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
 import type { Image } from '../../api/generated/image.ts';
+import { defaultNamespace } from '../../api/names.ts';
+import { originalOf } from '../../api/sharing.ts';
 import { images as resource } from '../../api/generated/resources.ts';
 import { nameSource } from '../../api/image/image-source.ts';
 import { pickRequirements } from '../../api/image/requirements.ts';
@@ -229,7 +231,7 @@ export function holdArrival(arrivals: Arrivals) {
   };
 }
 
-/** Reuses the content of another Image in the namespace, such as the original of a copy. Returns whether it did. */
+/** Reuses the content of another Image in the namespace, or of the original of a shared one. Returns whether it did. */
 async function takeFromBeside(
   deps: ImportDeps,
   stored: Image,
@@ -237,11 +239,13 @@ async function takeFromBeside(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { namespace, uid } = stored.metadata;
+  // Admission lets only the sharing controller mark a copy and write its spec.
+  const origin = originalOf(stored) === undefined ? namespace : defaultNamespace;
   const twins = deps.images
     .list()
     .filter(
       ({ metadata, status }) =>
-        metadata.namespace === namespace && metadata.uid !== uid && status?.digest === wanted,
+        metadata.namespace === origin && metadata.uid !== uid && status?.digest === wanted,
     );
   if (wanted === undefined || twins.length === 0) return false;
   using arrival = holdArrival(deps.arrivals);

@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import { toDebianArchitecture } from '../../api/image/architecture.ts';
 import type { ImageRemote } from '../../api/generated/image-remote.ts';
+import type { Image } from '../../api/generated/image.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { ReportProgress } from '../jobs.ts';
 import { HostError } from '../exec/host-error.ts';
@@ -28,7 +29,11 @@ export interface SourceDeps {
   /** Takes the upload that a client is offering for the image with this key. */
   readonly takeUpload: (key: string) => ImageSource | undefined;
   /** Creates an image from a snapshot on this host. */
-  readonly publish: (namespace: string, snapshot: string) => Promise<ImageSource>;
+  readonly publish: (
+    namespace: string,
+    snapshot: string,
+    compression: Image['spec']['source']['compression'],
+  ) => Promise<ImageSource>;
   /** Absent where instances are simulated. */
   readonly registries?: Registries | undefined;
   /** This host's architecture. */
@@ -53,7 +58,7 @@ export function createSourceOpener(deps: SourceDeps): OpenSource {
       return { description: `import/${namespace}/${file}`, open: () => Promise.resolve(content) };
     }
     if (url !== undefined) return { description: url, ...openFiles(deps.web, [{ url, maxBytes }], report) };
-    if (snapshot !== undefined) return deps.publish(namespace, snapshot);
+    if (snapshot !== undefined) return deps.publish(namespace, snapshot, image.spec.source.compression);
     const server = requireRemote(deps.web.listRemotes(), remote);
     if (server.spec.protocol === 'oci')
       return openRegistrySource(deps, { image, server, digest }, report, signal);

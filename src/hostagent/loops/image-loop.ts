@@ -12,6 +12,7 @@ import type { KeptTemplates } from '../image/template/kept-templates.ts';
 import type { AgentInformers } from '../informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../instance/instance-records.ts';
+import { withCompression } from '../image/compress.ts';
 import type { Jobs } from '../jobs.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import { queueOf } from './loop.ts';
@@ -43,8 +44,10 @@ export function createImageLoop(
       web: { clock, listRemotes: () => informers.remotes.list() },
       importDirectory: host.places.imports,
       resolvePath: host.paths?.resolve,
-      publish: (namespace, snapshot) =>
-        publishSnapshot({ ...informers, ...ofInstances }, namespace, snapshot),
+      publish: (namespace, snapshot, compression) => {
+        const disks = withCompression(ofInstances.disks, host.compress, compression);
+        return publishSnapshot({ ...informers, ...ofInstances, disks }, namespace, snapshot);
+      },
       takeUpload: uploads.take,
       architecture: machine(),
       registries: host.findInRegistry && {

@@ -1,16 +1,18 @@
+import { namespaces } from '../../api/builtin.ts';
 import { instanceProfiles } from '../../api/defaults.ts';
-import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
-import { defaultProfile } from '../../api/names.ts';
-import { showProfile } from '../../lxd/views/instance-view.ts';
+import { defaultNamespace, defaultProfile } from '../../api/names.ts';
+import { isSharing } from '../../api/sharing.ts';
+import { showProfile, type Layer, type Surroundings } from '../../lxd/views/instance-view.ts';
 import { renameProfile } from '../../operations/rename-profile.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';
-import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
+import { acrossProjects, pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
 import { checkEtag, etagOf } from '../etag.ts';
 import { changeObject, checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
 import { created, LxdError, sync, type Reply } from '../reply.ts';
+import { hideDevices, splitDevices } from './first-profile.ts';
 import { grantForProfile } from './grants.ts';
 import { readPoolsOfVolumes } from './read-surroundings.ts';
 import { readLayer, readOnlyFields, writeLayer } from './write-layer.ts';
@@ -30,39 +32,52 @@ export const profileRoutes: RouteGroup = {
 
 const deletionMs = 20_000;
 
-function listUsers(
-  { metadata: { name, namespace } }: Profile,
-  all: readonly Instance[] = [],
-): readonly string[] {
-  return all
-    .filter(({ metadata, spec }) => metadata.namespace === namespace && instanceProfiles(spec).includes(name))
-    .map(({ metadata }) => pathOf(['instances', metadata.name], namespace));
+function viewProfile(profile: Profile, around: Pick<Surroundings, 'poolsOfVolumes'>): Layer {
+  const layer = showProfile(profile, around);
+  return { ...layer, devices: splitDevices(profile, layer.devices).shown };
+}
+
+/** Returns a function that lists a profile's instances, also those in projects that share it. */
+async function readUsers(call: Call): Promise<(profile: Profile) => readonly string[]> {
+  const isShared = call.namespace === defaultNamespace || call.namespace === '';
+  const sharing = ((isShared ? await listIfAllowed(call, namespaces) : []) ?? [])
+    .filter((one) => isSharing(one, 'profiles'))
+    .map(({ metadata }) => metadata.name);
+  const all = (await listIfAllowed(sharing.length > 0 ? acrossProjects(call) : call, instances)) ?? [];
+  return ({ metadata: { name, namespace: own } }) =>
+    all
+      .filter(
+        ({ metadata: { namespace = '' } }) =>
+          namespace === own || (own === defaultNamespace && sharing.includes(namespace)),
+      )
+      .filter(({ spec }) => instanceProfiles(spec).includes(name))
+      .map(({ metadata }) => pathOf(['instances', metadata.name], metadata.namespace));
 }
 
 async function listProfiles(given: Call): Promise<Reply> {
   const call = widenToAllProjects(given);
-  const [all, users] = await Promise.all([
+  const [all, listUsers] = await Promise.all([
     listObjects(call, profiles),
-    call.recursion === 0 ? [] : listIfAllowed(call, instances),
+    call.recursion === 0 ? () => [] : readUsers(call),
   ]);
   const poolsOfVolumes = await readPoolsOfVolumes(call, all);
   const views = all.map((one) => ({
-    ...showProfile(one, { poolsOfVolumes }),
+    ...viewProfile(one, { poolsOfVolumes }),
     name: one.metadata.name,
     project: one.metadata.namespace,
-    used_by: listUsers(one, users),
+    used_by: listUsers(one),
   }));
   return replyWithList(call, views, ({ name, project }) => pathOf(['profiles', name], project));
 }
 
 async function readProfile(call: Call): Promise<Reply> {
-  const [profile, users] = await Promise.all([
+  const [profile, listUsers] = await Promise.all([
     getObject(call, profiles, call.param('name'), 'Fetch profile: Profile'),
-    listIfAllowed(call, instances),
+    readUsers(call),
   ]);
-  const shown = showProfile(profile, { poolsOfVolumes: await readPoolsOfVolumes(call, [profile]) });
+  const shown = viewProfile(profile, { poolsOfVolumes: await readPoolsOfVolumes(call, [profile]) });
   return sync(
-    { ...shown, name: profile.metadata.name, project: call.namespace, used_by: listUsers(profile, users) },
+    { ...shown, name: profile.metadata.name, project: call.namespace, used_by: listUsers(profile) },
     etagOf(shown),
   );
 }
@@ -93,11 +108,22 @@ async function changeProfile(call: Call): Promise<Reply> {
   await changeObject(call, profiles, profile, async (stored) => {
     before = stored;
     const around = { poolsOfVolumes: await readPoolsOfVolumes(call, [stored]) };
-    const shown = showProfile(stored, around);
+    const shown = viewProfile(stored, around);
     checkEtag(call, etagOf(shown));
     const layer = readLayer(body, call.request.method === 'PATCH' ? shown : undefined);
     body.finish(readOnlyFields);
-    return writeLayer(call, stored, layer, around);
+    const hasRoot = Object.values(layer.devices).some(({ path }) => path === '/');
+    const hidden = hasRoot ? {} : splitDevices(stored, showProfile(stored, around).devices).hidden;
+    const written = await writeLayer(
+      call,
+      stored,
+      { ...layer, devices: { ...hidden, ...layer.devices } },
+      around,
+    );
+    return hideDevices(
+      written,
+      Object.keys(hidden).filter((name) => !Object.hasOwn(layer.devices, name)),
+    );
   });
   await grantForProfile(call, before);
   return sync();
@@ -111,20 +137,26 @@ async function moveProfile(call: Call): Promise<Reply> {
     throw new LxdError(403, 'The "default" profile cannot be renamed');
   if ((await findObject(call, profiles, name)) !== undefined)
     throw new LxdError(409, `Name "${name}" already in use`);
+  // The rename changes only the instances of its own namespace.
+  if (
+    call.namespace === defaultNamespace &&
+    (await readUsers(call))(profile).some((one) => one.includes('?'))
+  )
+    throw new LxdError(400, 'A profile that instances of other projects use cannot be renamed');
   await renameProfile({ ...call, signal: call.lasting }, profile, name);
   await waitFor(call, profiles, profile, () => 'deleting the former name', deletionMs);
   return created(pathOf(['profiles', name]));
 }
 
 async function deleteProfile(call: Call): Promise<Reply> {
-  const [profile, users] = await Promise.all([
+  const [profile, listUsers] = await Promise.all([
     getObject(call, profiles, call.param('name')),
-    listIfAllowed(call, instances),
+    readUsers(call),
   ]);
   if (profile.metadata.name === defaultProfile)
     throw new LxdError(403, 'The "default" profile cannot be deleted');
   // The API would accept the deletion, and defer it until the profile is unused.
-  if (listUsers(profile, users).length > 0) throw new LxdError(400, 'Profile is currently in use');
+  if (listUsers(profile).length > 0) throw new LxdError(400, 'Profile is currently in use');
   await call.clusterApi.delete(profiles, profile.metadata, { uid: profile.metadata.uid ?? '' }, call.signal);
   await waitFor(call, profiles, profile, () => 'the profile is still in use', deletionMs);
   return sync();

@@ -8,12 +8,13 @@ import type { RestrictionSpec } from '../../api/generated/restriction.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
 import { defaultNamespace } from '../../api/names.ts';
+import { isSharing, sharedKinds, sharingAnnotation, type SharedKind } from '../../api/sharing.ts';
 import { asText } from '../../base/json-object.ts';
-import { projectForm } from '../../lxd/forms/project-form.ts';
 import { flag, list, profileKeys, text } from '../../lxd/key-tables.ts';
 import type { Values } from '../../lxd/lxd-objects.ts';
 import { patchConfig, patchSpec, type ConfigRules } from '../../lxd/translate-config.ts';
 import { rememberConfig, showConfig } from '../../lxd/views/config-view.ts';
+import { LxdError } from '../reply.ts';
 
 /** The objects behind one LXD project. */
 export interface Project {
@@ -24,11 +25,20 @@ export interface Project {
 }
 
 const descriptionAnnotation = 'muster.dev/description';
-const instanceCount = 'count/instances.muster.dev';
-/** Every namespace has these features. */
+/** A project has these features unless they are turned off. */
 const features = Object.fromEntries(
   ['images', 'profiles', 'storage.volumes'].map((name) => [`features.${name}`, 'true']),
 );
+/** The resource in the ResourceQuota for each `limits.*` key. */
+const quotaNames = {
+  containers: 'muster.dev/containers',
+  cpu: 'cpu',
+  disk: 'requests.storage',
+  instances: 'count/instances.muster.dev',
+  memory: 'memory',
+  processes: 'muster.dev/processes',
+  'virtual-machines': 'muster.dev/virtual-machines',
+} as const;
 const usualDevices = ['disk', 'nic', 'tpm'] as const;
 const otherDevices = ['gpu', 'pci', 'proxy', 'unix-block', 'unix-char', 'usb'] as const;
 
@@ -52,10 +62,22 @@ const permit = (path: readonly string[], off = 'block') => ({
 const rules: ConfigRules = {
   owner: 'a project',
   keys: {
-    'limits.cpu': count('cpu'),
-    'limits.disk': size('requests.storage'),
-    'limits.instances': count(instanceCount),
-    'limits.memory': size('memory'),
+    'features.images': flag('features', 'images'),
+    'features.profiles': flag('features', 'profiles'),
+    // These have no field: only LXD's API routes volumes, and networks belong to the cluster.
+    ...Object.fromEntries(
+      ['networks', 'networks.zones', 'storage.buckets', 'storage.volumes'].map((name) => [
+        `features.${name}`,
+        flag('other', name),
+      ]),
+    ),
+    'limits.networks': { ...count(''), path: ['other', 'limit'] },
+    ...Object.fromEntries(
+      Object.entries(quotaNames).map(([key, name]) => [
+        `limits.${key}`,
+        (key === 'disk' || key === 'memory' ? size : count)(name),
+      ]),
+    ),
     restricted: flag('restricted'),
     'restricted.backups': permit(['restriction', 'backups']),
     'restricted.cluster.groups': list('restriction', 'clusterGroups'),
@@ -78,13 +100,20 @@ const rules: ConfigRules = {
 /** Combines the settings of a project's Namespace, ResourceQuota and Restriction in one spec, so that the key tables apply. */
 interface Flat extends Pick<Project, 'hard' | 'restriction'> {
   readonly restricted?: boolean | undefined;
+  readonly features?: Partial<Record<SharedKind, boolean>>;
   readonly devices?: Readonly<Record<string, boolean>>;
 }
 
 function flatten({ namespace: { metadata }, hard, restriction }: Project) {
   const allowed = otherDevices.filter((type) => restriction?.devices?.includes(type) === true);
   const devices = Object.fromEntries(allowed.map((type) => [type, true]));
-  return { metadata, spec: { hard, restriction, restricted: restriction && true, devices } };
+  const own = Object.fromEntries(sharedKinds.map((kind) => [kind, !isSharing({ metadata }, kind)]));
+  return { metadata, spec: { hard, restriction, restricted: restriction && true, devices, features: own } };
+}
+
+export function sharesVolumes(namespace: Namespace): boolean {
+  const config: Values = showProject({ namespace }).config;
+  return flag().read(config['features.storage.volumes'] ?? '') === false;
 }
 
 export function showProject(project: Project) {
@@ -95,20 +124,17 @@ export function showProject(project: Project) {
 }
 
 /** Changes only the fields of keys that differ. Keys without a field, such as `user.*`, are kept as they were written. */
-export function translateProject(stored: Project, description: string | undefined, config: Values): Project {
+export function translateProject(stored: Project, description: string | undefined, written: Values): Project {
   const shown: Values = showProject(stored).config;
-  const isFeature = (key: string): boolean => key.startsWith('features.');
-  const given = Object.entries(config).filter(([key, value]) => value !== '' && features[key] !== value);
-  projectForm.translate(
-    { config: Object.fromEntries(given.filter(([key]) => isFeature(key))) },
-    {},
-    { note: () => undefined },
-  );
+  const given = Object.entries(written).filter(([, value]) => value !== '');
+  // A client that leaves out a feature does not mean to turn it off.
+  const config = {
+    ...Object.fromEntries(Object.keys(features).map((key) => [key, shown[key] ?? ''])),
+    ...Object.fromEntries(given),
+  };
   const isSwitched = shown['restricted'] !== config['restricted'];
   const changed = Object.keys({ ...shown, ...config })
-    .filter(
-      (key) => !isFeature(key) && rules.needless?.test(`${key}=${config[key] || shown[key] || ''}`) !== true,
-    )
+    .filter((key) => rules.needless?.test(`${key}=${config[key] || shown[key] || ''}`) !== true)
     .filter((key) => shown[key] !== config[key] || (isSwitched && key.startsWith('restricted.')));
   const before: Flat = flatten(stored).spec;
   const flat = patchSpec(
@@ -118,10 +144,18 @@ export function translateProject(stored: Project, description: string | undefine
       changed.map((key) => [key, config[key]]),
     ),
   );
-  const project = { ...stored, hard: flat.hard, restriction: buildRestriction(before, flat) };
-  const { metadata } = rememberConfig(rules, flatten(project), Object.fromEntries(given));
-  const annotations = patchSpec(metadata.annotations ?? {}, { [descriptionAnnotation]: description });
-  return { ...project, namespace: { ...stored.namespace, metadata: { ...metadata, annotations } } };
+  const marks = sharedKinds.map(
+    (kind) => [sharingAnnotation(kind), flat.features?.[kind] === false ? 'true' : null] as const,
+  );
+  const annotations = patchSpec(stored.namespace.metadata.annotations ?? {}, {
+    [descriptionAnnotation]: description,
+    ...Object.fromEntries(marks),
+  });
+  const namespace = { ...stored.namespace, metadata: { ...stored.namespace.metadata, annotations } };
+  const project = { namespace, hard: flat.hard, restriction: buildRestriction(before, flat) };
+  const { 'features.storage.volumes': volumes = '', ...rest } = config;
+  const { metadata } = rememberConfig(rules, flatten(project), volumes === 'true' ? rest : config);
+  return { ...project, namespace: { ...namespace, metadata } };
 }
 
 /** As in LXD, `restricted.*` has no effect without `restricted`. */
@@ -136,46 +170,72 @@ function buildRestriction(
   return { ...restriction, devices: [...usual, ...allowed] };
 }
 
+/** The objects of a project that its limits count. */
+export interface Contents {
+  readonly instances: readonly Instance[];
+  readonly profiles: readonly Profile[];
+  readonly volumes: readonly StorageVolume[];
+}
+
+function amountOf(value: unknown): number | undefined {
+  if (typeof value === 'number') return value;
+  return /^[\d.]+([kKMGTPE]i?)?B?$/.test(asText(value)) ? parseBytes(asText(value)) : undefined;
+}
+
+/** Returns for each limit the name and the amount of all that it counts. An amount is undefined if it is not set. */
+function listAmounts({ instances, profiles, volumes }: Contents) {
+  const all = instances.map((one) => ({
+    name: one.metadata.name,
+    spec: expandSpec(one, profiles) ?? one.spec,
+  }));
+  const containers = all.filter(({ spec }) => instanceType(spec) === 'container');
+  const read = (chosen: typeof all, pick: (spec: Instance['spec']) => unknown) =>
+    chosen.map(({ name, spec }) => [`instance "${name}"`, amountOf(pick(spec))] as const);
+  return {
+    containers: read(containers, () => 1),
+    cpu: read(all, (spec) => spec.resources?.cpus),
+    disk: [
+      ...read(
+        all,
+        ({ devices = {} }) => Object.values(devices).find(({ disk }) => disk?.path === '/')?.disk?.size,
+      ),
+      ...volumes
+        .filter(({ spec }) => spec.contentType !== 'iso')
+        .map(({ metadata, spec }) => [`volume "${metadata.name}"`, amountOf(spec.size)] as const),
+    ],
+    instances: read(all, () => 1),
+    memory: read(all, (spec) => spec.resources?.memory),
+    processes: read(containers, (spec) => spec.resources?.processes),
+    'virtual-machines': read(all, (spec) => Number(instanceType(spec) !== 'container')),
+  };
+}
+
+function listUsage({ hard = {} }: Project, contents: Contents) {
+  const amounts = listAmounts(contents);
+  return (Object.keys(quotaNames) as (keyof typeof quotaNames)[]).map((key) => ({
+    key,
+    limit: amountOf(hard[quotaNames[key]]),
+    usage: amounts[key].reduce((sum, [, amount = 0]) => sum + amount, 0),
+    unlimited: amounts[key].find(([, amount]) => amount === undefined)?.[0],
+  }));
+}
+
 /** Sums the limits of the instances, as LXD does. A limit of -1 means none. */
-export function showUsage(
-  { hard = {} }: Project,
-  instances: readonly Instance[],
-  profiles: readonly Profile[],
-  volumes: readonly StorageVolume[],
-) {
-  const specs = instances.map((one) => expandSpec(one, profiles) ?? one.spec);
-  const amountOf = (value: unknown): number => {
-    if (typeof value === 'number') return value;
-    return /^[\d.]+([kKMGT]i?)?B?$/.test(asText(value)) ? parseBytes(asText(value)) : 0;
-  };
-  const sum = (limit: string | undefined, values: readonly unknown[]) => ({
-    Limit: limit === undefined ? -1 : amountOf(limit),
-    Usage: values.map(amountOf).reduce((a, b) => a + b, 0),
-  });
-  const ofType = (type: string) =>
-    sum(
-      undefined,
-      specs.map((spec) => Number(instanceType(spec) === type)),
-    );
-  const roots = specs.flatMap(({ devices = {} }) => Object.values(devices).map(({ disk }) => disk?.size));
-  const resources = {
-    containers: ofType('container'),
-    cpu: sum(
-      hard['cpu'],
-      specs.map((spec) => spec.resources?.cpus),
-    ),
-    disk: sum(hard['requests.storage'], [...roots, ...volumes.map(({ spec }) => spec.size)]),
-    instances: sum(hard[instanceCount], [specs.length]),
-    memory: sum(
-      hard['memory'],
-      specs.map((spec) => spec.resources?.memory),
-    ),
-    networks: sum(undefined, []),
-    processes: sum(
-      undefined,
-      specs.map((spec) => spec.resources?.processes),
-    ),
-    'virtual-machines': ofType('virtual-machine'),
-  };
-  return { resources };
+export function showUsage(project: Project, contents: Contents) {
+  const sums = listUsage(project, contents).map(
+    ({ key, limit = -1, usage }) => [key, { Limit: limit, Usage: usage }] as const,
+  );
+  return { resources: { ...Object.fromEntries(sums), networks: { Limit: -1, Usage: 0 } } };
+}
+
+/** LXD refuses a new limit that the project already breaks. A ResourceQuota accepts it, to stop further growth. */
+export function checkLimits(before: Project, wanted: Project, contents: Contents): void {
+  for (const { key, limit, usage, unlimited } of listUsage(wanted, contents)) {
+    if (limit === undefined || limit === amountOf(before.hard?.[quotaNames[key]])) continue;
+    const start = `Cannot change "limits.${key}" in project "${wanted.namespace.metadata.name}"`;
+    if (unlimited !== undefined)
+      throw new LxdError(400, `${start}: ${unlimited} has no fixed limit of that kind`);
+    if (usage > limit)
+      throw new LxdError(400, `${start}: ${limit} is too low, the current total is ${usage}`);
+  }
 }

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { configMaps, namespaces, resourceQuotas, secrets, type Namespace } from '../../api/builtin.ts';
 import {
@@ -14,19 +15,30 @@ import {
 import type { KubernetesObject } from '../../api/meta.ts';
 import { defaultNamespace, defaultProfile, restrictionName, systemNamespace } from '../../api/names.ts';
 import type { Resource } from '../../api/resource.ts';
+import { isSharing, originalOf, sharedKinds } from '../../api/sharing.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
 import { valueAt } from '../../base/json-object.ts';
 import type { Values } from '../../lxd/lxd-objects.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
+import { blankFirstProfile } from '../instances/first-profile.ts';
 import { checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
 import { findOwnNamespaces } from '../own-projects.ts';
 import { created, LxdError, sync, type Reply } from '../reply.ts';
 import { show, updateRoutes } from './requests.ts';
-import { build, create, discard, removeAndWait } from './writes.ts';
+import { build, discard, removeAndWait } from './writes.ts';
 import { buildCatalog } from './images/catalog.ts';
-import { showProject, showUsage, translateProject, type Project } from './project-config.ts';
+import {
+  checkLimits,
+  sharesVolumes,
+  showProject,
+  showUsage,
+  translateProject,
+  type Contents,
+  type Project,
+} from './project-config.ts';
+import { waitForCopies } from './sharing.ts';
 
 const path = '/projects/:name';
 /** The ResourceQuota that holds a project's `limits.*`. Other quotas apply too, and are left alone. */
@@ -57,7 +69,17 @@ export const projectRoutes: RouteGroup = {
       const project = await getProject(call);
       const body = merge({ ...showProject(project), used_by: [] });
       const wanted = translateProject(project, body.text('description'), body.values('config') ?? {});
-      await writeProject(call, project, wanted);
+      const inside = within(call, project.namespace);
+      if (!isDeepStrictEqual(project.hard, wanted.hard))
+        checkLimits(project, wanted, await readContents(inside));
+      const isSwitched = !isDeepStrictEqual(listShared(project), listShared(wanted));
+      if (isSwitched && inside.namespace === defaultNamespace)
+        throw new LxdError(400, "You can't change the features of the default project");
+      if (isSwitched && !(await isEmpty(inside, project.namespace)))
+        throw new LxdError(400, 'Project features can only be changed on empty projects');
+      await writeProject(call, project, wanted, true);
+      await writeProject(call, project, wanted, false);
+      if (isSwitched) await settleProfiles(inside, wanted, isSharing(project.namespace, 'profiles'));
       return sync();
     }),
     { method: 'DELETE', path, handle: deleteProject },
@@ -66,15 +88,7 @@ export const projectRoutes: RouteGroup = {
       path: `${path}/state`,
       async handle(call) {
         const project = await getProject(call);
-        const inside = within(call, project.namespace);
-        return sync(
-          showUsage(
-            project,
-            await listObjects(inside, instances),
-            await listObjects(inside, profiles),
-            await listObjects(inside, storageVolumes),
-          ),
-        );
+        return sync(showUsage(project, await readContents(within(call, project.namespace))));
       },
     },
   ],
@@ -82,6 +96,33 @@ export const projectRoutes: RouteGroup = {
 
 function within(call: Call, { metadata }: Namespace): Call {
   return { ...call, namespace: metadata.name };
+}
+
+async function readContents(call: Call): Promise<Contents> {
+  return {
+    instances: await listObjects(call, instances),
+    profiles: await listObjects(call, profiles),
+    volumes: await listObjects(call, storageVolumes),
+  };
+}
+
+function listShared({ namespace }: Project): readonly boolean[] {
+  return [...sharedKinds.map((kind) => isSharing(namespace, kind)), sharesVolumes(namespace)];
+}
+
+/** Waits for the copies to come or go. `isNew` means that a default profile of the project's own would be a new one. */
+async function settleProfiles(call: Call, { namespace }: Project, isNew: boolean): Promise<void> {
+  for (const kind of sharedKinds) await waitForCopies(call, kind, isSharing(namespace, kind));
+  if (isNew && !isSharing(namespace, 'profiles'))
+    await blankFirstProfile(call).catch(ignoreReasons('Forbidden'));
+}
+
+async function isEmpty(call: Call, namespace: Namespace): Promise<boolean> {
+  // Fails if the caller may not list these, because the project could then look empty when it is not.
+  await Promise.all([listObjects(call, instances), listObjects(call, storageVolumes)]);
+  return (await listContents(call, namespace)).every(
+    (one) => one === pathOf(['profiles', defaultProfile], call.namespace),
+  );
 }
 
 async function listProjects(call: Call): Promise<Reply> {
@@ -112,19 +153,26 @@ async function readProject(call: Call, namespace: Namespace): Promise<Project> {
 }
 
 async function viewProject(call: Call, project: Project) {
-  return { ...showProject(project), used_by: await listContents(within(call, project.namespace)) };
+  return {
+    ...showProject(project),
+    used_by: await listContents(within(call, project.namespace), project.namespace),
+  };
 }
 
-async function listContents(call: Call): Promise<readonly string[]> {
+async function listContents(call: Call, namespace: Namespace): Promise<readonly string[]> {
   const list = async <T extends KubernetesObject>(resource: Resource<T>): Promise<readonly T[]> =>
-    (await listIfAllowed(call, resource)) ?? [];
+    ((await listIfAllowed(call, resource)) ?? []).filter((one) => originalOf(one) === undefined);
+  // A project that shares images shows no cache of its own, so a client could not empty it.
+  const own = (await list(images)).filter(
+    ({ spec }) => spec.cached !== true || !isSharing(namespace, 'images'),
+  );
   const named = async <T extends KubernetesObject>(
     resource: Resource<T>,
     kind: string,
   ): Promise<string[][]> => (await list(resource)).map(({ metadata }) => [kind, metadata.name]);
   const paths = [
     ...(await named(instances, 'instances')),
-    ...buildCatalog(await list(images)).map(({ fingerprint }) => ['images', fingerprint]),
+    ...buildCatalog(own).map(({ fingerprint }) => ['images', fingerprint]),
     ...(await named(profiles, 'profiles')),
     ...(await named(networkACLs, 'network-acls')),
     ...(await list(storageVolumes)).map((one) => [
@@ -147,16 +195,18 @@ async function createProject(call: Call): Promise<Reply> {
   if ((await findObject(call, namespaces, name)) !== undefined)
     throw new LxdError(409, `Project "${name}" already exists`);
   const namespace = await call.clusterApi.create(namespaces, wanted.namespace, call.signal);
-  await writeProject(call, { namespace }, wanted).catch(async (error: unknown) => {
+  await writeProject(call, { namespace }, wanted, false).catch(async (error: unknown) => {
     // A project must not exist without the limits that were asked for.
     await discard(call, namespaces, namespace);
     throw error;
   });
+  await settleProfiles(within(call, namespace), wanted, true);
   return created(pathOf(['projects', name]));
 }
 
-async function writeProject(call: Call, before: Project, wanted: Project): Promise<void> {
-  const inside = within(call, before.namespace);
+/** These are up to three writes, so a dry run first keeps a refusal from leaving some of them. */
+async function writeProject(call: Call, before: Project, wanted: Project, isDryRun: boolean): Promise<void> {
+  const inside = { ...within(call, before.namespace), isDryRun };
   const specOf = ({ hard }: Project): object | undefined => hard && { hard };
   await writeSpec(inside, resourceQuotas, quotaName, specOf(before), specOf(wanted));
   await writeSpec(inside, restrictions, restrictionName, before.restriction, wanted.restriction);
@@ -169,26 +219,29 @@ async function writeProject(call: Call, before: Project, wanted: Project): Promi
       namespaces,
       before.namespace.metadata,
       { metadata: { annotations } },
-      {},
+      { isDryRun },
       call.signal,
     );
 }
 
 /** Creates, changes or deletes an object, where an undefined spec means no object. */
 async function writeSpec<T extends KubernetesObject>(
-  call: Call,
+  call: Call & { readonly isDryRun: boolean },
   resource: Resource<T>,
   name: string,
   before: object | undefined,
   after: object | undefined,
 ): Promise<void> {
-  const { clusterApi, namespace, signal } = call;
+  const { clusterApi, isDryRun, namespace, signal } = call;
   const spec = mergeDiff(before, after);
-  if (spec === undefined) return;
+  if (spec === undefined || (after === undefined && isDryRun)) return;
   if (after === undefined) await clusterApi.delete(resource, { namespace, name }, {}, signal);
   else if (before !== undefined)
-    await clusterApi.mergePatch(resource, { namespace, name }, { spec }, {}, signal);
-  else await create<KubernetesObject>(call, resource, { name }, { spec });
+    await clusterApi.mergePatch(resource, { namespace, name }, { spec }, { isDryRun }, signal);
+  else
+    await clusterApi.create(resource, build<KubernetesObject>(call, resource, { name }, { spec }), signal, {
+      isDryRun,
+    });
 }
 
 /** Deletes only an empty project, as LXD does. The API would delete a namespace with all its objects. */
@@ -197,10 +250,7 @@ async function deleteProject(call: Call): Promise<Reply> {
   const { name } = namespace.metadata;
   if (name === defaultNamespace) throw new LxdError(403, "The 'default' project cannot be deleted");
   const inside = within(call, namespace);
-  // Fails if the caller may not list these, because the project could then look empty when it is not.
-  await Promise.all([listObjects(inside, instances), listObjects(inside, storageVolumes)]);
-  if ((await listContents(inside)).some((one) => one !== pathOf(['profiles', defaultProfile], name)))
-    throw new LxdError(400, 'Only empty projects can be removed');
+  if (!(await isEmpty(inside, namespace))) throw new LxdError(400, 'Only empty projects can be removed');
   for (const resource of unseenKinds) {
     const all = await listObjects(inside, resource);
     const held = all.find(({ metadata }) => metadata.deletionTimestamp === undefined)?.metadata.name;

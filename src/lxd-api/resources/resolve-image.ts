@@ -2,9 +2,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { imageType } from '../../api/defaults.ts';
+import { toObjectName } from '../../api/formats/lxd-name.ts';
 import type { Image } from '../../api/generated/image.ts';
 import { images } from '../../api/generated/resources.ts';
 import { nameRemoteImage, typeFor } from '../../api/image/remote-word.ts';
+import { defaultNamespace } from '../../api/names.ts';
+import { originalOf } from '../../api/sharing.ts';
 import { createImage, findAlias, findByPrefix, readCatalog, waitForImage } from './images/image-access.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
@@ -46,10 +49,12 @@ export async function resolveImage(
 
 async function findLocal(call: Call, source: Body): Promise<Image> {
   const [alias, fingerprint] = [source.text('alias') ?? '', source.text('fingerprint') ?? ''];
-  if (![call.namespace, ''].includes(source.text('project') ?? ''))
+  const project = toObjectName(source.text('project') ?? call.namespace, 'project');
+  const catalog = await readCatalog(call);
+  const hasCopies = catalog.some(({ images: all }) => all.some(originalOf));
+  if (project !== call.namespace && !(project === defaultNamespace && hasCopies))
     throw new LxdError(400, 'An image of another project is not supported: import it into this project');
   if (alias === '' && fingerprint === '') throw new LxdError(400, 'Must specify one of alias or fingerprint');
-  const catalog = await readCatalog(call);
   if (fingerprint !== '') return findByPrefix(catalog, fingerprint).primary;
   return (findAlias(catalog, alias)?.entry ?? findByPrefix(catalog, alias)).primary;
 }

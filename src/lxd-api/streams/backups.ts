@@ -3,33 +3,64 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { constants, createGunzip, createGzip } from 'node:zlib';
 import type { ImportStatus } from '../../api/formats/export-index.ts';
+import { instances } from '../../api/generated/resources.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { resourcePath, type Resource } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { createByteReader, readSome } from '../../base/tar/byte-reader.ts';
+import { withQuery } from '../../runtime/request.ts';
 import { sendContent } from '../../runtime/send-content.ts';
-import type { Call } from '../call.ts';
+import type { Call, OperationOrder, Route } from '../call.ts';
 import { pathOf } from '../collection.ts';
-import { getInstance } from '../instances/read-surroundings.ts';
 import { checkName } from '../objects.ts';
 import { LxdError, notFound, notSupported, sync, type Reply } from '../reply.ts';
-import { readHeader, subresourcePath } from './subresource.ts';
+import { readHeader } from './subresource.ts';
 
 /** No backup is stored: its name holds its options, and the archive is written while it is downloaded. */
 const backupName = /^export-(all|instance)-(gzip|none)$/;
 const gzipMagic = Buffer.of(0x1f, 0x8b);
 
-export async function createBackup(call: Call): Promise<Reply> {
+type Resources = NonNullable<OperationOrder['resources']>;
+
+/** Instances or volumes. */
+interface Subjects<T extends KubernetesObject> {
+  readonly resource: Resource<T>;
+  readonly noun: string;
+  readonly get: (call: Call) => Promise<T>;
+  readonly locate: (subject: T) => Resources;
+}
+
+/** The routes below `base`, which is the path of one instance or volume. */
+export function backupRoutes<T extends KubernetesObject>(
+  base: string,
+  subjects: Subjects<T>,
+): readonly Route[] {
+  const path = `${base}/backups`;
+  return [
+    { method: 'GET', path, handle: (call) => subjects.get(call).then(() => sync([])) },
+    { method: 'POST', path, handle: (call) => createBackup(call, subjects) },
+    { method: 'DELETE', path: `${path}/:backup`, handle: (call) => deleteBackup(call, subjects) },
+    { method: 'GET', path: `${path}/:backup/export`, handle: (call) => exportBackup(call, subjects) },
+  ];
+}
+
+async function createBackup<T extends KubernetesObject>(
+  call: Call,
+  { get, locate, noun }: Subjects<T>,
+): Promise<Reply> {
   const body = await call.readBody();
-  const isAlone = [body.flag('instance_only'), body.flag('container_only')].includes(true);
+  const isAlone = ['instance_only', 'container_only', 'volume_only']
+    .map((name) => body.flag(name))
+    .includes(true);
   const compression = body.text('compression_algorithm') ?? 'gzip';
   if (body.text('name') !== undefined) throw notSupported('A named backup that stays on the server');
   if (compression !== 'gzip' && compression !== 'none')
     throw notSupported('A compression other than gzip or none');
   body.finish(['expires_at', 'version']);
-  const { name } = (await getInstance(call)).metadata;
   return call.startOperation({
-    description: 'Backing up instance',
+    description: `Backing up ${noun}`,
     resources: {
-      instances: [pathOf(['instances', name], call.namespace)],
+      ...locate(await get(call)),
       // lxc 5.0 removes exactly this prefix.
       backups: [`/1.0/backups/export-${isAlone ? 'instance' : 'all'}-${compression}`],
     },
@@ -37,21 +68,22 @@ export async function createBackup(call: Call): Promise<Reply> {
   });
 }
 
-export async function listBackups(call: Call): Promise<Reply> {
-  await getInstance(call);
-  return sync([]);
+async function deleteBackup<T extends KubernetesObject>(
+  call: Call,
+  { get, noun }: Subjects<T>,
+): Promise<Reply> {
+  await get(call);
+  readOptions(call, noun);
+  return call.startOperation({ description: `Removing ${noun} backup`, run: () => Promise.resolve() });
 }
 
-export async function deleteBackup(call: Call): Promise<Reply> {
-  await getInstance(call);
-  readOptions(call);
-  return call.startOperation({ description: 'Removing instance backup', run: () => Promise.resolve() });
-}
-
-export async function exportBackup(call: Call): Promise<undefined> {
-  const { metadata } = await getInstance(call);
-  const { hasSnapshots, isCompressed } = readOptions(call);
-  const path = subresourcePath(metadata, 'export', { snapshots: `${hasSnapshots}` });
+async function exportBackup<T extends KubernetesObject>(
+  call: Call,
+  { get, noun, resource }: Subjects<T>,
+): Promise<undefined> {
+  const { metadata } = await get(call);
+  const { hasSnapshots, isCompressed } = readOptions(call, noun);
+  const path = `${resourcePath(resource, metadata)}/export?snapshots=${hasSnapshots}`;
   const archive = await sendContent(call.endpoint, { method: 'GET', path }, call.signal);
   // Clients wait only briefly for the headers, and a snapshot may take long.
   call.response.writeHead(200, { 'content-type': 'application/octet-stream' }).flushHeaders();
@@ -63,25 +95,35 @@ export async function exportBackup(call: Call): Promise<undefined> {
   ]);
 }
 
-function readOptions({ param }: Call): { readonly hasSnapshots: boolean; readonly isCompressed: boolean } {
+function readOptions(
+  { param }: Call,
+  noun: string,
+): { readonly hasSnapshots: boolean; readonly isCompressed: boolean } {
   const [, content, compression] = backupName.exec(param('backup')) ?? [];
-  if (content === undefined) throw notFound('Instance backup');
+  if (content === undefined) throw notFound(`${noun.charAt(0).toUpperCase()}${noun.slice(1)} backup`);
   return { hasSnapshots: content === 'all', isCompressed: compression === 'gzip' };
 }
 
-/** `POST /instances` with an archive as its body. Replies once the upload has been accepted. */
+/** `POST /instances` with an archive as its body. */
 export async function importBackup(call: Call): Promise<Reply> {
   for (const header of ['pool', 'devices', 'config'])
     if (readHeader(call, header) !== undefined) throw notSupported(`Overriding the ${header} of a backup`);
   const given = readHeader(call, 'name');
-  const subject = {
-    namespace: call.namespace,
-    name: given === undefined ? '-' : checkName('instance', given),
-  };
-  const path = subresourcePath(subject, 'import', {
-    atomic: 'true',
-    ...(call.target && { target: call.target }),
-  });
+  const name = given === undefined ? '-' : checkName('instance', given);
+  return importArchive(call, instances, { name }, (imported) => ({
+    instances: [pathOf(['instances', imported], call.namespace)],
+  }));
+}
+
+/** The name `-` stands for the one in the archive. Replies once the upload has been accepted. */
+export async function importArchive<T extends KubernetesObject>(
+  call: Call,
+  resource: Resource<T>,
+  { name, query }: { readonly name: string; readonly query?: { readonly pool: string } },
+  locate: (name: string) => Resources,
+): Promise<Reply> {
+  const subject = resourcePath(resource, { namespace: call.namespace, name });
+  const path = withQuery(`${subject}/import`, { ...query, atomic: 'true', target: call.target });
   const body = Readable.from(decompress(call.request));
   // The progress is read after the client's request has ended, so only the upload depends on its connection.
   const answer = await sendContent(call.endpoint, { method: 'PUT', path, body }, call.lasting);
@@ -91,7 +133,7 @@ export async function importBackup(call: Call): Promise<Reply> {
     if (first === undefined) throw new LxdError(500, 'The import ended without a result');
     return call.startOperation({
       description: 'Restoring backup',
-      resources: { instances: [pathOf(['instances', first.name], call.namespace)] },
+      resources: locate(first.name),
       async run() {
         let last = first;
         for await (const status of statuses) last = status;

@@ -1,5 +1,8 @@
+import { instances } from '../../api/generated/resources.ts';
 import type { RouteGroup } from '../call.ts';
-import { createBackup, deleteBackup, exportBackup, listBackups } from './backups.ts';
+import { pathOf } from '../collection.ts';
+import { getInstance } from '../instances/read-surroundings.ts';
+import { backupRoutes } from './backups.ts';
 import { attachConsole } from './console.ts';
 import { exec } from './exec.ts';
 import { deleteFile, getFile, postFile } from './files.ts';
@@ -22,7 +25,12 @@ export const streamRoutes: RouteGroup = {
       'file_symlinks',
       'instance_file_head',
     ],
-    ...['container_backup', 'backup_compression_algorithm', 'backup_override_name'],
+    ...[
+      'container_backup',
+      'backup_compression_algorithm',
+      'backup_override_name',
+      'image_compression_algorithm',
+    ],
   ],
   routes: [
     { method: 'POST', path: '/instances/:name/exec', handle: exec },
@@ -39,9 +47,13 @@ export const streamRoutes: RouteGroup = {
     { method: 'DELETE', path: '/instances/:name/logs/exec-output/:file', handle: deleteLog },
     { method: 'GET', path: '/instances/:name/logs/:file', handle: sendLog },
     { method: 'DELETE', path: '/instances/:name/logs/:file', handle: deleteLog },
-    { method: 'GET', path: '/instances/:name/backups', handle: listBackups },
-    { method: 'POST', path: '/instances/:name/backups', handle: createBackup },
-    { method: 'DELETE', path: '/instances/:name/backups/:backup', handle: deleteBackup },
-    { method: 'GET', path: '/instances/:name/backups/:backup/export', handle: exportBackup },
+    ...backupRoutes('/instances/:name', {
+      resource: instances,
+      noun: 'instance',
+      get: getInstance,
+      locate: ({ metadata: { name, namespace } }) => ({
+        instances: [pathOf(['instances', name], namespace)],
+      }),
+    }),
   ],
 };

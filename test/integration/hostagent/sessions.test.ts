@@ -2,13 +2,15 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Readable } from 'node:stream';
-import { text } from 'node:stream/consumers';
+import { Readable } from 'node:stream';
+import { buffer, text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
+import { gunzipSync } from 'node:zlib';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import type { Session, SessionCommand, SessionRunner } from '../../../src/hostagent/exec/session.ts';
 import { createSessionRunner } from '../../../src/hostagent/exec/session-runner.ts';
+import { createCompressor } from '../../../src/hostagent/image/compress.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
 const mebibyte = 1024 * 1024;
@@ -33,6 +35,14 @@ describe('hostagent/exec/session-runner', () => {
     over.abort();
     broker.close();
     rmSync(directory, { recursive: true });
+  });
+
+  it('compresses an image, and fails if its input does', async () => {
+    const compress = createCompressor(sessions);
+    const packed = await buffer(compress('gzip', Readable.from([Buffer.from('files')]), over.signal));
+    assert.equal(gunzipSync(packed).toString(), 'files');
+    const broken = new Readable({ read: () => broken.destroy(new Error('tar failed')) });
+    await assert.rejects(buffer(compress('xz', broken, over.signal)), /tar failed/);
   });
 
   it('passes every stream and the exit code', async () => {

@@ -101,8 +101,8 @@ describe("LXD's API: resources", function () {
       ...{ devices: ['disk', 'nic', 'tpm', 'gpu'], pools: ['local'], snapshots: true },
     });
     await assert.rejects(
-      member.call('PATCH', '/1.0/projects/blue', { config: { 'limits.networks': '1' } }),
-      /limits\.networks/,
+      member.call('PATCH', '/1.0/projects/blue', { config: { 'limits.garbage': '1' } }),
+      /limits\.garbage/,
     );
     await member.call('POST', '/1.0/network-acls?project=blue', { name: 'held' });
     await assert.rejects(member.call('DELETE', '/1.0/projects/blue'), /Only empty projects/);

@@ -18,7 +18,9 @@ export const resourceQuotaKind = builtInKind({
           'The limit for each resource: "count/instances.muster.dev" and the like for objects of a kind ' +
             '("configmaps" and "secrets" for short), "cpu" and "memory" for the sum of all instance limits, ' +
             '"requests.storage" for the sizes of root disks and volumes, "muster.dev/image-bytes" for the ' +
-            'size of image files, "muster.dev/addresses" for NICs, "muster.dev/object-bytes" for the stored ' +
+            'size of image files, "muster.dev/addresses" for NICs, "muster.dev/containers" and ' +
+            '"muster.dev/virtual-machines" for instances of one type, "muster.dev/processes" for the sum of the ' +
+            'process limits of containers, "muster.dev/object-bytes" for the stored ' +
             'size of all objects.',
         ),
         scopes: field.texts('Not supported: a quota counts all objects.'),

@@ -308,9 +308,9 @@ export function createInstanceDisks({
 
     isAtWork: (volume, doing) => jobs.find({ on: volume, doing }) !== undefined,
 
-    async packSnapshot(name, snapshot, signal) {
+    async packSnapshot(name, snapshot, signal, packing) {
       const { driver, pool } = await requirePlace(name);
-      if (driver.pack !== undefined) return driver.pack(pool, snapshot, signal);
+      if (driver.pack !== undefined) return driver.pack(pool, snapshot, signal, packing);
       throw new HostError('NotSupported', `packing a snapshot: pool ${name} has no files to pack`);
     },
 

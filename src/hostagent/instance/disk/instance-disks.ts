@@ -1,7 +1,14 @@
 import type { Readable } from 'node:stream';
 import type { StoredImage } from '../../image/image-store.ts';
 import type { JobRequest, ReportProgress } from '../../jobs.ts';
-import type { PoolUsage, SnapshotRef, StorageStep, VolumeOrigin, VolumeSpec } from '../../storage/driver.ts';
+import type {
+  Packing,
+  PoolUsage,
+  SnapshotRef,
+  StorageStep,
+  VolumeOrigin,
+  VolumeSpec,
+} from '../../storage/driver.ts';
 import type { DiskSpace } from '../../storage/space-for-disk.ts';
 import type { RemoteSource } from '../../transfer/remote-source.ts';
 import type { Reception } from '../../transfer/volume-transfer.ts';
@@ -83,7 +90,12 @@ export interface InstanceDisks {
   /** Whether the volume's current job has this description. */
   isAtWork(volume: string, doing: string): boolean;
   /** Packs a snapshot's root file system: see `StorageDriver.pack`. */
-  packSnapshot(pool: string, snapshot: SnapshotRef, signal: AbortSignal): Promise<Readable>;
+  packSnapshot(
+    pool: string,
+    snapshot: SnapshotRef,
+    signal: AbortSignal,
+    packing?: Packing,
+  ): Promise<Readable>;
   /** Returns the volumes of all instances that have had this name. */
   listOf(hostName: string, signal: AbortSignal): Promise<readonly string[]>;
   /** Returns the names of all instances with a disk in a reachable pool. */

@@ -12,7 +12,7 @@ import { withQuery } from '../../../runtime/request.ts';
 import { sendContent } from '../../../runtime/send-content.ts';
 import type { Body } from '../../body.ts';
 import type { Call } from '../../call.ts';
-import { getObject } from '../../objects.ts';
+import { getObject, readProjectName } from '../../objects.ts';
 import { LxdError, type Reply } from '../../reply.ts';
 import { readExpiry } from '../requests.ts';
 import { discard, runOperation } from '../writes.ts';
@@ -28,7 +28,7 @@ import {
 import { createImage, findByPrefix, readCatalog, waitForImage } from './image-access.ts';
 import { readSplitUpload, type Upload } from './read-upload.ts';
 
-interface Details extends Pick<ImageNotes, 'expiresAt' | 'filename'> {
+interface Details extends Pick<ImageNotes, 'expiresAt' | 'filename' | 'public'> {
   readonly aliases: readonly Alias[];
   /** The catalog before the request. Two identical images that arrive together are both kept, and listed as one. */
   readonly catalog: readonly CatalogEntry[];
@@ -37,6 +37,9 @@ interface Details extends Pick<ImageNotes, 'expiresAt' | 'filename'> {
   readonly mayExist?: boolean;
 }
 
+type Compression = Image['spec']['source']['compression'];
+
+const compressions = ['bzip2', 'gzip', 'none', 'xz', 'zstd'] as const;
 const description = 'Downloading image';
 const firstByteMs = 30_000;
 
@@ -54,11 +57,15 @@ export async function addImage(call: Call): Promise<Reply> {
     catalog,
     properties: body.values('properties') ?? {},
     expiresAt: readExpiry(body),
+    ...markPublic(body.flag('public')),
   };
+  const compression = readCompression(body);
   source.finish([...sourceFields, 'image_type', 'name', 'url']);
   const type = source.text('type') ?? '';
   if (['container', 'instance', 'snapshot', 'virtual-machine'].includes(type))
-    return publish(call, source.text('name') ?? '', details);
+    return publish(call, source.text('name') ?? '', details, compression);
+  if (compression !== undefined)
+    throw new LxdError(400, 'The key "compression_algorithm" is only for publishing an instance');
   if (type !== 'image' && type !== 'url') throw new LxdError(400, `Invalid image source type "${type}"`);
   const spec = {
     source: type === 'url' ? { url: source.text('url') ?? '' } : findRemoteSource(call, source),
@@ -94,9 +101,6 @@ function readAliases(body: Body): readonly Alias[] {
 }
 
 export function refuseUnsupported(body: Body): void {
-  requirePrivate(body.flag('public') === true);
-  if (body.text('compression_algorithm') !== undefined)
-    throw new LxdError(400, 'The key "compression_algorithm" of an image is not supported');
   if (body.texts('profiles')?.some((name) => name !== 'default') === true)
     throw new LxdError(
       400,
@@ -104,30 +108,38 @@ export function refuseUnsupported(body: Body): void {
     );
 }
 
-function requirePrivate(isPublic: boolean): void {
-  if (isPublic)
-    throw new LxdError(400, 'The key "public" is not supported: images are served only to trusted clients');
+export function markPublic(isPublic: boolean | undefined): Pick<ImageNotes, 'public'> {
+  return { public: isPublic === true ? 'true' : undefined };
 }
 
-async function publish(call: Call, name: string, details: Details): Promise<Reply> {
-  const word = parseSnapshotWord(name);
-  const instance = await getObject(call, instances, word?.instance ?? name, 'Instance');
+function readCompression(body: Body): Compression {
+  // Muster's gzip is always rsyncable when it is chosen.
+  const given = body.text('compression_algorithm')?.replace(/^gzip --rsyncable$/, 'gzip');
+  const found = compressions.find((one) => one === given);
+  if (found === given) return found;
+  throw new LxdError(400, `The key "compression_algorithm" must be one of ${compressions.join(', ')}`);
+}
+
+async function publish(call: Call, name: string, details: Details, compression: Compression): Promise<Reply> {
+  const [word, namespace] = [parseSnapshotWord(name), readProjectName(call.query)];
+  const instance = await getObject({ ...call, namespace }, instances, word?.instance ?? name, 'Instance');
   return call.startOperation({
     description,
     async run(inner) {
-      const to = { name: generateImageName() };
-      await runOperation(inner, instance, { action: 'Publish', snapshot: word && nameSnapshot(word), to });
-      return finish(inner, await getObject(inner, images, to.name, 'Image'), details);
+      const to = { name: generateImageName(), compression };
+      const own = { ...inner, namespace };
+      await runOperation(own, instance, { action: 'Publish', snapshot: word && nameSnapshot(word), to });
+      const image = await getObject(own, images, to.name, 'Image');
+      return finish(inner, namespace === inner.namespace ? image : await moveImage(inner, image), details);
     },
   });
 }
 
 /** The body is passed straight to the member's importer, which enforces the quota and its free space. */
 async function upload(call: Call): Promise<Reply> {
-  const { request, endpoint, server, signal } = call;
+  const { request } = call;
   const header = (name: string): string =>
     String(request.headers[`x-lxd-${name}`] ?? request.headers[`x-incus-${name}`] ?? '');
-  requirePrivate(['1', 'true'].includes(header('public').toLowerCase()));
   const aliases = [...new URLSearchParams(header('aliases')).values()].map((name) => ({
     name,
     description: '',
@@ -141,24 +153,57 @@ async function upload(call: Call): Promise<Reply> {
   const { content, metadataBytes, type }: Upload =
     boundary === undefined ? { content: body } : await readSplitUpload(body, boundary);
   const digest = header('fingerprint') === '' ? undefined : `sha256:${header('fingerprint')}`;
+  const image = await storeImage(call, { content, metadataBytes }, { digest, type });
+  const properties = Object.fromEntries(new URLSearchParams(header('properties')));
+  const details = {
+    aliases,
+    catalog,
+    properties,
+    filename: header('filename') || undefined,
+    ...markPublic(/^(1|true|yes|on)$/i.test(header('public'))),
+  };
+  return call.startOperation({ description, run: (inner) => finish(inner, image, details) });
+}
+
+async function storeImage(
+  call: Call,
+  {
+    content,
+    metadataBytes,
+  }: { readonly content: Upload['content']; readonly metadataBytes: number | undefined },
+  spec: Pick<Image['spec'], 'digest' | 'type'>,
+): Promise<Image> {
   const name = generateImageName();
   const image = await createImage(
     call,
-    { source: { file: name, member: server.memberName }, digest, type },
+    { ...spec, source: { file: name, member: call.server.memberName } },
     name,
   );
   try {
     const query = { metadataBytes: metadataBytes?.toString() };
     const path = withQuery(`${resourcePath(images, image.metadata)}/content`, query);
-    const stream = Readable.from(content, { objectMode: false });
-    (await sendContent(endpoint, { method: 'PUT', path, body: stream }, signal)).resume();
+    const body = Readable.from(content, { objectMode: false });
+    (await sendContent(call.endpoint, { method: 'PUT', path, body }, call.signal)).resume();
+    return image;
   } catch (error) {
     await discard(call, images, image);
     throw error;
   }
-  const properties = Object.fromEntries(new URLSearchParams(header('properties')));
-  const details = { aliases, catalog, properties, filename: header('filename') || undefined };
-  return call.startOperation({ description, run: (inner) => finish(inner, image, details) });
+}
+
+/** Moves an image that was published in a project to the one whose images that project shares. */
+async function moveImage(call: Call, image: Image): Promise<Image> {
+  const { metadata, spec, status } = image;
+  try {
+    const path = `${resourcePath(images, metadata)}/content?anyMember=true`;
+    const content = await sendContent(call.endpoint, { method: 'GET', path }, call.signal);
+    const sent = { content, metadataBytes: status?.metadataBytes };
+    return await storeImage(call, sent, { digest: status?.digest, type: spec.type }).finally(() =>
+      content.destroy(),
+    );
+  } finally {
+    await discard(call, images, image);
+  }
 }
 
 /** Waits for the new Image, and returns the operation's metadata. Deletes the Image if it fails or is a duplicate. */

@@ -1,5 +1,7 @@
 import { imageType } from '../../../api/defaults.ts';
 import type { Image } from '../../../api/generated/image.ts';
+import { imageNotesAnnotation } from '../../../api/names.ts';
+import { originalOf } from '../../../api/sharing.ts';
 import { exportedAnnotation } from '../../../api/storage/snapshot-content.ts';
 import { compareText } from '../../../base/compare-text.ts';
 import { asObject, isJsonObject, parseJson } from '../../../base/json-object.ts';
@@ -10,8 +12,6 @@ import type { Values } from '../../../lxd/lxd-objects.ts';
  * Images of a namespace with the same digest, and each of them contributes at most one alias.
  */
 
-const notesAnnotation = 'muster.dev/lxd-image';
-
 /** The data that LXD stores about an image or an alias, and for which an Image has no field. */
 export interface ImageNotes {
   /** The alias to show instead of the Image's name. Empty means no alias. */
@@ -20,6 +20,7 @@ export interface ImageNotes {
   readonly properties?: Values | undefined;
   readonly filename?: string | undefined;
   readonly expiresAt?: string | undefined;
+  readonly public?: 'true' | undefined;
 }
 
 export interface CatalogEntry {
@@ -31,14 +32,14 @@ export interface CatalogEntry {
 
 /** Any user who may write the Image can write the annotation, so values that are not strings are ignored. */
 export function readNotes({ metadata }: Image): ImageNotes {
-  const { properties, ...rest } = asObject(parseJson(metadata.annotations?.[notesAnnotation] ?? '{}'));
+  const { properties, ...rest } = asObject(parseJson(metadata.annotations?.[imageNotesAnnotation] ?? '{}'));
   const onlyText = (map: object): Values =>
     Object.fromEntries(Object.entries(map).filter(([, value]) => typeof value === 'string'));
   return { ...onlyText(rest), properties: isJsonObject(properties) ? onlyText(properties) : undefined };
 }
 
 export function annotateNotes(notes: ImageNotes): Record<string, string> {
-  return { [notesAnnotation]: JSON.stringify(notes) };
+  return { [imageNotesAnnotation]: JSON.stringify(notes) };
 }
 
 /** Returns a name that is not shown as an alias. */
@@ -47,7 +48,7 @@ export function generateImageName(): string {
 }
 
 export function aliasOf(image: Image): string | undefined {
-  const { name } = image.metadata;
+  const name = originalOf(image) ?? image.metadata.name;
   const isUnnamed = image.spec.cached === true || /^image-[0-9a-f]{8}$/.test(name);
   const { alias = isUnnamed ? '' : name } = readNotes(image);
   return alias === '' ? undefined : alias;
@@ -83,11 +84,11 @@ export function ownProperties({ spec: { description }, status }: Image): Values 
 const never = '0001-01-01T00:00:00Z';
 
 function viewWritable({ primary }: CatalogEntry) {
-  const { properties = ownProperties(primary), expiresAt } = readNotes(primary);
+  const { properties = ownProperties(primary), expiresAt, public: mark } = readNotes(primary);
   return {
     auto_update: primary.spec.autoUpdate ?? false,
     properties,
-    public: false,
+    public: mark === 'true',
     expires_at: expiresAt ?? primary.spec.expiresAt ?? never,
     profiles: ['default'],
   };

@@ -11,7 +11,7 @@ import { LxdError, sync, type Reply } from '../../reply.ts';
 import { waitUntil } from '../../../runtime/wait-for.ts';
 import { readExpiry, show, updateRoutes } from '../requests.ts';
 import { remove } from '../writes.ts';
-import { addImage, refuseUnsupported } from './add-image.ts';
+import { addImage, markPublic, refuseUnsupported } from './add-image.ts';
 import { aliasRoutes, note } from './aliases.ts';
 import { buildCatalog, ownProperties, viewImage, type CatalogEntry } from './catalog.ts';
 import { exportImage } from './export-image.ts';
@@ -38,7 +38,12 @@ export const imageRoutes: readonly Route[] = [
       // As in LXD, the flag has no effect on an image that has no server.
       const isUpdatable = image.spec.source.remote !== undefined;
       const spec = isUpdatable ? { autoUpdate: body.flag('auto_update') === true || null } : {};
-      await note(call, image, { properties: isOwn ? undefined : properties, expiresAt }, spec);
+      const notes = {
+        properties: isOwn ? undefined : properties,
+        expiresAt,
+        ...markPublic(body.flag('public')),
+      };
+      await note(call, image, notes, spec);
     }
     return sync();
   }),

@@ -9,9 +9,12 @@ import { volumeRules } from '../../../lxd/volume-settings.ts';
 import { buildCopyTarget } from '../../../operations/plan-copy.ts';
 import type { Body } from '../../body.ts';
 import type { Call } from '../../call.ts';
+import { pathOf } from '../../collection.ts';
 import { changeObject, checkName, findObject, getObject, listObjects } from '../../objects.ts';
 import { created, LxdError, notSupported, type Reply } from '../../reply.ts';
 import { runTransfer } from '../../run-transfer.ts';
+import { importArchive } from '../../streams/backups.ts';
+import { readHeader } from '../../streams/subresource.ts';
 import { listUsers } from '../users.ts';
 import { build, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
 import {
@@ -24,8 +27,7 @@ import {
 } from './volume-access.ts';
 
 export async function createVolume(call: Call): Promise<Reply> {
-  if (call.request.headers['content-type'] === 'application/octet-stream')
-    throw notSupported('Importing a volume');
+  if (call.request.headers['content-type'] === 'application/octet-stream') return importVolume(call);
   const body = await call.readBody();
   const [pool, name] = [call.param('pool'), checkName('volume', body.text('name'))];
   const [config, source] = [body.values('config') ?? {}, body.object('source')];
@@ -57,6 +59,17 @@ export async function createVolume(call: Call): Promise<Reply> {
   return created(locateVolume(volume));
 }
 
+async function importVolume(call: Call): Promise<Reply> {
+  const [pool, given] = [call.param('pool'), readHeader(call, 'name')];
+  if (readHeader(call, 'type') !== undefined) throw notSupported('Importing an ISO image');
+  const name = given === undefined ? '-' : checkName('volume', given);
+  await requirePool(call, pool);
+  if (given !== undefined) await requireFreeName(call, name, pool);
+  return importArchive(call, storageVolumes, { name, query: { pool } }, (imported) => ({
+    storage_volumes: [pathOf(['storage-pools', pool, 'volumes', 'custom', imported], call.namespace)],
+  }));
+}
+
 /** Names are unique across pools, because a device names a volume without its pool. */
 async function requireFreeName(call: Call, name: string, pool: string): Promise<void> {
   const other = (await findObject(call, storageVolumes, name))?.spec.pool;
@@ -83,7 +96,7 @@ async function copyVolume(call: Call, source: Body, wanted: StorageVolume): Prom
     snapshot !== undefined ||
     source.flag('volume_only') === true ||
     (await listSnapshots(from, original)).length === 0;
-  const { pool, size = original.spec.size, description, snapshots } = wanted.spec;
+  const { pool, size = original.spec.size, description, snapshots, config } = wanted.spec;
   const [copy, member] = [wanted.metadata.name, call.target];
   return call.startOperation({
     description: 'Copying storage volume',
@@ -108,7 +121,7 @@ async function copyVolume(call: Call, source: Body, wanted: StorageVolume): Prom
         });
       const changes = {
         metadata: { annotations: wanted.metadata.annotations ?? {} },
-        spec: knownOf({ size, description, snapshots }),
+        spec: knownOf({ size, description, snapshots, config }),
       };
       await changeObject(inner, storageVolumes, await getObject(inner, storageVolumes, copy), (stored) =>
         patchSpec(stored, changes),

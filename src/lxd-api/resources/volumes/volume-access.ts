@@ -6,7 +6,10 @@ import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { transferLabel } from '../../../api/link/replica.ts';
 import { nameInPool } from '../../../api/storage/name-in-pool.ts';
 import { selectSnapshots, shortNameOf } from '../../../api/storage/snapshot-names.ts';
+import { asObject, parseJson, valueAt } from '../../../base/json-object.ts';
+import type { Values } from '../../../lxd/lxd-objects.ts';
 import { showConfig } from '../../../lxd/views/config-view.ts';
+import { guardOf, readSpellings } from '../../../lxd/views/spellings.ts';
 import { volumeRules } from '../../../lxd/volume-settings.ts';
 import type { Call } from '../../call.ts';
 import { pathOf } from '../../collection.ts';
@@ -82,12 +85,15 @@ export function viewVolume(volume: StorageVolume, users: readonly User[] = []) {
 }
 
 export function viewSnapshot(volume: StorageVolume, snapshot: Snapshot) {
-  const { description = '', expiresAt = '0001-01-01T00:00:00Z' } = snapshot.spec;
+  const { description = '', expiresAt = '0001-01-01T00:00:00Z', settings = '' } = snapshot.spec;
+  const config = asObject(valueAt(parseJson(settings), ['spec', 'config'])) as Values; // showConfig makes each value a string
+  const [guard, written] = readSpellings(snapshot, 'snapshot').get('expires_at') ?? [];
   return {
     ...viewVolume(volume),
     name: `${nameInPool(volume)}/${shortNameOf(snapshot)}`,
     description,
-    expires_at: expiresAt,
+    config: showConfig(volumeRules, { ...volume, spec: { ...volume.spec, config } }),
+    expires_at: guard === guardOf(expiresAt) ? String(written) : expiresAt,
     created_at: snapshot.status?.takenAt ?? snapshot.metadata.creationTimestamp,
   };
 }

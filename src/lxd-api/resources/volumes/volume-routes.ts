@@ -2,18 +2,23 @@ import { instanceType } from '../../../api/defaults.ts';
 import { addDuration } from '../../../api/formats/duration.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import { instances, snapshots, storageVolumes } from '../../../api/generated/resources.ts';
+import type { Snapshot } from '../../../api/generated/snapshot.ts';
+import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { shouldRun } from '../../../api/instance/should-run.ts';
 import { explainNotCreated } from '../../../api/storage/new-volume.ts';
-import { chooseName } from '../../../api/storage/snapshot-names.ts';
+import { chooseName, shortNameOf } from '../../../api/storage/snapshot-names.ts';
 import { nameVolumeSnapshot } from '../../../api/storage/snapshot-source.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
 import { writeConfig } from '../../../lxd/views/config-view.ts';
+import { guardOf, withSpellings } from '../../../lxd/views/spellings.ts';
 import { volumeRules } from '../../../lxd/volume-settings.ts';
 import type { Call, RouteGroup } from '../../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../../collection.ts';
 import { diskPatienceMs } from '../../instances/follow.ts';
-import { changeObject, checkName, findObject, listObjects } from '../../objects.ts';
+import { renameSnapshot } from '../../instances/snapshot-routes.ts';
+import { changeObject, checkName, findObject, listObjects, readProjectName } from '../../objects.ts';
 import { LxdError, sync, type Reply } from '../../reply.ts';
+import { backupRoutes } from '../../streams/backups.ts';
 import { readExpiry, show, updateRoutes, type Merge } from '../requests.ts';
 import { create, discard, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
 import { listUsers, usersOf } from '../users.ts';
@@ -41,6 +46,7 @@ export const volumeRoutes: RouteGroup = {
     ],
     ...[
       'custom_block_volumes',
+      'custom_volume_backup',
       'custom_volume_snapshot_expiry',
       'volume_snapshot_scheduling',
       'storage_volume_project_move',
@@ -85,17 +91,32 @@ export const volumeRoutes: RouteGroup = {
     {
       method: 'GET',
       path: snapshotPath,
-      handle: async (call) => show(viewSnapshot(...(await getBoth(call)))),
+      handle: async (call) => show(viewAlone(...(await getBoth(call)))),
     },
     ...updateRoutes(snapshotPath, async (call, merge) => {
       const [volume, snapshot] = await getBoth(call);
       await changeObject(call, snapshots, snapshot, (stored) => {
-        const body = merge(viewSnapshot(volume, stored));
-        return patchSpec(stored, {
-          spec: { description: body.text('description'), expiresAt: readExpiry(body) },
-        });
+        const body = merge(viewAlone(volume, stored));
+        const described = patchSpec(stored, { spec: { description: body.text('description') } });
+        return withExpiry(described, readExpiry(body), call.clock.now());
       });
       return sync();
+    }),
+    {
+      method: 'POST',
+      path: snapshotPath,
+      async handle(call) {
+        const [body, [volume, snapshot]] = [await call.readBody(), await getBoth(call)];
+        const name = body.text('name');
+        body.finish();
+        return renameSnapshot(call, snapshot, name, { storage_volumes: [locateVolume(volume)] });
+      },
+    },
+    ...backupRoutes(volumePath, {
+      resource: storageVolumes,
+      noun: 'storage volume',
+      get: getVolume,
+      locate: (volume) => ({ storage_volumes: [locateVolume(volume)] }),
     }),
     {
       method: 'DELETE',
@@ -111,6 +132,19 @@ export const volumeRoutes: RouteGroup = {
   ],
 };
 
+/** LXD names a snapshot with its volume only in lists. */
+function viewAlone(volume: StorageVolume, snapshot: Snapshot) {
+  return { ...viewSnapshot(volume, snapshot), name: shortNameOf(snapshot) };
+}
+
+/** LXD looks for expired snapshots once a minute, so a client can still correct a date in the past. */
+function withExpiry(snapshot: Snapshot, given: string | undefined, nowMs: number): Snapshot {
+  const isPast = Date.parse(given ?? '') <= nowMs;
+  const expiresAt = isPast ? formatTimestamp(nowMs + 60_000) : given;
+  const spellings = new Map(isPast ? [['expires_at', [guardOf(expiresAt), given] as const]] : []);
+  return withSpellings(patchSpec(snapshot, { spec: { expiresAt } }), 'snapshot', spellings);
+}
+
 async function getBoth(call: Call) {
   const volume = await getVolume(call);
   return [volume, await getSnapshot(call, volume, call.param('snapshot'))] as const;
@@ -119,14 +153,21 @@ async function getBoth(call: Call) {
 /** As in LXD, the list has the snapshots of volumes, and the root disks of instances. */
 async function listVolumes(given: Call): Promise<Reply> {
   const [call, pool] = [widenToAllProjects(given), given.param('pool')];
+  // A project that shares volumes still has its own root disks.
+  const own = widenToAllProjects({ ...given, namespace: readProjectName(given.query) });
   await requirePool(call, pool);
   const [volumes, taken, users, all] = await Promise.all([
     listObjects(call, storageVolumes),
     listSnapshots(call),
     listUsers(call, listObjects),
-    listObjects(call, instances),
+    listObjects(own, instances),
   ]);
-  const rooted = new Set(usersOf(users, ({ disk }) => disk?.path === '/' && disk.pool === pool));
+  const rooted = new Set(
+    usersOf(
+      own.namespace === call.namespace ? users : await listUsers(own, listObjects),
+      ({ disk }) => disk?.path === '/' && disk.pool === pool,
+    ),
+  );
   const roots = all.flatMap(({ metadata: { name, namespace: project }, spec, status }) => {
     const [path, type] = [pathOf(['instances', name], project), instanceType(spec)];
     const view = {

@@ -1,0 +1,91 @@
+import { isDeepStrictEqual } from 'node:util';
+import { namespaces } from '../../api/builtin.ts';
+import type { Profile } from '../../api/generated/profile.ts';
+import { profiles } from '../../api/generated/resources.ts';
+import { listReferences, pluralOfSource } from '../../api/instance/inputs.ts';
+import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
+import { controllersGroup, defaultNamespace } from '../../api/names.ts';
+import {
+  copyOfAnnotation,
+  isSharing,
+  originalOf,
+  sharedKinds,
+  sharingAnnotation,
+} from '../../api/sharing.ts';
+import { checkRight } from '../authz/authorizer.ts';
+import { imagePrefix, profilePrefix } from '../quota/prefixes.ts';
+import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
+import { forbiddenWrite } from '../registry/refusals.ts';
+import { namespacePrefix } from '../registry/storage-key.ts';
+import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
+import { immortalNamespaces } from './namespace-lifecycle.ts';
+import { viewStore } from './store-view.ts';
+
+/** The controller that copies shared Images and Profiles may read everything. This rule keeps a user from borrowing that. */
+export const admitSharing: AdmissionRule = (request, deps) => {
+  const { kind, object, place, subresource, user } = request;
+  if (object === undefined || subresource !== undefined || user.groups.includes(controllersGroup))
+    return undefined;
+  const [before, after] = [request.stored, object] as unknown as [
+    KubernetesObject | undefined,
+    KubernetesObject,
+  ]; // validated before admission
+  if (kind.prefix === namespacePrefix) checkSwitch(request, deps, before, after);
+  if (kind.prefix !== imagePrefix && kind.prefix !== profilePrefix) return undefined;
+  if (kind.prefix === profilePrefix && place.namespace === defaultNamespace) checkOriginal(request, deps);
+  if (originalOf(after) === undefined) return undefined;
+  if (before !== undefined && originalOf(before) === originalOf(after)) {
+    if (isDeepStrictEqual(request.stored?.['spec'], object['spec'])) return undefined;
+    throw forbiddenWrite(kind, place.name, 'it is a shared copy; change its original in namespace default');
+  }
+  // A saved manifest or a backup of a copy gives an ordinary object.
+  const { [copyOfAnnotation]: _mark, ...annotations } = after.metadata.annotations ?? {};
+  return { object: withMetadata(object, { ...metadataOf(object), annotations }) };
+};
+
+function checkSwitch(
+  request: AdmissionRequest,
+  deps: WriteDeps,
+  before: KubernetesObject | undefined,
+  after: KubernetesObject,
+): void {
+  const { kind, operation, place, user } = request;
+  for (const resource of sharedKinds) {
+    const key = sharingAnnotation(resource);
+    const value = after.metadata.annotations?.[key];
+    if (value === before?.metadata.annotations?.[key]) continue;
+    if (value !== undefined && (value !== 'true' || immortalNamespaces.includes(place.name)))
+      throw forbiddenWrite(kind, place.name, `${key} can only be "true", and not on a built-in namespace`);
+    // As for its limits, a tenant's "*" in the namespace is not enough.
+    checkRight(deps.authorizer, user, { verb: operation, group: '', resource: namespaces.plural });
+    if (value === undefined) continue;
+    const originals = { group: musterGroup, resource, namespace: defaultNamespace };
+    checkRight(deps.authorizer, user, { ...originals, verb: 'list' });
+    if (resource === 'images')
+      checkRight(deps.authorizer, user, { ...originals, verb: 'get', subresource: 'content' });
+    else
+      for (const { spec } of viewStore(deps.store).list(profiles, defaultNamespace))
+        checkReferences(request, deps, listReferences(spec), place.name);
+  }
+}
+
+/** A copy refers to the Secrets and ConfigMaps of its own namespace, so the writer must be allowed to read those. */
+function checkOriginal(request: AdmissionRequest, deps: WriteDeps): void {
+  const [known = [], wanted = []] = [request.stored, request.object].map(
+    (one) => one && listReferences((one as unknown as Profile).spec), // validated before admission
+  );
+  const added = wanted.filter((one) => !known.some((other) => isDeepStrictEqual(one, other)));
+  if (added.length === 0) return;
+  for (const namespace of viewStore(deps.store).list(namespaces))
+    if (isSharing(namespace, 'profiles')) checkReferences(request, deps, added, namespace.metadata.name);
+}
+
+function checkReferences(
+  { user }: AdmissionRequest,
+  { authorizer }: WriteDeps,
+  references: ReturnType<typeof listReferences>,
+  namespace: string,
+): void {
+  for (const { kind, name } of references)
+    checkRight(authorizer, user, { verb: 'get', group: '', resource: pluralOfSource[kind], namespace, name });
+}

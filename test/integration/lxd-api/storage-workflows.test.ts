@@ -1,0 +1,142 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import path from 'node:path';
+import { namespaces, resourceQuotas, roleBindings } from '../../../src/api/builtin.ts';
+import { images, profiles } from '../../../src/api/generated/resources.ts';
+import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
+import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
+import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
+import { eventually } from '../../support/eventually.ts';
+import { useLxc } from '../../support/lxc/use-lxc.ts';
+
+const { signal } = new AbortController();
+
+describe('lxd-api: projects, volumes and images with the real lxc', function () {
+  this.timeout(120_000);
+  const { member, run, fails } = useLxc();
+
+  it('answers a client that sends its whole body first, whatever its content type', async () => {
+    const socket = connect(path.join(member().directory, 'unix.socket'));
+    const body = Buffer.alloc(4 * 1_024 ** 2);
+    socket.write(`POST /1.0/nothing HTTP/1.1\r\nHost: lxd\r\nContent-Length: ${body.length}\r\n\r\n`);
+    await new Promise<void>((resolve, reject) =>
+      socket.write(body, (error) => (error ? reject(error) : resolve())),
+    );
+    assert.match(String(await once(socket, 'data')), /^HTTP\/1.1 501/);
+    socket.destroy();
+  });
+
+  it('publishes with the public mark and without compression', async () => {
+    await run('lxc init box source && lxc publish source --alias open --public --compression none');
+    assert.match(await run('lxc image info open'), /Public: yes/);
+    assert.match(await run('lxc image info box'), /Public: no/);
+    const { items } = await member().api.list(images, { namespace: 'default' }, signal);
+    assert.ok(items.some(({ spec }) => spec.source.compression === 'none'));
+    await run('lxc image show open | sed "s/public: true/public: false/" | lxc image edit open');
+    assert.match(await run('lxc image info open'), /Public: no/);
+    await fails('lxc publish source --compression "sh -c id"', /must be one of/);
+    await run('lxc image delete open && lxc delete source');
+  });
+
+  it('renames volume snapshots, and keeps user keys through an export and an import', async () => {
+    const volume = 'lxc storage volume';
+    await run(`${volume} create local data user.a=old && ${volume} snapshot local data first`);
+    await run(`${volume} set local data user.a=new && ${volume} rename local data/first data/Second`);
+    const file = path.join(member().cluster.root, 'data.tar.gz');
+    await run(`${volume} export local data ${file} && ${volume} import local ${file} Twin`);
+    assert.equal(
+      await run(`${volume} get local Twin user.a && ${volume} get local Twin/Second user.a`),
+      'new\nold',
+    );
+    await fails(`${volume} import local ${file}`, /already has a volume/);
+    const asked = '/1.0/storage-pools/local/volumes/custom/data/snapshots/Second';
+    await member().call('PATCH', asked, { expires_at: '2001-01-01T00:00:00Z' });
+    assert.match(await run(`${volume} show local data/Second`), /^expires_at: 2001-01-01[^]*^name: Second$/m);
+  });
+
+  it('adds a root disk to a new project, and refuses limits that the project already breaks', async () => {
+    const [lxc, set] = ['lxc --project tight', 'lxc project set tight'];
+    await run(`lxc project create tight -c features.images=false && ${lxc} init box one`);
+    await run(`${lxc} profile device add default root disk path=/ pool=local && ${lxc} init box two`);
+    assert.equal(await run(`${lxc} profile device list default`), 'root');
+    await fails(`${set} limits.containers=1 user.a=b`, /too low, the current total is 2/);
+    await fails(`${set} limits.memory=1GiB`, /instance "one" has no fixed limit/);
+    assert.equal(await run('lxc project get tight user.a'), '');
+    await run(
+      `${lxc} profile set default limits.processes=50 && ${set} limits.containers=2 limits.processes=120`,
+    );
+    await fails(`${lxc} init box three -c limits.processes=1`, /exceeded quota.*containers/);
+    await fails(`${lxc} profile set default limits.processes=61`, /exceeded quota.*processes/);
+    await fails(`${set} features.profiles=false`, /only be changed on empty projects/);
+    const lower = { spec: { hard: { 'muster.dev/containers': '1' } } };
+    await member().api.mergePatch(resourceQuotas, { namespace: 'tight', name: 'lxd' }, lower, {}, signal);
+    await run(`${set} user.a=b`);
+  });
+
+  it('shares the images, profiles and volumes of the default project', async () => {
+    const lxc = 'lxc --project team';
+    const off = ['images', 'profiles', 'storage.volumes'].map((name) => `-c features.${name}=false`);
+    await run(`lxc project create team ${off.join(' ')} && ${lxc} profile create extra`);
+    await run(`lxc profile set extra user.a=b && ${lxc} init box one -p default -p extra`);
+    assert.match(await run(`${lxc} config show one --expanded`), /user.a: b/);
+    assert.match(await run('lxc profile show extra'), /instances\/one\?project=team/);
+    await fails('lxc profile delete extra', /in use/);
+    await run(`${lxc} publish one --alias made && lxc image info made && ${lxc} init made two`);
+    await run(`${lxc} storage volume create local common && lxc storage volume delete local common`);
+    const change = { spec: { description: 'mine' } };
+    await assert.rejects(
+      member().api.mergePatch(profiles, { namespace: 'team', name: 'extra' }, change, {}, signal),
+      /shared copy/,
+    );
+    await run(`${lxc} delete one two && lxc project set team features.profiles=true`);
+    assert.equal(await run(`${lxc} profile list -f csv`), 'default,Default LXD profile for project team,0');
+    await run('lxc project delete team && lxc image info made');
+  });
+
+  it("does not let a tenant turn sharing on, or forge a copy of another namespace's image", async () => {
+    await member().api.create(
+      namespaces,
+      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'own' } },
+      signal,
+    );
+    const { api, cluster } = member();
+    const apiGroup = 'rbac.authorization.k8s.io';
+    const binding = {
+      ...{
+        apiVersion: roleBindings.apiVersion,
+        kind: roleBindings.kind,
+        metadata: { namespace: 'own', name: 'eve' },
+      },
+      roleRef: { apiGroup, kind: 'ClusterRole', name: 'cluster-admin' },
+      subjects: [{ apiGroup, kind: 'User', name: 'eve' }],
+    } as const;
+    await api.create(roleBindings, { ...binding, subjects: [...binding.subjects] }, signal);
+    const eve = createClusterApi({
+      ...readKubeconfig(describeDataDir(cluster.dataDir('n1')).adminKubeconfig),
+      extraHeaders: { 'impersonate-user': 'eve' },
+    });
+    await using _closing = { [Symbol.asyncDispose]: () => eve.close() };
+    const on = { metadata: { annotations: { 'muster.dev/shares-images': 'true' } } };
+    await assert.rejects(
+      eve.mergePatch(namespaces, { name: 'own' }, on, {}, signal),
+      /cannot update resource "namespaces"/,
+    );
+    const digest = (await api.get(images, { namespace: 'default', name: 'box' }, signal))?.status?.digest;
+    const metadata = { namespace: 'own', name: 'forged', annotations: { 'muster.dev/copy-of': 'box' } };
+    const spec = { source: { file: 'shared', member: 'n1' }, digest };
+    const forged = await eve.create(
+      images,
+      { apiVersion: images.apiVersion, kind: 'Image', metadata, spec },
+      signal,
+    );
+    assert.equal(forged.metadata.annotations?.['muster.dev/copy-of'], undefined);
+    await api.mergePatch(namespaces, { name: 'own' }, on, {}, signal);
+    await eventually('the copy', 20_000, async () => {
+      assert.equal(
+        (await eve.get(images, { namespace: 'own', name: 'box' }, signal))?.status?.digest,
+        digest,
+      );
+    });
+  });
+});
