@@ -38,8 +38,8 @@ spec:
         openAPIV3Schema:
           description: >-
             Controls ingress to and egress from instances in its namespace. It applies to the instances that it selects, and to
-            the NICs that list it. An ACL in muster-system applies to all NICs on the Networks that list it; a connection must
-            pass those first, and then the namespace's ACLs.
+            the NICs that list it. An ACL in muster-system or default applies to all NICs on the Networks that list it; a
+            connection must pass those first, and then the namespace's ACLs.
           type: object
           required: [spec]
           properties:
@@ -125,6 +125,11 @@ spec:
                         description: An action, and the connections that it applies to.
                         type: object
                         required: [action]
+                        x-kubernetes-validations:
+                          - rule: >-
+                              !has(self.sourcePorts) || (has(self.ports) && self.ports.all(one, !has(one.protocol) || one.protocol
+                              in ['TCP', 'UDP']))
+                            message: sourcePorts needs ports, all of them TCP or UDP
                         properties:
                           action:
                             description: >-
@@ -144,13 +149,13 @@ spec:
                             maxItems: 20
                             x-kubernetes-list-type: atomic
                             items:
-                              description: Instances, an IP block or an address set.
+                              description: Instances, addresses or an address set.
                               type: object
                               x-kubernetes-validations:
                                 - rule: >-
                                     [has(self.instanceSelector) || has(self.namespaceSelector), has(self.ipBlock),
-                                    has(self.addressSet)].exists_one(given, given)
-                                  message: set either selectors, ipBlock or addressSet
+                                    has(self.addressSet), has(self.ipRange), has(self.external)].exists_one(given, given)
+                                  message: set either selectors, ipBlock or addressSet, or else ipRange or external
                               properties:
                                 instanceSelector:
                                   description: >-
@@ -260,6 +265,17 @@ spec:
                                   type: string
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                                ipRange:
+                                  description: The addresses from one to another, as "FIRST-LAST".
+                                  type: string
+                                  maxLength: 91
+                                  pattern: ^[0-9A-Fa-f:.]+-[0-9A-Fa-f:.]+$
+                                external:
+                                  description: >-
+                                    The network's gateway, and each unicast address outside its subnets that is not routed to one of its
+                                    NICs. LXD: @external.
+                                  type: boolean
+                                  enum: [true]
                           ports:
                             description: >-
                               The ports; any one may match. Default: all protocols and ports.
@@ -313,6 +329,51 @@ spec:
                           log:
                             description: >-
                               Logs the connections that match this rule on the member. Default false. LXD: state logged.
+                            type: boolean
+                          localAddresses:
+                            description: >-
+                              The address at the protected instance's end; any one may match. Default: all. LXD: destination of an
+                              ingress rule, source of an egress rule.
+                            type: array
+                            minItems: 1
+                            maxItems: 20
+                            x-kubernetes-list-type: atomic
+                            items:
+                              description: An address, a subnet, or a range as "FIRST-LAST".
+                              type: string
+                              maxLength: 91
+                              pattern: ^[0-9A-Fa-f:.]+(/[0-9]+|-[0-9A-Fa-f:.]+)?$
+                          sourcePorts:
+                            description: >-
+                              The ports that the connection comes from; any one may match. Needs ports, all of them TCP or UDP.
+                              Default: all. LXD: source_port.
+                            type: array
+                            minItems: 1
+                            maxItems: 20
+                            x-kubernetes-list-type: atomic
+                            items:
+                              description: A port, or a range of them.
+                              type: object
+                              required: [port]
+                              x-kubernetes-validations:
+                                - rule: '!has(self.endPort) || self.endPort >= self.port'
+                                  message: endPort must not be below port
+                              properties:
+                                port:
+                                  description: The source port, or the first of a range.
+                                  type: integer
+                                  format: int32
+                                  minimum: 1
+                                  maximum: 65535
+                                endPort:
+                                  description: The last port of the range.
+                                  type: integer
+                                  format: int32
+                                  minimum: 1
+                                  maximum: 65535
+                          disabled:
+                            description: >-
+                              Keeps the rule without applying it. Default false. LXD: state disabled.
                             type: boolean
                     defaultAction:
                       description: >-
@@ -339,6 +400,11 @@ spec:
                         description: An action, and the connections that it applies to.
                         type: object
                         required: [action]
+                        x-kubernetes-validations:
+                          - rule: >-
+                              !has(self.sourcePorts) || (has(self.ports) && self.ports.all(one, !has(one.protocol) || one.protocol
+                              in ['TCP', 'UDP']))
+                            message: sourcePorts needs ports, all of them TCP or UDP
                         properties:
                           action:
                             description: >-
@@ -358,13 +424,13 @@ spec:
                             maxItems: 20
                             x-kubernetes-list-type: atomic
                             items:
-                              description: Instances, an IP block or an address set.
+                              description: Instances, addresses or an address set.
                               type: object
                               x-kubernetes-validations:
                                 - rule: >-
                                     [has(self.instanceSelector) || has(self.namespaceSelector), has(self.ipBlock),
-                                    has(self.addressSet)].exists_one(given, given)
-                                  message: set either selectors, ipBlock or addressSet
+                                    has(self.addressSet), has(self.ipRange), has(self.external)].exists_one(given, given)
+                                  message: set either selectors, ipBlock or addressSet, or else ipRange or external
                               properties:
                                 instanceSelector:
                                   description: >-
@@ -474,6 +540,17 @@ spec:
                                   type: string
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                                ipRange:
+                                  description: The addresses from one to another, as "FIRST-LAST".
+                                  type: string
+                                  maxLength: 91
+                                  pattern: ^[0-9A-Fa-f:.]+-[0-9A-Fa-f:.]+$
+                                external:
+                                  description: >-
+                                    The network's gateway, and each unicast address outside its subnets that is not routed to one of its
+                                    NICs. LXD: @external.
+                                  type: boolean
+                                  enum: [true]
                           ports:
                             description: >-
                               The ports; any one may match. Default: all protocols and ports.
@@ -528,6 +605,51 @@ spec:
                             description: >-
                               Logs the connections that match this rule on the member. Default false. LXD: state logged.
                             type: boolean
+                          localAddresses:
+                            description: >-
+                              The address at the protected instance's end; any one may match. Default: all. LXD: destination of an
+                              ingress rule, source of an egress rule.
+                            type: array
+                            minItems: 1
+                            maxItems: 20
+                            x-kubernetes-list-type: atomic
+                            items:
+                              description: An address, a subnet, or a range as "FIRST-LAST".
+                              type: string
+                              maxLength: 91
+                              pattern: ^[0-9A-Fa-f:.]+(/[0-9]+|-[0-9A-Fa-f:.]+)?$
+                          sourcePorts:
+                            description: >-
+                              The ports that the connection comes from; any one may match. Needs ports, all of them TCP or UDP.
+                              Default: all. LXD: source_port.
+                            type: array
+                            minItems: 1
+                            maxItems: 20
+                            x-kubernetes-list-type: atomic
+                            items:
+                              description: A port, or a range of them.
+                              type: object
+                              required: [port]
+                              x-kubernetes-validations:
+                                - rule: '!has(self.endPort) || self.endPort >= self.port'
+                                  message: endPort must not be below port
+                              properties:
+                                port:
+                                  description: The source port, or the first of a range.
+                                  type: integer
+                                  format: int32
+                                  minimum: 1
+                                  maximum: 65535
+                                endPort:
+                                  description: The last port of the range.
+                                  type: integer
+                                  format: int32
+                                  minimum: 1
+                                  maximum: 65535
+                          disabled:
+                            description: >-
+                              Keeps the rule without applying it. Default false. LXD: state disabled.
+                            type: boolean
                     defaultAction:
                       description: >-
                         The action if no rule matches. With several ACLs, the strictest applies: Drop, then Reject. Default
@@ -537,6 +659,15 @@ spec:
                     logDefault:
                       description: Logs the connections that match no rule on the member. Default false.
                       type: boolean
+                config:
+                  description: Free-form keys for your own use; each starts with "user.".
+                  type: object
+                  maxProperties: 200
+                  x-muster-served: [user.]
+                  additionalProperties:
+                    description: The value of the key.
+                    type: string
+                    maxLength: 65536
             status:
               description: What the controllers report.
               type: object

@@ -124,11 +124,18 @@ spec:
                         format: int32
                         minimum: 1
                         maximum: 65535
+                      targetAddress:
+                        description: >-
+                          Sends these ports to the instance with this address, instead of the targets. LXD: target_address.
+                        type: string
+                        maxLength: 45
+                        format: ip
+                        pattern: ^[0-9A-Fa-f:.]+$
                 targets:
                   description: >-
-                    Connections are balanced over the ready targets, at most 100. LXD: target_address, backends.
+                    Connections are balanced over the ready targets, at most 100. Without targets and ports, the forward only
+                    holds its address. LXD: target_address, backends.
                   type: array
-                  minItems: 1
                   maxItems: 100
                   x-kubernetes-list-type: atomic
                   items:
@@ -227,6 +234,20 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 100
+                otherPorts:
+                  description: >-
+                    Also forwards all that ports does not list to the targets, each port to the same. Default false. LXD:
+                    target_address in config.
+                  type: boolean
+                config:
+                  description: Free-form keys for your own use; each starts with "user.".
+                  type: object
+                  maxProperties: 200
+                  x-muster-served: [user.]
+                  additionalProperties:
+                    description: The value of the key.
+                    type: string
+                    maxLength: 65536
             status:
               description: What the controllers report.
               type: object

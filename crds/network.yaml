@@ -423,18 +423,54 @@ spec:
                         format: int32
                         minimum: 0
                         maximum: 65535
+                      automatic:
+                        description: >-
+                          Marks a grant that a request to LXD's API has made for one instance or forward. Deleting that through the
+                          same API removes the grant.
+                        type: boolean
                 acls:
                   description: >-
                     NetworkACLs in the namespace muster-system that apply to every NIC on this network. No other ACL can allow
-                    what they deny. While one is missing, all traffic is dropped. LXD: security.acls.
+                    what they deny. While one is missing, all traffic is dropped. "default/NAME" names one in the namespace
+                    default, which then only those who may edit this Network can change. LXD: security.acls.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: set
                   items:
-                    description: The name of a NetworkACL.
+                    description: The name of a NetworkACL, or default/NAME.
                     type: string
                     maxLength: 253
-                    pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                    pattern: ^(default/)?[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                aclDefaults:
+                  description: What happens to a connection that no rule of the network's acls matches. No effect without acls.
+                  type: object
+                  properties:
+                    ingress:
+                      description: For connections to instances.
+                      type: object
+                      properties:
+                        action:
+                          description: >-
+                            Default: the strictest defaultAction of the ACLs. LXD: security.acls.default.ingress.action.
+                          type: string
+                          enum: [Allow, Drop, Reject]
+                        log:
+                          description: >-
+                            Logs these connections. Default: if an ACL has logDefault. LXD: security.acls.default.ingress.logged.
+                          type: boolean
+                    egress:
+                      description: For connections from instances.
+                      type: object
+                      properties:
+                        action:
+                          description: >-
+                            Default: the strictest defaultAction of the ACLs. LXD: security.acls.default.egress.action.
+                          type: string
+                          enum: [Allow, Drop, Reject]
+                        log:
+                          description: >-
+                            Logs these connections. Default: if an ACL has logDefault. LXD: security.acls.default.egress.logged.
+                          type: boolean
                 ovn:
                   description: Settings for the type ovn.
                   type: object

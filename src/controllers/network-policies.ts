@@ -20,7 +20,7 @@ import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
 import type { Labels } from '../api/label-selector.ts';
 import { namesAddressSet } from '../api/policy/compile-policy.ts';
-import { choosesInstance } from '../api/policy/forwards.ts';
+import { choosesInstance, listTargetAddresses } from '../api/policy/forwards.ts';
 import { drainingLevel } from '../api/policy/draining.ts';
 import { isOnline } from '../reconcilers/member/availability.ts';
 import { isUp } from '../reconcilers/policy/plan-draining.ts';
@@ -132,7 +132,7 @@ function mayTarget(forward: NetworkForward, name: string, labels: Labels = {}): 
   const { draining = [], targets: current = [] } = forward.status ?? {};
   return (
     choosesInstance(forward, name, labels) ||
-    forward.spec.targets.some(({ address }) => address !== undefined) ||
+    listTargetAddresses(forward).length > 0 ||
     [...current, ...draining].some(({ instance }) => instance === name)
   );
 }

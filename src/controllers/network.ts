@@ -3,7 +3,8 @@ import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
 import type { Profile } from '../api/generated/profile.ts';
 import { networks as resource } from '../api/generated/resources.ts';
-import { clusterName, systemNamespace } from '../api/names.ts';
+import { clusterName } from '../api/names.ts';
+import { keyOfNetworkAcl, listsAcl } from '../api/policy/compile-policy.ts';
 import { isJoinedBridge } from '../api/network/network.ts';
 import { lacksParent } from '../api/network/parent-network.ts';
 import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
@@ -45,7 +46,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
     listOnlineMembers: () => listTakingPart(network, listOnlineMembers()),
     listMembers: () => members.list(),
     getNetwork: (name) => networks.get(name),
-    hasAcl: (name) => informers.acls.get(`${systemNamespace}/${name}`) !== undefined,
+    hasAcl: (entry) => informers.acls.get(keyOfNetworkAcl(entry)) !== undefined,
     hasMember: world.hasMember,
     ...buildAllocationDeps(informers),
     listUsers: () => [
@@ -83,8 +84,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
         onAvailability(informers, networks, clock),
         onChange(informers.acls, networks, clock, {
           when: ({ before, after }) => before === undefined || after === undefined,
-          concerns: ({ spec }, { key }) =>
-            spec.acls?.some((name) => key === `${systemNamespace}/${name}`) === true,
+          concerns: (network, { key }) => listsAcl(network, key),
         }),
         onChange(informers.clusters, networks, clock, {
           when: isOtherSpec,

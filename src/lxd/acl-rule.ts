@@ -1,16 +1,27 @@
 import { isIP } from 'node:net';
-import type { NetworkACLIngressRule, NetworkACLIngressRulePort } from '../api/generated/network-acl.ts';
+import { isDeepStrictEqual } from 'node:util';
+import type {
+  NetworkACLEgressRule,
+  NetworkACLIngressRule,
+  NetworkACLIngressRulePort,
+} from '../api/generated/network-acl.ts';
 import type { Action, Direction } from '../api/policy/compiled-policy.ts';
 import type { Peer } from '../api/policy/peer-sets.ts';
+import { asObject, asText, knownOf } from '../base/json-object.ts';
 import { nameKnown } from '../base/name-known.ts';
+import { subnetsOfSpan } from '../base/net/address-ranges.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { KeyError } from './key-error.ts';
+import type { Values } from './lxd-objects.ts';
 import { readKeyValues } from './words/key-values.ts';
 import { splitList } from './words/split-list.ts';
 
 const actions = { allow: 'Allow', drop: 'Drop', reject: 'Reject' } as const;
 const protocols = { tcp: 'TCP', udp: 'UDP', icmp4: 'ICMP', icmp6: 'ICMPv6' } as const;
-const serviceKeys = ['protocol', 'destination_port', 'icmp_type', 'icmp_code'];
+const states = { enabled: {}, logged: { log: true }, disabled: { disabled: true } } as const;
+const namedPeers = { '@internal': { namespaceSelector: {} }, '@external': { external: true } } as const;
+const serviceKeys = ['protocol', 'destination_port', 'icmp_type', 'icmp_code', 'source_port'];
+export const ruleKeys = ['action', 'source', 'destination', ...serviceKeys, 'state', 'description'];
 
 export function parseAction(word: string): Action {
   return choose('an action', word, actions);
@@ -20,29 +31,83 @@ export function parseDirection(word: string): Direction {
   return choose('a direction', word, { ingress: 'ingress', egress: 'egress' } as const);
 }
 
-/** Builds a rule from LXD's keys. The guarded instance is implicit: ingress has no `destination`, and egress no `source`. */
+/** Builds a rule from LXD's keys. */
 export function readAclRule(
   direction: Direction,
   values: ReadonlyMap<string, string>,
 ): NetworkACLIngressRule {
-  const [key, field] = direction === 'ingress' ? ['source', 'from'] : ['destination', 'to'];
-  const known = ['action', key, ...serviceKeys, 'state', 'description'];
-  const unknownKey = [...values.keys()].find((one) => !known.includes(one));
+  const { field, ownKey, peerKey } = sidesOf(direction);
+  const unknownKey = [...values.keys()].find((one) => !ruleKeys.includes(one));
   if (unknownKey !== undefined)
     throw new KeyError(
       [unknownKey],
-      `a rule for ${direction} has no "${unknownKey}"; ${nameKnown(unknownKey, known)}`,
+      `a rule for ${direction} has no "${unknownKey}"; ${nameKnown(unknownKey, ruleKeys)}`,
     );
-  const [peers, description] = [values.get(key), values.get('description')];
+  const read = <T>(key: string, parse: (word: string) => T): T[] | undefined =>
+    values.has(key) ? splitList(values.get(key) ?? '').map(parse) : undefined;
   return {
     action: parseAction(values.get('action') ?? ''),
-    ...(description === undefined ? {} : { description }),
-    ...(peers === undefined ? {} : { [field]: splitList(peers).map(parsePeer) }),
-    ...(serviceKeys.some((one) => values.has(one)) ? { ports: parsePorts(values) } : {}),
-    ...(choose('a state', values.get('state') ?? 'enabled', { enabled: false, logged: true })
-      ? { log: true }
-      : {}),
+    ...knownOf({
+      description: values.get('description'),
+      [field]: read(peerKey, parsePeer),
+      ports: serviceKeys.some((one) => values.has(one)) ? parsePorts(values) : undefined,
+      localAddresses: read(ownKey, parseOwnAddress),
+      sourcePorts: read('source_port', parseRange),
+    }),
+    ...choose('a state', values.get('state') ?? 'enabled', states),
   };
+}
+
+/** The inverse of `readAclRule`, with one rule for each port. A peer that LXD's keys cannot express is shown as JSON. */
+export function formatAclRule(
+  direction: Direction,
+  rule: NetworkACLIngressRule & NetworkACLEgressRule,
+): readonly Values[] {
+  const { field, ownKey, peerKey } = sidesOf(direction);
+  const state = rule.log === true ? 'logged' : 'enabled';
+  return (rule.ports ?? [undefined]).map((one) =>
+    withoutEmpty({
+      action: rule.action.toLowerCase(),
+      state: rule.disabled === true ? 'disabled' : state,
+      description: rule.description,
+      [peerKey]: rule[field]?.map(formatPeer).join(','),
+      [ownKey]: rule.localAddresses?.join(','),
+      protocol: one && Object.entries(protocols).find(([, name]) => name === (one.protocol ?? 'TCP'))?.[0],
+      icmp_type: one?.icmpType?.toString(),
+      icmp_code: one?.icmpCode?.toString(),
+      source_port: rule.sourcePorts?.map(formatRange).join(','),
+      destination_port: one && formatRange(one),
+    }),
+  );
+}
+
+/** Go leaves out empty fields when it reads, and may send them when it writes. */
+export function withoutEmpty(values: unknown): Values {
+  const entries = Object.entries(asObject(values)).map(([key, value]) => [key, asText(value)] as const);
+  return Object.fromEntries(entries.filter(([, value]) => value !== ''));
+}
+
+export function formatRange({ port, endPort }: Pick<NetworkACLIngressRulePort, 'endPort' | 'port'>): string {
+  return [port, endPort].filter((one) => one !== undefined).join('-');
+}
+
+export function sidesOf(direction: Direction) {
+  return direction === 'ingress'
+    ? ({ field: 'from', ownKey: 'destination', peerKey: 'source' } as const)
+    : ({ field: 'to', ownKey: 'source', peerKey: 'destination' } as const);
+}
+
+function formatPeer(peer: Peer): string {
+  const named = Object.entries(namedPeers).find(([, one]) => isDeepStrictEqual(one, peer))?.[0];
+  const cidr = peer.ipBlock?.except === undefined ? peer.ipBlock?.cidr : undefined;
+  return named ?? cidr ?? peer.ipRange ?? JSON.stringify(peer);
+}
+
+function parseOwnAddress(word: string): string {
+  if (subnetsOfSpan(word) !== undefined) return word;
+  throw new UsageError(
+    `"${word}" is not valid for the instance's own end: write an address, a subnet or FIRST-LAST`,
+  );
 }
 
 /** Parses `LABEL=VALUE,…`, or `*` to select all. */
@@ -54,12 +119,13 @@ export function parseSelector(text: string): { matchLabels?: Record<string, stri
 
 function parsePeer(word: string): Peer {
   if (word.startsWith('$')) return { addressSet: word.slice(1) };
-  if (word === '@internal') return { namespaceSelector: {} };
+  if (word.startsWith('@')) return choose('a subject with @', word, namedPeers);
+  if (word.includes('-') && subnetsOfSpan(word) !== undefined) return { ipRange: word };
   if (word === '*' || word.includes('=')) return { instanceSelector: parseSelector(word) };
   const [address = '', prefix = address.includes(':') ? 128 : 32] = word.split('/');
   if (isIP(address) !== 0) return { ipBlock: { cidr: `${address}/${prefix}` } };
   throw new UsageError(
-    `"${word}" is not a valid source or destination: write an address, a subnet, $SET, LABEL=VALUE, * for the namespace, or @internal`,
+    `"${word}" is not a valid source or destination: write an address, a subnet, FIRST-LAST, $SET, LABEL=VALUE, * for the namespace, @internal or @external`,
   );
 }
 

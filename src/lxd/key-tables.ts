@@ -124,6 +124,18 @@ function readLeaseTime(value: string): number | undefined {
   return amount === undefined ? undefined : Number(amount) * (leaseUnits[unit] ?? 1);
 }
 
+function aclDefaultKeys(direction: string): KeyTable['keys'] {
+  return {
+    [`security.acls.default.${direction}.action`]: {
+      path: ['aclDefaults', direction, 'action'],
+      read: (value) => ['Allow', 'Drop', 'Reject'].find((action) => action.toLowerCase() === value),
+      format: (action) => String(action).toLowerCase(),
+      expects: 'allow, drop or reject',
+    },
+    [`security.acls.default.${direction}.logged`]: flag('aclDefaults', direction, 'log'),
+  };
+}
+
 export const networkKeys: KeyTable = {
   takesUserKeys: true,
   keys: {
@@ -168,6 +180,9 @@ export const networkKeys: KeyTable = {
     parent: text('member', 'parent'),
     peers: list('peers'),
     'raw.dnsmasq': text('raw', 'dnsmasq'),
+    'security.acls': list('acls'),
+    ...aclDefaultKeys('egress'),
+    ...aclDefaultKeys('ingress'),
     unfiltered_instances: list('unfilteredInstances'),
     vlan: integer('vlan'),
   },

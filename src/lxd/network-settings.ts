@@ -1,5 +1,5 @@
 import type { Network } from '../api/generated/network.ts';
-import { list, networkKeys, setByPath } from './key-tables.ts';
+import { findRule, networkKeys, setByPath } from './key-tables.ts';
 import { KeyError } from './key-error.ts';
 import { readSetting as readRuled, type ConfigRules } from './translate-config.ts';
 import { UsageError } from '../base/usage-error.ts';
@@ -15,11 +15,7 @@ const otherWays: readonly (readonly [RegExp, string])[] = [
 
 export const networkRules: ConfigRules = {
   owner: 'a network',
-  keys: Object.fromEntries(
-    Object.entries({ ...networkKeys.keys, 'security.acls': list('acls') }).toSorted(([a], [b]) =>
-      a.localeCompare(b),
-    ),
-  ),
+  keys: networkKeys.keys,
   free: /^user\./,
   needless: /^ipv[46]\.firewall=true$/,
   musterOnly: /^(bridge\.tunnel\..*|description|namespaces|peers|unfiltered_instances)$/,
@@ -28,6 +24,8 @@ export const networkRules: ConfigRules = {
     return way === undefined ? undefined : `a network has no setting "${key}"; ${way}`;
   },
 };
+
+export const aclRules: ConfigRules = { owner: 'an ACL', keys: {}, free: /^user\./ };
 
 /** Returns the spec with LXD's keys set; an empty value restores the default. Member-specific keys apply to `target`. */
 export function withSettings(
@@ -58,7 +56,8 @@ export function formatSetting(spec: Network['spec'], key: string, target: string
     (within, field) => (within as Record<string, unknown> | undefined)?.[field], // the paths lead through objects
     { ...spec, member },
   );
-  return [value].flat().join(',');
+  const format = value === undefined ? undefined : findRule(networkRules.keys, key)?.format;
+  return format?.(value) ?? [value].flat().join(',');
 }
 
 function checkTarget(

@@ -106,6 +106,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
     nicAcls = {},
     networkAcls = [],
   }: PolicyObjects): Promise<void> {
+    await cluster().kubectl(['patch', 'network', 'shared', '--type=merge', '-p', '{"spec":{"acls":null}}']);
     await cluster().kubectl(['delete', 'networkacls,networkaddresssets', '--all', '-A']);
     const network = {
       apiVersion: networks.apiVersion,

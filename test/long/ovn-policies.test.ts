@@ -90,6 +90,7 @@ describe('long: ACLs and forwards on OVN', function () {
         await api.delete(resource, metadata, {}, neverAborted);
       for (const object of objects) await api.create(resource, object, neverAborted);
     };
+    await api.mergePatch(networks, { name: 'stage' }, { spec: { acls: [] } }, {}, neverAborted);
     await replace(networkAddressSets, addressSets);
     await replace(networkACLs, acls);
     await api.mergePatch(networks, { name: 'stage' }, { spec: { acls: networkAcls } }, {}, neverAborted);

@@ -3,7 +3,7 @@ import type { Condition, ObjectMeta } from '../meta.ts';
 import type { DisruptionBudgetSelector } from './disruption-budget.ts';
 
 /**
- * Controls ingress to and egress from instances in its namespace. It applies to the instances that it selects, and to the NICs that list it. An ACL in muster-system applies to all NICs on the Networks that list it; a connection must pass those first, and then the namespace's ACLs.
+ * Controls ingress to and egress from instances in its namespace. It applies to the instances that it selects, and to the NICs that list it. An ACL in muster-system or default applies to all NICs on the Networks that list it; a connection must pass those first, and then the namespace's ACLs.
  */
 export interface NetworkACL {
   apiVersion: string;
@@ -27,6 +27,14 @@ export interface NetworkACLSpec {
   priority?: number | undefined;
   ingress?: NetworkACLIngress | undefined;
   egress?: NetworkACLEgress | undefined;
+  /**
+   * Free-form keys for your own use; each starts with "user.".
+   */
+  config?:
+    | {
+        [k: string]: string;
+      }
+    | undefined;
 }
 /**
  * Connections to the instance. If omitted, this ACL does not affect them. Replies to allowed connections always pass.
@@ -77,9 +85,27 @@ export interface NetworkACLIngressRule {
    * Logs the connections that match this rule on the member. Default false. LXD: state logged.
    */
   log?: boolean | undefined;
+  /**
+   * The address at the protected instance's end; any one may match. Default: all. LXD: destination of an ingress rule, source of an egress rule.
+   *
+   * @minItems 1
+   * @maxItems 20
+   */
+  localAddresses?: string[] | undefined;
+  /**
+   * The ports that the connection comes from; any one may match. Needs ports, all of them TCP or UDP. Default: all. LXD: source_port.
+   *
+   * @minItems 1
+   * @maxItems 20
+   */
+  sourcePorts?: NetworkACLIngressRuleSourcePort[] | undefined;
+  /**
+   * Keeps the rule without applying it. Default false. LXD: state disabled.
+   */
+  disabled?: boolean | undefined;
 }
 /**
- * Instances, an IP block or an address set.
+ * Instances, addresses or an address set.
  */
 export interface NetworkACLIngressRuleFrom {
   instanceSelector?: NetworkACLIngressRuleFromInstanceSelector | undefined;
@@ -89,6 +115,14 @@ export interface NetworkACLIngressRuleFrom {
    * A NetworkAddressSet in the namespace of this ACL.
    */
   addressSet?: string | undefined;
+  /**
+   * The addresses from one to another, as "FIRST-LAST".
+   */
+  ipRange?: string | undefined;
+  /**
+   * The network's gateway, and each unicast address outside its subnets that is not routed to one of its NICs. LXD: @external.
+   */
+  external?: boolean | undefined;
 }
 /**
  * A range of addresses, whether or not they belong to instances.
@@ -129,6 +163,19 @@ export interface NetworkACLIngressRulePort {
    * The code within that type. Default: all. LXD: icmp_code.
    */
   icmpCode?: number | undefined;
+}
+/**
+ * A port, or a range of them.
+ */
+export interface NetworkACLIngressRuleSourcePort {
+  /**
+   * The source port, or the first of a range.
+   */
+  port: number;
+  /**
+   * The last port of the range.
+   */
+  endPort?: number | undefined;
 }
 /**
  * Connections from the instance. If omitted, this ACL does not affect them. Replies to allowed connections always pass.
@@ -179,6 +226,24 @@ export interface NetworkACLEgressRule {
    * Logs the connections that match this rule on the member. Default false. LXD: state logged.
    */
   log?: boolean | undefined;
+  /**
+   * The address at the protected instance's end; any one may match. Default: all. LXD: destination of an ingress rule, source of an egress rule.
+   *
+   * @minItems 1
+   * @maxItems 20
+   */
+  localAddresses?: string[] | undefined;
+  /**
+   * The ports that the connection comes from; any one may match. Needs ports, all of them TCP or UDP. Default: all. LXD: source_port.
+   *
+   * @minItems 1
+   * @maxItems 20
+   */
+  sourcePorts?: NetworkACLEgressRuleSourcePort[] | undefined;
+  /**
+   * Keeps the rule without applying it. Default false. LXD: state disabled.
+   */
+  disabled?: boolean | undefined;
 }
 /**
  * What the controllers report.
@@ -198,3 +263,4 @@ export type NetworkACLIngressRuleFromInstanceSelector = DisruptionBudgetSelector
 export type NetworkACLIngressRuleFromNamespaceSelector = DisruptionBudgetSelector;
 export type NetworkACLEgressRuleTo = NetworkACLIngressRuleFrom;
 export type NetworkACLEgressRulePort = NetworkACLIngressRulePort;
+export type NetworkACLEgressRuleSourcePort = NetworkACLIngressRuleSourcePort;

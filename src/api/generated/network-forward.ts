@@ -36,9 +36,8 @@ export interface NetworkForwardSpec {
    */
   ports?: NetworkForwardPort[] | undefined;
   /**
-   * Connections are balanced over the ready targets, at most 100. LXD: target_address, backends.
+   * Connections are balanced over the ready targets, at most 100. Without targets and ports, the forward only holds its address. LXD: target_address, backends.
    *
-   * @minItems 1
    * @maxItems 100
    */
   targets: NetworkForwardTarget[];
@@ -47,6 +46,18 @@ export interface NetworkForwardSpec {
    */
   drainSeconds?: number | undefined;
   healthCheck?: NetworkForwardHealthCheck | undefined;
+  /**
+   * Also forwards all that ports does not list to the targets, each port to the same. Default false. LXD: target_address in config.
+   */
+  otherPorts?: boolean | undefined;
+  /**
+   * Free-form keys for your own use; each starts with "user.".
+   */
+  config?:
+    | {
+        [k: string]: string;
+      }
+    | undefined;
 }
 /**
  * A port, or a range of them.
@@ -68,6 +79,10 @@ export interface NetworkForwardPort {
    * A single target port for all listen ports. Default: the same as the listen port. LXD: target_port.
    */
   targetPort?: number | undefined;
+  /**
+   * Sends these ports to the instance with this address, instead of the targets. LXD: target_address.
+   */
+  targetAddress?: string | undefined;
 }
 /**
  * Instances of the same namespace.

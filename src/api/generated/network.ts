@@ -60,11 +60,12 @@ export interface NetworkSpec {
    */
   grants?: NetworkGrant[] | undefined;
   /**
-   * NetworkACLs in the namespace muster-system that apply to every NIC on this network. No other ACL can allow what they deny. While one is missing, all traffic is dropped. LXD: security.acls.
+   * NetworkACLs in the namespace muster-system that apply to every NIC on this network. No other ACL can allow what they deny. While one is missing, all traffic is dropped. "default/NAME" names one in the namespace default, which then only those who may edit this Network can change. LXD: security.acls.
    *
    * @maxItems 16
    */
   acls?: string[] | undefined;
+  aclDefaults?: NetworkAclDefaults | undefined;
   ovn?: NetworkOvn | undefined;
   uplink?: NetworkUplink | undefined;
   bgp?: NetworkBgp | undefined;
@@ -243,6 +244,43 @@ export interface NetworkGrant {
    * The highest packet priority that they may set. Default 0.
    */
   maxPriority?: number | undefined;
+  /**
+   * Marks a grant that a request to LXD's API has made for one instance or forward. Deleting that through the same API removes the grant.
+   */
+  automatic?: boolean | undefined;
+}
+/**
+ * What happens to a connection that no rule of the network's acls matches. No effect without acls.
+ */
+export interface NetworkAclDefaults {
+  ingress?: NetworkAclDefaultsIngress | undefined;
+  egress?: NetworkAclDefaultsEgress | undefined;
+}
+/**
+ * For connections to instances.
+ */
+export interface NetworkAclDefaultsIngress {
+  /**
+   * Default: the strictest defaultAction of the ACLs. LXD: security.acls.default.ingress.action.
+   */
+  action?: ('Allow' | 'Drop' | 'Reject') | undefined;
+  /**
+   * Logs these connections. Default: if an ACL has logDefault. LXD: security.acls.default.ingress.logged.
+   */
+  log?: boolean | undefined;
+}
+/**
+ * For connections from instances.
+ */
+export interface NetworkAclDefaultsEgress {
+  /**
+   * Default: the strictest defaultAction of the ACLs. LXD: security.acls.default.egress.action.
+   */
+  action?: ('Allow' | 'Drop' | 'Reject') | undefined;
+  /**
+   * Logs these connections. Default: if an ACL has logDefault. LXD: security.acls.default.egress.logged.
+   */
+  log?: boolean | undefined;
 }
 /**
  * Settings for the type ovn.

@@ -1,5 +1,6 @@
 import type { InstanceDevice } from '../generated/instance.ts';
 import { isWithin, normalizePath } from './device-paths.ts';
+import { parseNatEnds } from './proxy-address.ts';
 import { findStandardNode } from './standard-nodes.ts';
 
 export interface DeviceFault {
@@ -27,11 +28,20 @@ const requiredSettings: Partial<Record<InstanceDevice['type'], keyof InstanceDev
 /** Returns what can never work in these devices, on any host. A profile is validated as for a container. */
 export function listDeviceFaults(devices: Devices, isMachine: boolean): readonly DeviceFault[] {
   return Object.entries(devices).flatMap(([name, device]) => {
+    if (/^$|^\.|\/\.\.(\/|$)|\p{C}/u.test(name))
+      return [
+        {
+          field: name,
+          problem:
+            'the name of a device cannot be empty, begin with a dot, or contain "/.." or a control character',
+        },
+      ];
     if (device.type === 'none') return [];
     return [
       ...listMissingSettings(device),
       ...listSourceFaults(device, isMachine),
       ...listPathFaults(device),
+      ...listNatFaults(device),
       ...listSamePaths(name, devices),
     ].map(({ field, problem }) => ({ field: `${name}.${field}`, problem }));
   });
@@ -70,6 +80,12 @@ function listPathFaults({ disk, tpm, unixDevice }: InstanceDevice): readonly Dev
     if (normalizePath(path) !== '/') return [];
     return [{ field, problem: 'only the root disk can be mounted at the root; choose a path below it' }];
   });
+}
+
+function listNatFaults({ proxy }: InstanceDevice): readonly DeviceFault[] {
+  if (proxy?.nat !== true) return [];
+  const ends = parseNatEnds(proxy);
+  return 'problem' in ends ? [{ field: 'proxy.nat', ...ends }] : [];
 }
 
 function listSamePaths(name: string, devices: Devices): readonly DeviceFault[] {

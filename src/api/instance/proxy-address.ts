@@ -20,3 +20,19 @@ export function coversAddress(granted: string, asked: string): boolean {
   const hasPorts = outer.firstPort <= inner.firstPort && inner.lastPort <= outer.lastPort;
   return outer.protocol === inner.protocol && outer.host === inner.host && hasPorts;
 }
+
+/** Returns the ends of a proxy with `nat`, or why no host can translate between them. */
+export function parseNatEnds({
+  listen,
+  connect,
+}: Readonly<Record<'connect' | 'listen', string>>):
+  Readonly<Record<'from' | 'to', ProxyAddress>> | { readonly problem: string } {
+  const [from, to] = [listen, connect].map(parseProxyAddress);
+  if (
+    from === undefined ||
+    from.protocol !== to?.protocol ||
+    from.host.includes(':') !== to.host.includes(':')
+  )
+    return { problem: 'nat needs the same protocol (tcp or udp) and IP version at both ends' };
+  return { from, to };
+}

@@ -13,6 +13,7 @@ import { nameAfter, PeerSets, type Peer, type PeerSources } from './peer-sets.ts
 export interface PolicySources extends PeerSources {
   /** The Network's `spec.acls`. */
   readonly networkAcls: readonly string[];
+  readonly aclDefaults?: Network['spec']['aclDefaults'];
   /** The ACLs of all namespaces. */
   readonly acls: readonly NetworkACL[];
 }
@@ -21,16 +22,35 @@ export interface PolicySources extends PeerSources {
 interface Guards {
   readonly acls: readonly NetworkACL[];
   readonly missing: readonly string[];
+  readonly defaults?: PolicySources['aclDefaults'];
 }
 
 const defaultPriority = 100;
 /** Per tier and direction. A member must load all matches, and evaluate them for each packet. */
 export const maxMatches = 1_000;
 
+/** The sources that come from the Network itself. */
+export function sourcesOfNetwork({
+  spec,
+  status,
+}: Network): Pick<PolicySources, 'aclDefaults' | 'gateways' | 'networkAcls'> {
+  const gateways = [status?.ipv4Address, status?.ipv6Address].filter((one) => one !== undefined);
+  return { gateways, networkAcls: spec.acls ?? [], aclDefaults: spec.aclDefaults };
+}
+
+/** Returns `NAMESPACE/NAME` for an entry of a Network's `spec.acls`. */
+export function keyOfNetworkAcl(entry: string): string {
+  return entry.includes('/') ? entry : `${systemNamespace}/${entry}`;
+}
+
+export function listsAcl({ spec }: Network, key: string): boolean {
+  return spec.acls?.some((entry) => keyOfNetworkAcl(entry) === key) === true;
+}
+
 /** Rules for the NICs in `guarded`, or for all. */
 export function compilePolicy(sources: PolicySources, guarded = sources.nics): CompiledPolicy {
   const aclsIn = Map.groupBy(sources.acls.toSorted(byPriority), ({ metadata }) => metadata.namespace);
-  const ofNetwork = findGuards(aclsIn.get(systemNamespace), systemNamespace, sources.networkAcls);
+  const ofNetwork = findNetworkGuards(sources);
   const peers = new PeerSets(sources);
   const groups = new Map<string, NicGroup & { readonly nics: string[] }>();
   for (const { id, namespace, acls, labels } of guarded) {
@@ -85,14 +105,24 @@ export function namesAddressSet(acl: NetworkACL, { metadata }: KubernetesObject)
   );
 }
 
+function findNetworkGuards({ acls: all, aclDefaults: defaults, networkAcls }: PolicySources): Guards {
+  const keys = networkAcls.map(keyOfNetworkAcl);
+  const acls = keys.length === 0 ? [] : all.filter((acl) => keys.includes(keyOf(acl))).toSorted(byPriority);
+  return {
+    acls,
+    defaults,
+    missing: keys.filter((key) => acls.every((acl) => keyOf(acl) !== key)).toSorted(),
+  };
+}
+
 function findGuards(
   present: readonly NetworkACL[] | undefined,
   namespace: string,
   named: readonly string[],
-  labels?: PolicyNic['labels'],
+  labels: PolicyNic['labels'],
 ): Guards {
   const acls = (present ?? []).filter(
-    (acl) => named.includes(acl.metadata.name) || (labels !== undefined && selectsLabels(acl, labels)),
+    (acl) => named.includes(acl.metadata.name) || selectsLabels(acl, labels),
   );
   const missing = named.filter((name) => acls.every(({ metadata }) => metadata.name !== name));
   return { acls, missing: missing.map((name) => `${namespace}/${name}`).toSorted() };
@@ -105,13 +135,14 @@ function selectsLabels({ spec }: NetworkACL, labels: PolicyNic['labels']): boole
 function compileGroup(tiers: readonly Guards[], namespace: string, peers: PeerSets) {
   const problems = tiers.flatMap(({ missing }) => missing.map(describeMissing));
   const compile = (direction: Direction): readonly Tier[] =>
-    tiers.flatMap(({ acls, missing }) => {
+    tiers.flatMap(({ acls, defaults, missing }) => {
       if (missing[0] !== undefined) return [closedTier(`${missing[0]} is missing`)];
       const speaking = acls.filter(({ spec }) => spec[direction] !== undefined);
-      if (speaking.length === 0) return [];
+      const usual = defaults?.[direction];
+      if (speaking.length === 0 && usual?.action === undefined) return [];
       const count = countMatches(speaking, direction);
       if (count <= maxMatches)
-        return [compileAllowed(speaking, count, direction, { namespace, peers, problems })];
+        return [compileAllowed(speaking, count, direction, { namespace, peers, problems, usual })];
       const names = speaking.slice(0, 3).map(keyOf).join(', ');
       problems.push(
         `the ACLs of a NIC (${names}) have more than ${maxMatches} pairs of peers and ports for ${direction}, so all traffic is dropped; use address sets to need fewer`,
@@ -145,7 +176,12 @@ function compileAllowed(
 export function countMatches(acls: readonly NetworkACL[], direction: Direction): number {
   return acls
     .flatMap((acl) => listRules(acl, direction))
-    .reduce((sum, { peers, ports }) => sum + (peers?.length ?? 1) * (ports?.length ?? 1), 0);
+    .filter(({ disabled }) => disabled !== true)
+    .reduce(
+      (sum, { peers, ports, sourcePorts }) =>
+        sum + (peers?.length ?? 1) * (ports?.length ?? 1) * (sourcePorts?.length ?? 1),
+      0,
+    );
 }
 
 function describeMissing(key: string): string {
@@ -154,5 +190,7 @@ function describeMissing(key: string): string {
 
 function byPriority(one: NetworkACL, other: NetworkACL): number {
   const difference = (one.spec.priority ?? defaultPriority) - (other.spec.priority ?? defaultPriority);
-  return difference || compareText(one.metadata.name, other.metadata.name);
+  return (
+    difference || compareText(one.metadata.name, other.metadata.name) || compareText(keyOf(one), keyOf(other))
+  );
 }

@@ -9,6 +9,8 @@ export interface TierTools {
   readonly namespace: string;
   readonly peers: PeerSets;
   readonly problems: string[];
+  /** Takes precedence over the defaults of the ACLs. */
+  readonly usual?: { readonly action?: Action | undefined; readonly log?: boolean | undefined } | undefined;
 }
 
 type Rule = (NetworkACLEgressRule | NetworkACLIngressRule) & { readonly peers: readonly Peer[] | undefined };
@@ -22,7 +24,9 @@ export function compileTier(acls: readonly NetworkACL[], direction: Direction, t
       compileRule(acl, rule, `${keyOf(acl)} ${direction} ${index + 1}`, tools),
     ),
   );
-  const isLogged = acls.some(({ spec }) => spec[direction]?.logDefault === true);
+  const { action, log } = tools.usual ?? {};
+  const isLogged = log ?? acls.some(({ spec }) => spec[direction]?.logDefault === true);
+  if (action !== undefined) return [...rules, { action, isLogged, origin: `network ${direction} default` }];
   const defaults = acls.map((acl) => ({
     action: acl.spec[direction]?.defaultAction ?? 'Reject',
     isLogged,
@@ -44,7 +48,8 @@ export function listRules({ spec }: NetworkACL, direction: Direction): readonly 
 
 /** Fails closed: a missing address set matches no peer in an Allow rule, and every peer in a Drop or Reject rule. */
 function compileRule(acl: NetworkACL, rule: Rule, origin: string, tools: TierTools): CompiledRule[] {
-  const { action, log, ports, peers = [] } = rule;
+  const { action, localAddresses, log, ports, peers = [] } = rule;
+  if (rule.disabled === true) return [];
   const namespaces = { ofAcl: acl.metadata.namespace ?? defaultNamespace, ofNic: tools.namespace };
   const names = peers.map((peer) => tools.peers.add(peer, namespaces));
   const missing = peers.filter((_, index) => names[index] === undefined);
@@ -63,9 +68,18 @@ function compileRule(acl: NetworkACL, rule: Rule, origin: string, tools: TierToo
       isLogged: log === true,
       origin,
       ...(isAnybody ? {} : { peers: found }),
-      ...(ports === undefined ? {} : { services: ports.map(toService) }),
+      ...(localAddresses && { local: tools.peers.addSpans(localAddresses, namespaces.ofAcl) }),
+      ...(ports && { services: ports.flatMap((one) => withSources(toService(one), rule)) }),
     },
   ];
+}
+
+function withSources(service: Service, { sourcePorts }: Rule): readonly Service[] {
+  if (sourcePorts === undefined || !('first' in service)) return [service];
+  return sourcePorts.map(({ port, endPort = port }) => ({
+    ...service,
+    source: { first: port, last: endPort },
+  }));
 }
 
 function toService({

@@ -44,6 +44,8 @@ export interface CompiledRule extends Match {
 export interface Match {
   /** Names of sets, one of which must contain the peer's address. Absent matches any peer. Never empty. */
   readonly peers?: readonly string[];
+  /** The name of a set that must contain the address at the NIC's own end. Absent matches any. */
+  readonly local?: string;
   /** One of these must match. Absent matches any service. Never empty. */
   readonly services?: readonly Service[];
 }
@@ -51,7 +53,12 @@ export interface Match {
 /** `icmp` applies only to IPv4, and `icmpv6` only to IPv6. */
 export type Service =
   | { readonly protocol: 'icmp' | 'icmpv6'; readonly type?: number; readonly code?: number }
-  | { readonly protocol: 'tcp' | 'udp'; readonly first: number; readonly last: number };
+  | (PortRange & { readonly protocol: 'tcp' | 'udp'; readonly source?: PortRange });
+
+export interface PortRange {
+  readonly first: number;
+  readonly last: number;
+}
 
 /** The properties of a NIC that policies use. */
 export interface PolicyNic {

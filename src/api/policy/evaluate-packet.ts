@@ -1,5 +1,12 @@
 import { containsSubnet } from '../../base/net/subnets.ts';
-import type { CompiledPolicy, CompiledRule, Direction, Match, Service } from './compiled-policy.ts';
+import type {
+  CompiledPolicy,
+  CompiledRule,
+  Direction,
+  Match,
+  PortRange,
+  Service,
+} from './compiled-policy.ts';
 
 /** The first packet of a connection. Without a port, it is a ping. */
 export interface Packet {
@@ -9,6 +16,9 @@ export interface Packet {
   readonly port?: number;
 }
 
+/** A port that Linux and Windows may both choose for a client. */
+const clientPort = 50_000;
+
 /** The rule that decides in each tier, up to the first that stops the packet. */
 export function evaluatePacket(
   { groups, sets }: CompiledPolicy,
@@ -16,10 +26,14 @@ export function evaluatePacket(
   direction: Direction,
   packet: Packet,
 ): readonly CompiledRule[] {
-  const peer = direction === 'ingress' ? packet.source : packet.destination;
-  const hasPeer = (name: string): boolean => (sets.get(name) ?? []).some((one) => containsSubnet(one, peer));
-  const matches = ({ peers, services }: Match): boolean =>
-    (services?.some((service) => isOf(service, packet)) ?? true) && (peers?.some(hasPeer) ?? true);
+  const [peer, own] =
+    direction === 'ingress' ? [packet.source, packet.destination] : [packet.destination, packet.source];
+  const has = (name: string, address: string): boolean =>
+    (sets.get(name) ?? []).some((one) => containsSubnet(one, address));
+  const matches = ({ local, peers, services }: Match): boolean =>
+    (services?.some((service) => isOf(service, packet)) ?? true) &&
+    (peers?.some((name) => has(name, peer)) ?? true) &&
+    (local === undefined || has(local, own));
   const tiers = groups.find(({ nics }) => nics.includes(nic))?.[direction] ?? [];
   const deciding = tiers.flatMap((tier) => tier.find(matches) ?? []);
   const stop = deciding.findIndex(({ action }) => action !== 'Allow');
@@ -28,8 +42,12 @@ export function evaluatePacket(
 
 function isOf(service: Service, { protocol, port = 0, destination }: Packet): boolean {
   if ('first' in service)
-    return service.protocol === protocol && service.first <= port && port <= service.last;
+    return service.protocol === protocol && isIn(service, port) && isIn(service.source, clientPort);
   const [icmp, echo] = destination.includes(':') ? ['icmpv6', 128] : ['icmp', 8];
   const { type = echo, code = 0 } = service;
   return protocol === 'ping' && service.protocol === icmp && type === echo && code === 0;
+}
+
+function isIn(range: PortRange | undefined, port: number): boolean {
+  return range === undefined || (range.first <= port && port <= range.last);
 }

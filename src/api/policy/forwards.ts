@@ -9,10 +9,12 @@ import { selects } from '../label-selector.ts';
 import { keyOf } from '../resource.ts';
 import type { PolicyNic } from './compiled-policy.ts';
 
-/** A forward, in the form that every backend implements. */
+/** A forward, in the form that every backend implements. One whose ports have different targets becomes several. */
 export interface CompiledForward {
   /** `NAMESPACE/NAME` */
   readonly key: string;
+  /** The `targetAddress` that these ports share. Such a part takes precedence over the forward's part for all ports. */
+  readonly part?: string;
   readonly listenAddress: string;
   /** Absent means all protocols and ports. Accepted forwards overlap only briefly after a change. */
   readonly ports?: readonly ForwardedPorts[];
@@ -47,7 +49,7 @@ export function compileForwards(
   const nicsIn = Map.groupBy(nics, ({ namespace }) => namespace);
   return forwards
     .filter((forward) => isServed(forward, network))
-    .map((forward) => compileForward(forward, nicsIn.get(forward.metadata.namespace ?? '')))
+    .flatMap((forward) => compileParts(forward, nicsIn.get(forward.metadata.namespace ?? '')))
     .toSorted((one, other) => compareText(one.key, other.key));
 }
 
@@ -83,11 +85,20 @@ export function findTargetAddress(
 ): string | undefined {
   if (nic.namespace !== metadata.namespace) return undefined;
   const own = nic.addresses.filter((one) => one.includes(':') === spec.listenAddress.includes(':'));
-  const named = spec.targets.flatMap(({ address }) => (address === undefined ? [] : canonicalIp(address)));
+  const named = listTargetAddresses({ spec });
   return (
     own.find((address) => named.includes(address)) ??
     (choosesInstance({ spec }, nic.instance, nic.labels) ? own[0] : undefined)
   );
+}
+
+export function listTargetAddresses({ spec }: Pick<NetworkForward, 'spec'>): readonly string[] {
+  return [
+    ...spec.targets.map(({ address }) => address),
+    ...(spec.ports ?? []).map(({ targetAddress }) => targetAddress),
+  ]
+    .filter((address) => address !== undefined)
+    .map(canonicalIp);
 }
 
 /** Whether a target names this instance of the forward's namespace, or selects its labels. */
@@ -102,13 +113,32 @@ export function choosesInstance(
   );
 }
 
+/** Returns undefined for all protocols and ports. */
 export function listForwardedPorts({ spec }: NetworkForward): readonly ForwardedPorts[] | undefined {
-  return spec.ports?.map(({ protocol, port, endPort = port, targetPort }) => ({
+  const takesAll = spec.ports === undefined || spec.otherPorts === true;
+  return takesAll && spec.targets.length > 0 ? undefined : listOwnPorts({ spec });
+}
+
+export function listOwnPorts({ spec }: Pick<NetworkForward, 'spec'>): readonly ForwardedPorts[] {
+  return (spec.ports ?? []).map(({ protocol, port, endPort = port, targetPort }) => ({
     protocol: protocol === 'UDP' ? 'udp' : 'tcp',
     first: port,
     last: endPort,
     ...(targetPort === undefined ? {} : { targetPort }),
   }));
+}
+
+function compileParts(forward: NetworkForward, nics?: readonly PolicyNic[]): readonly CompiledForward[] {
+  const { ports = [] } = forward.spec;
+  const compile = (part: Partial<NetworkForward['spec']>): CompiledForward =>
+    compileForward({ ...forward, spec: { ...forward.spec, otherPorts: false, ...part } }, nics);
+  const groups = Map.groupBy(ports, ({ targetAddress }) => targetAddress && canonicalIp(targetAddress));
+  const listed = [...groups].map(([address, own]) =>
+    address === undefined
+      ? compile({ ports: own })
+      : { ...compile({ ports: own, targets: [{ address }] }), part: address },
+  );
+  return listForwardedPorts(forward) === undefined ? [...listed, compile({ ports: undefined })] : listed;
 }
 
 function compileForward(forward: NetworkForward, nics: readonly PolicyNic[] = []): CompiledForward {

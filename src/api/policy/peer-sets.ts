@@ -1,5 +1,6 @@
 import { memoize } from '../../base/memoize.ts';
-import { mergeSubnets, parseRange } from '../../base/net/address-ranges.ts';
+import { mergeSubnets, parseRange, subnetsOfSpan } from '../../base/net/address-ranges.ts';
+import { hostOfCidr } from '../../base/net/subnets.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import type { NetworkAddressSet } from '../generated/network-address-set.ts';
 import { selects, type Labels, type AclPeer } from '../label-selector.ts';
@@ -8,7 +9,11 @@ import type { PolicyNic } from './compiled-policy.ts';
 
 export type Peer = AclPeer;
 
+const linkLocalAndMulticast = ['224.0.0.0/4', '255.255.255.255', 'fe80::/10', 'ff00::/8'];
+
 export interface PeerSources {
+  /** The network's gateways, each with the length of its subnet. */
+  readonly gateways: readonly string[];
   /** All NICs that selectors can match. */
   readonly nics: readonly PolicyNic[];
   readonly getAddressSet: (namespace: string, name: string) => NetworkAddressSet | undefined;
@@ -35,7 +40,8 @@ export class PeerSets {
    */
   add(peer: Peer, namespaces: { readonly ofAcl: string; readonly ofNic: string }): string | undefined {
     const scope = peer.addressSet === undefined ? namespaces.ofNic : namespaces.ofAcl;
-    const isEverywhere = peer.ipBlock !== undefined || peer.namespaceSelector !== undefined;
+    const isEverywhere =
+      (peer.ipBlock ?? peer.ipRange ?? peer.external ?? peer.namespaceSelector) !== undefined;
     const name = nameAfter([isEverywhere ? '' : scope, peer]);
     if (this.sets.has(name)) return name;
     if (this.allowance.isExceeded(namespaces.ofAcl)) return undefined;
@@ -45,6 +51,27 @@ export class PeerSets {
     return subnets && name;
   }
 
+  /** Returns the name of a set of these addresses, subnets and ranges. */
+  addSpans(spans: readonly string[], payer: string): string {
+    const name = nameAfter(spans);
+    if (this.sets.has(name) || this.allowance.isExceeded(payer)) return name;
+    const subnets = mergeSubnets(spans.flatMap((span) => subnetsOfSpan(span) ?? []));
+    this.allowance.spend(payer, 'addresses', subnets.length);
+    this.sets.set(name, subnets);
+    return name;
+  }
+
+  /** Excludes whole subnets, because each excluded address would add a hundred subnets to the set. */
+  #listExternal(): readonly string[] {
+    const { gateways, nics } = this.#sources;
+    const inside = [
+      ...gateways,
+      ...linkLocalAndMulticast,
+      ...nics.flatMap(({ otherAddresses }) => otherAddresses),
+    ];
+    return mergeSubnets([...mergeSubnets(['0.0.0.0/0', '::/0'], inside), ...gateways.map(hostOfCidr)]);
+  }
+
   #resolve(peer: Peer, namespace: string, payer: string): readonly string[] | undefined {
     const { addressSet, ipBlock, instanceSelector = {}, namespaceSelector } = peer;
     const paid = (addresses: readonly string[]): readonly string[] => {
@@ -52,6 +79,8 @@ export class PeerSets {
       return addresses;
     };
     if (ipBlock !== undefined) return paid(subnetsOfBlock(ipBlock));
+    if (peer.ipRange !== undefined) return paid(subnetsOfSpan(peer.ipRange) ?? []);
+    if (peer.external !== undefined) return paid(this.#listExternal());
     if (addressSet !== undefined) {
       const set = this.#sources.getAddressSet(namespace, addressSet);
       const subnets = set && subnetsOf(set);

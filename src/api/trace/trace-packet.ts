@@ -1,6 +1,6 @@
 import { containsSubnet } from '../../base/net/subnets.ts';
 import { admitsNamespace, describeNotAdmitted, spansMembers } from '../network/network.ts';
-import { compilePolicy, hasPolicies } from '../policy/compile-policy.ts';
+import { sourcesOfNetwork, compilePolicy, hasPolicies } from '../policy/compile-policy.ts';
 import type { Direction } from '../policy/compiled-policy.ts';
 import { compileForwards } from '../policy/forwards.ts';
 import { evaluatePacket, type Packet } from '../policy/evaluate-packet.ts';
@@ -101,7 +101,7 @@ function evaluate(
   const nics = world.nics.filter(
     (one) => one.network === network && (spansMembers(network) || one.member === member),
   );
-  const policy = compilePolicy({ ...world, nics, networkAcls: network.spec.acls ?? [] }, [nic]);
+  const policy = compilePolicy({ ...world, nics, ...sourcesOfNetwork(network) }, [nic]);
   const place = `${direction} of ${placeOf(nic)}`;
   return [
     ...policy.problems.map((what) => ({ place, what })),

@@ -13,7 +13,7 @@ import type { PolicyNic } from '../policy/compiled-policy.ts';
 import { keyBeside, keyOf } from '../resource.ts';
 
 /** The objects that determine a packet's path. */
-export interface TraceWorld extends Omit<PolicySources, 'nics' | 'networkAcls'> {
+export interface TraceWorld extends Omit<PolicySources, 'gateways' | 'nics' | 'networkAcls'> {
   readonly networks: readonly Network[];
   readonly nics: readonly TraceNic[];
   readonly forwards: readonly NetworkForward[];

@@ -26,6 +26,7 @@ import { admitMemberScope } from './member-scope.ts';
 import { admitMemberChange } from './member.ts';
 import { admitMessages } from './messages.ts';
 import { admitNamespaceLifecycle } from './namespace-lifecycle.ts';
+import { admitAcl, admitListedAcls, admitSharedAcl } from './network-acl.ts';
 import { admitNotifier, admitOwnEvent } from './notifier.ts';
 import { admitOperation } from './operation.ts';
 import { admitOwnership } from './ownership.ts';
@@ -106,6 +107,9 @@ const rules: readonly AdmissionRule[] = [
   admitEvacuation,
   admitInstanceSet,
   admitDevices,
+  admitAcl,
+  admitSharedAcl,
+  admitListedAcls,
   admitAttachments,
   admitProfileLimits,
   admitReferences,

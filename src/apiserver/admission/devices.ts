@@ -53,7 +53,7 @@ export const admitDevices: AdmissionRule = (request, deps) => {
 };
 
 /** Whether the write repeats a spec that was stored before: a replica, a transfer, a copy, a rename, an import or a restore. */
-function isCopy({ object, place, stored, user }: AdmissionRequest, { store }: WriteDeps): boolean {
+export function isCopy({ object, place, stored, user }: AdmissionRequest, { store }: WriteDeps): boolean {
   const isTransfer = user.name === transferUser || linkOfUser(user.name) !== undefined;
   if (isTransfer || user.groups.includes(controllersGroup)) return true;
   const isNew = (...path: string[]): boolean =>

@@ -14,6 +14,7 @@ import {
   instances,
   instanceSets,
   members,
+  networkACLs,
   networkForwards,
   networks,
   notifiers,
@@ -94,6 +95,10 @@ const rolloutFields = [
   'volumeClaimTemplates',
 ];
 const ofSchedule = ['drill', 'format', 'keepDaily', 'keepMonthly', 'keepWeekly', 'namespaces', 'selector'];
+const aclRuleFields = [
+  ...['disabled', 'localAddresses', 'sourcePorts'].map((field) => [field]),
+  ...['from', 'to'].flatMap((side) => ['external', 'ipRange'].map((field) => [side, '*', field])),
+];
 const grants = ['gids', 'kernelModules', 'networks', 'rawLxc', 'sysctls', 'uids'];
 
 /** The fields that a member of an earlier release would store but ignore, which would lose data or bypass a limit. */
@@ -148,6 +153,11 @@ const novelties: readonly Novelty[] = [
   [4, storagePools, 'spec', 'nfs'],
   [4, networks, 'spec', 'raw'],
   [4, networkForwards, 'spec', 'drainSeconds'],
+  [5, networks, 'spec', 'acls', '*', /\//],
+  [5, networks, 'spec', 'aclDefaults'],
+  ...aclRuleFields.map((path): Novelty => [5, networkACLs, 'spec', '*', 'rules', '*', ...path]),
+  [5, networkForwards, 'spec', 'otherPorts'],
+  [5, networkForwards, 'spec', 'ports', '*', 'targetAddress'],
   [4, restrictions, 'spec', 'interception'],
   [5, clusters, 'spec', 'trash'],
   [5, clusters, 'spec', 'lxdAPI', 'grantIn'],

@@ -20,6 +20,15 @@ export function parseRange(text: string): AddressRange | undefined {
   return { bits, first, last: first + (1n << hostBits) - 1n };
 }
 
+/** Returns the subnets of an address, a subnet or `FIRST-LAST`, or undefined for any other text. */
+export function subnetsOfSpan(text: string): readonly string[] | undefined {
+  const ends = text.split('-');
+  const [from, to] = [ends[0], ends.at(-1)].map((end = '') => parseRange(end));
+  if (from === undefined || from.bits !== to?.bits || from.first > to.last) return undefined;
+  if (ends.length > (text.includes('/') ? 1 : 2)) return undefined;
+  return toSubnets({ ...from, last: to.last });
+}
+
 /** Returns the fewest subnets that cover the first list except the second, sorted and in canonical form. */
 export function mergeSubnets(texts: readonly string[], except: readonly string[] = []): readonly string[] {
   const holes = mergeRanges(except);

@@ -5,9 +5,9 @@ import { takesInput } from './input-hooks.ts';
 const load = () => import('../network/policies.ts');
 
 const ruleHelp = `
-Keys: action (allow, drop, reject), source for ingress or destination for egress, protocol (tcp, udp, icmp4, icmp6),
-destination_port, icmp_type, icmp_code, state=logged, description. Sources and destinations are lists of addresses,
-subnets, $SET, LABEL=VALUE, * for the namespace and @internal for the network.
+Keys: action (allow, drop, reject), source, destination, protocol (tcp, udp, icmp4, icmp6), source_port,
+destination_port, icmp_type, icmp_code, state (logged, disabled), description. Sources and destinations are lists of
+addresses, subnets and FIRST-LAST; the remote end also takes $SET, LABEL=VALUE, * for the namespace, @internal and @external.
   muster network acl rule add db ingress action=allow source=app=web destination_port=5432`;
 
 /** `lxc network acl`, `lxc network forward` and their like. */

@@ -1,7 +1,7 @@
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { nicOfPort } from '../../api/policy/nic-of-port.ts';
-import { compilePolicy } from '../../api/policy/compile-policy.ts';
+import { sourcesOfNetwork, compilePolicy } from '../../api/policy/compile-policy.ts';
 import { acceptedCondition, compileForwards } from '../../api/policy/forwards.ts';
 import { formatKey } from '../../api/resource.ts';
 import type { OvnWorld } from '../../reconcilers/ovn/render-cluster.ts';
@@ -26,7 +26,7 @@ export function readOvnWorld(informers: ControllerInformers, clusterId: string):
       const policy = compilePolicy({
         acls,
         nics,
-        networkAcls: network.spec.acls ?? [],
+        ...sourcesOfNetwork(network),
         getAddressSet: (namespace, name) => informers.addressSets.get(formatKey({ namespace, name })),
         getNamespaceLabels: (name) => informers.namespaces.get(name)?.metadata.labels,
       });

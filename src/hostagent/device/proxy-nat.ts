@@ -1,5 +1,5 @@
 import type { InstanceDeviceProxy } from '../../api/generated/instance.ts';
-import { parseProxyAddress, type ProxyAddress } from '../../api/instance/proxy-address.ts';
+import { parseNatEnds, type ProxyAddress } from '../../api/instance/proxy-address.ts';
 import { networkInterfaceName } from '../network/names.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
 import { familyOf } from '../network/nft-words.ts';
@@ -11,12 +11,12 @@ import type { Nic } from './driver.ts';
  */
 export function buildNatRules(
   id: string,
-  { listen, connect }: Pick<InstanceDeviceProxy, 'connect' | 'listen'>,
+  proxy: Pick<InstanceDeviceProxy, 'connect' | 'listen'>,
   nics: readonly Nic[],
 ): { readonly natRules: string; readonly nic: Nic } | { readonly problem: string } {
-  const [from, to] = [listen, connect].map(parseProxyAddress);
-  if (from === undefined || from.protocol !== to?.protocol || familyOf(from.host) !== familyOf(to.host))
-    return { problem: 'nat needs the same protocol (tcp or udp) and IP version at both ends' };
+  const ends = parseNatEnds(proxy);
+  if ('problem' in ends) return ends;
+  const { from, to } = ends;
   if (['127.0.0.0/8', '::1'].some((loopback) => containsSubnet(loopback, from.host)))
     return { problem: 'nat is for clients on other hosts, so it cannot listen on loopback' };
   const nic = nics.find((one) => reserves(one, to.host));

@@ -4,8 +4,13 @@ import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import { systemNamespace } from '../../api/names.ts';
-import { appliesTo, isGuarded, listPeers, namesAddressSet } from '../../api/policy/compile-policy.ts';
+import {
+  appliesTo,
+  isGuarded,
+  listPeers,
+  listsAcl,
+  namesAddressSet,
+} from '../../api/policy/compile-policy.ts';
 import { viewForward } from '../../api/policy/draining.ts';
 import { nicOfPort } from '../../api/policy/nic-of-port.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
@@ -73,11 +78,8 @@ class Bridges {
 
   enforcing(acls: readonly NetworkACL[]): readonly string[] {
     if (acls.length === 0) return [];
-    const ofCluster = acls.filter(({ metadata }) => metadata.namespace === systemNamespace);
-    return this.#find((nic, { spec }) =>
-      acls.some(
-        (acl) => appliesTo(acl, nic) || (ofCluster.includes(acl) && spec.acls?.includes(acl.metadata.name)),
-      ),
+    return this.#find((nic, network) =>
+      acls.some((acl) => appliesTo(acl, nic) || listsAcl(network, keyOf(acl))),
     );
   }
 

@@ -21,6 +21,6 @@ export function hook(type: 'filter' | 'nat', name: string, priority: number): st
   return `type ${type} hook ${name} priority ${priority}; policy accept;`;
 }
 
-export function matchPorts(protocol: string, first: number, last: number): string {
-  return `${protocol} dport ${first === last ? first : `${first}-${last}`}`;
+export function matchPorts(protocol: string, first: number, last: number, end = 'dport'): string {
+  return `${protocol} ${end} ${first === last ? first : `${first}-${last}`}`;
 }

@@ -3,13 +3,18 @@ import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { spansMembers } from '../../api/network/network.ts';
 import { nicOfPort } from '../../api/policy/nic-of-port.ts';
-import { compilePolicy, isGuarded, type PolicySources } from '../../api/policy/compile-policy.ts';
+import {
+  sourcesOfNetwork,
+  compilePolicy,
+  isGuarded,
+  type PolicySources,
+} from '../../api/policy/compile-policy.ts';
 import type { PolicyNic } from '../../api/policy/compiled-policy.ts';
 import { compileForwards, isServed } from '../../api/policy/forwards.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { NetworkPolicies } from './policies.ts';
 
-export interface PolicyWorld extends Omit<PolicySources, 'nics' | 'networkAcls'> {
+export interface PolicyWorld extends Omit<PolicySources, 'gateways' | 'nics' | 'networkAcls'> {
   readonly memberName: string;
   /** The forwards of all networks. `ports` also covers all networks. */
   readonly forwards: readonly NetworkForward[];
@@ -22,7 +27,7 @@ export function planPolicies(
   local: readonly PolicyNic[],
   world: PolicyWorld,
 ): NetworkPolicies | undefined {
-  const sources = { ...world, networkAcls: network.spec.acls ?? [] };
+  const sources = { ...world, ...sourcesOfNetwork(network) };
   const served = world.forwards.filter((forward) => isServed(forward, network));
   if (served.length === 0 && !local.some((nic) => isGuarded(nic, sources))) return undefined;
   const localIds = new Set(local.map(({ id }) => id));
@@ -34,8 +39,10 @@ export function planPolicies(
   // A bridge that is local to each member cannot reach another member's targets. That traffic goes through the
   // outside network.
   const elsewhere = new Set(served.filter(({ status }) => status?.targets?.length).map(keyOf));
-  const forwards = compileForwards(network, served, nics).filter(
-    ({ key, targets }) => targets.length > 0 || spansMembers(network) || !elsewhere.has(key),
+  const compiled = compileForwards(network, served, nics);
+  const here = new Set(compiled.flatMap(({ key, targets }) => (targets.length > 0 ? key : [])));
+  const forwards = compiled.filter(
+    ({ key }) => here.has(key) || spansMembers(network) || !elsewhere.has(key),
   );
   const targets = new Set(forwards.flatMap((forward) => forward.targets.map(({ nic }) => nic)));
   const acls = compilePolicy({ ...sources, nics }, [...local, ...far.filter(({ id }) => targets.has(id))]);

@@ -9,8 +9,10 @@ import {
   findUnresolved,
   type Progress,
 } from '../../api/instance/instance-progress.ts';
+import { keyBeside } from '../../api/resource.ts';
 import { asObject } from '../../base/json-object.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
+import type { LxdDevices, Values } from '../../lxd/lxd-objects.ts';
 import { showInstance, showStatus, showWritable, type Surroundings } from '../../lxd/views/instance-view.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import type { Body } from '../body.ts';
@@ -80,7 +82,35 @@ async function applyBody(call: Call, stored: Instance, body: Body, isPatch: bool
     throw notSupported('A change of the architecture');
   body.finish(readOnlyFields);
   refuseVolatileHwaddr(wanted.config, showInstance(stored, around).config);
+  const expand = ({ devices, profiles }: typeof wanted): LxdDevices =>
+    Object.assign(
+      {},
+      ...profiles.map((name) => around.profiles.get(keyBeside(stored, name))?.devices),
+      devices,
+    ) as LxdDevices; // merges maps of devices
+  refuseSecondNic(call, expand(shown), expand(wanted));
   return writeInstance(call, stored, wanted, { around, shown });
+}
+
+/** Muster's own API allows this. LXD's does not, because the instance's name in the bridge's DNS would be ambiguous. */
+function refuseSecondNic({ server }: Call, before: LxdDevices, after: LxdDevices): void {
+  const linkOf = ({ network, parent, type, vlan }: Values = {}): string =>
+    `${type} ${network ?? parent} ${vlan}`;
+  for (const [name, device] of Object.entries(after)) {
+    if (device['type'] !== 'nic' || linkOf(device) === linkOf(before[name])) continue;
+    const { spec } =
+      server
+        .listNetworks()
+        .find(({ metadata }) => metadata.name === (device['network'] ?? device['parent'])) ?? {};
+    const twin = Object.keys(after).find(
+      (other) => other !== name && linkOf(after[other]) === linkOf(device),
+    );
+    if (twin !== undefined && spec?.type === 'bridge' && spec.dns?.mode !== 'none')
+      throw new LxdError(
+        409,
+        `Instance DNS name already used on network: the NICs "${twin}" and "${name}" would both have it`,
+      );
+  }
 }
 
 /** A patch of an instance's own keys depends on no profile, image or volume, and reading those would double its requests. */

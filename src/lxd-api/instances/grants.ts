@@ -1,20 +1,31 @@
 // With `spec.lxdAPI.grantIn` of the Cluster, an administrator's request grants the host access that it adds. What an instance
 // asked for before stays ungranted, because a tenant may have written it.
 import { isDeepStrictEqual } from 'node:util';
+import { ignoreReasons } from '../../api/api-error.ts';
 import { instanceProfiles } from '../../api/defaults.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
-import { clusters, instances, profiles } from '../../api/generated/resources.ts';
+import { clusters, instances, networks, profiles } from '../../api/generated/resources.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import { findHostAccess, listDenied, type Denial, type HostGrant } from '../../api/instance/host-access.ts';
-import { clusterName, mastersGroup } from '../../api/names.ts';
+import {
+  findHostAccess,
+  listDenied,
+  listNetworkGrants,
+  type Denial,
+  type HostGrant,
+} from '../../api/instance/host-access.ts';
+import { clusterName, defaultNamespace, mastersGroup } from '../../api/names.ts';
+import { validateNicRequests } from '../../api/network/nic-grants.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { JsonObject } from '../../base/json-object.ts';
+import { patchSpec } from '../../lxd/translate-config.ts';
 import type { Call } from '../call.ts';
-import { changeObject, getObject, listObjects } from '../objects.ts';
+import { changeObject, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
 
+type NetworkGrantField = 'listenAddresses' | 'routes';
 type Change = readonly [before: Instance | undefined, after: Instance];
 
 /** The grant of a copy precedes its instance, which may take this long to appear. */
@@ -43,6 +54,14 @@ export async function grantNew(
       return [after, listLacking(cluster, after, known).filter((one) => !isAmong(one, old))];
     }),
   );
+  for (const [before, after] of changes) {
+    const old = before === undefined ? [] : listRoutes(before, formerly);
+    const added = listRoutes(after, known).filter(
+      (one) => !old.some((other) => isDeepStrictEqual(one, other)),
+    );
+    for (const { network, route } of added)
+      await grantOnNetwork(call, network, { key: keyOf(after), field: 'routes', subnet: route });
+  }
 }
 
 export async function grantForProfile(call: Call, before: Profile): Promise<void> {
@@ -70,6 +89,14 @@ export async function grantLike(call: Call, original: Instance, copy: Instance):
     const refused = listLacking(cluster, original, here);
     return [[copy, listLacking(cluster, copy, there).filter((one) => !isAmong(one, refused))]];
   });
+  for (const { network, route } of listRoutes(copy, there)) {
+    const stored = await findObject(call, networks, network);
+    if (
+      stored &&
+      validateNicRequests(original.metadata, { network, ipv4Routes: [route] }, stored).denied.length === 0
+    )
+      await grantOnNetwork(call, network, { key: keyOf(copy), field: 'routes', subnet: route });
+  }
 }
 
 /** Removes the automatic grant of an instance that is gone, so that a later one of that name does not inherit it. */
@@ -77,6 +104,69 @@ export async function revokeAutomatic(call: Call, instance: Instance): Promise<v
   if (!isGranting(call, instance.metadata.namespace ?? '')) return;
   await changeGrants(call, ({ spec }) =>
     (spec?.hostAccess ?? []).filter((grant) => !isAutomaticFor(grant, keyOf(instance))),
+  );
+  await revokeOnNetworks(call, keyOf(instance), 'routes');
+}
+
+/** `key` is that of an instance for `routes`, and of a forward for `listenAddresses`. */
+export async function grantOnNetwork(
+  call: Call,
+  name: string,
+  {
+    key,
+    field,
+    subnet,
+  }: { readonly key: string; readonly field: NetworkGrantField; readonly subnet: string },
+): Promise<void> {
+  const network = await findObject(call, networks, name);
+  if (network === undefined) return;
+  const grant = { instances: [key], [field]: [subnet], automatic: true };
+  await changeObject(call, networks, network, (stored) => {
+    const others = (stored.spec.grants ?? []).filter((one) => !isDeepStrictEqual(one, grant));
+    return patchSpec(stored, { spec: { grants: [...others, grant] } });
+  });
+}
+
+export async function revokeOnNetworks(call: Call, key: string, field: NetworkGrantField): Promise<void> {
+  for (const network of (await listIfAllowed(call, networks)) ?? [])
+    await changeObject(call, networks, network, (stored) => {
+      const grants = stored.spec.grants?.filter(
+        (one) => !(one.automatic && one[field] && one.instances.includes(key)),
+      );
+      return { ...stored, spec: { ...stored.spec, grants } };
+    }).catch(ignoreReasons('Forbidden'));
+}
+
+/** Returns whether the network needs the grant and gets it. Networks belong to LXD's default project. */
+export async function grantDnsmasq(call: Call, network: Network): Promise<boolean> {
+  const [grant] = listNetworkGrants(network);
+  if (grant === undefined || !isGranting(call, defaultNamespace)) return false;
+  await revokeDnsmasq(call, network.metadata.name, [
+    { ...grant, automaticSince: formatTimestamp(call.clock.now()) },
+  ]);
+  return true;
+}
+
+export async function revokeDnsmasq(
+  call: Call,
+  name: string,
+  successors: readonly HostGrant[] = [],
+): Promise<void> {
+  if (!isGranting(call, defaultNamespace)) return;
+  const isKept = (grant: HostGrant): boolean =>
+    grant.automaticSince === undefined || !isDeepStrictEqual(grant.networks, [name]);
+  await changeGrants(call, ({ spec }) => [...(spec?.hostAccess ?? []).filter(isKept), ...successors]);
+}
+
+function listRoutes(instance: Instance, known: readonly Profile[]) {
+  const { devices } = expandPresent(instance, (name) => known.find(({ metadata }) => metadata.name === name));
+  return [...devices.values()].flatMap(({ nic }) =>
+    nic
+      ? [...(nic.ipv4Routes ?? []), ...(nic.ipv6Routes ?? [])].map((route) => ({
+          network: nic.network,
+          route,
+        }))
+      : [],
   );
 }
 
@@ -90,8 +180,8 @@ async function addGrants(
     let grants = cluster.spec?.hostAccess ?? [];
     if (wanted.length === 0) return grants;
     const present = new Set((await listObjects({ ...call, namespace: '' }, instances)).map(keyOf));
-    const isOrphan = ({ automaticSince = '', instances: [key = ''] = [] }: HostGrant): boolean =>
-      !present.has(key) && Date.parse(automaticSince) + orphanMs < nowMs;
+    const isOrphan = ({ automaticSince = '', instances: [key] = [] }: HostGrant): boolean =>
+      key !== undefined && !present.has(key) && Date.parse(automaticSince) + orphanMs < nowMs;
     grants = grants.filter((grant) => !isOrphan(grant));
     for (const [instance, denied] of wanted) {
       const key = keyOf(instance);

@@ -1,24 +1,36 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { NetworkACL, NetworkACLIngressRule } from '../../api/generated/network-acl.ts';
-import { networkACLs } from '../../api/generated/resources.ts';
+import type { NetworkACL } from '../../api/generated/network-acl.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { networkACLs, networks } from '../../api/generated/resources.ts';
+import { listsAcl } from '../../api/policy/compile-policy.ts';
 import type { Direction } from '../../api/policy/compiled-policy.ts';
-import { asObject, asText } from '../../base/json-object.ts';
-import { aclForm } from '../../lxd/forms/network-forms.ts';
+import { keyOf } from '../../api/resource.ts';
+import { formatAclRule, withoutEmpty } from '../../lxd/acl-rule.ts';
+import { translateRules } from '../../lxd/forms/network-forms.ts';
 import type { Values } from '../../lxd/lxd-objects.ts';
+import { aclRules } from '../../lxd/network-settings.ts';
+import { patchSpec } from '../../lxd/translate-config.ts';
+import { showConfig, writeConfig } from '../../lxd/views/config-view.ts';
 import { guardOf, readSpellings, withSpellings } from '../../lxd/views/spellings.ts';
 import type { Body } from '../body.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../collection.ts';
 import { limitWords } from '../limit-field.ts';
-import { changeObject, checkName, findObject, getObject, listObjects } from '../objects.ts';
-import { created, LxdError, sync } from '../reply.ts';
+import { changeObject, checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
+import { created, LxdError, sync, type Reply } from '../reply.ts';
 import { show, updateRoutes } from './requests.ts';
 import { listUsers, usersOf, type User } from './users.ts';
-import { build, removeAndWait } from './writes.ts';
+import { build, create, discard, removeAndWait } from './writes.ts';
+
+interface Users {
+  readonly layers: readonly User[];
+  readonly networks: readonly Network[];
+}
 
 const path = '/network-acls/:name';
 const directions = ['egress', 'ingress'] as const;
-const protocols = { TCP: 'tcp', UDP: 'udp', ICMP: 'icmp4', ICMPv6: 'icmp6' } as const;
+/** In LXD, an ACL rejects what it does not allow, also in a direction without rules. */
+const closed = { egress: { defaultAction: 'Reject' }, ingress: { defaultAction: 'Reject' } } as const;
 
 export const aclRoutes: RouteGroup = {
   extensions: ['network_acl'],
@@ -28,7 +40,7 @@ export const aclRoutes: RouteGroup = {
       path: '/network-acls',
       async handle(given) {
         const call = widenToAllProjects(given);
-        const users = await listUsers(call, listObjects);
+        const users = await readUsers(call);
         const views = (await listObjects(call, networkACLs)).map((acl) => viewAcl(acl, users));
         return replyWithList(call, views, ({ name, project }) => pathOf(['network-acls', name], project));
       },
@@ -38,11 +50,9 @@ export const aclRoutes: RouteGroup = {
       path: '/network-acls',
       async handle(call) {
         const body = await call.readBody();
-        const name = checkName('network ACL', body.text('name'));
-        const acl = writeAcl(build(call, networkACLs, { name }, { spec: {} }), body);
+        const name = await checkNewName(call, body);
+        const acl = writeAcl(build(call, networkACLs, { name }, { spec: closed }), body);
         body.finish();
-        if ((await findObject(call, networkACLs, name)) !== undefined)
-          throw new LxdError(409, 'The network ACL already exists');
         await call.clusterApi.create(networkACLs, acl, call.signal);
         return created(pathOf(['network-acls', name], call.namespace));
       },
@@ -50,22 +60,22 @@ export const aclRoutes: RouteGroup = {
     {
       method: 'GET',
       path,
-      handle: async (call) => show(viewAcl(await getAcl(call), await listUsers(call, listObjects))),
+      handle: async (call) => show(viewAcl(await getAcl(call), await readUsers(call))),
     },
     ...updateRoutes(path, async (call, merge) => {
-      await changeObject(call, networkACLs, await getAcl(call), (stored) =>
-        writeAcl(stored, merge(viewAcl(stored, []))),
-      );
+      await changeObject(call, networkACLs, await getAcl(call), (stored) => {
+        const view = viewAcl(stored, { layers: [], networks: [] });
+        // LXD's PATCH of an ACL keeps only the keys of `config`.
+        return writeAcl(stored, merge(view, { config: view.config }));
+      });
       return sync();
     }),
+    { method: 'POST', path, handle: renameAcl },
     {
       method: 'DELETE',
       path,
       async handle(call) {
-        const acl = await getAcl(call);
-        if (viewAcl(acl, await listUsers(call, listObjects)).used_by.length > 0)
-          throw new LxdError(400, 'Cannot delete an ACL that is in use');
-        await removeAndWait(call, networkACLs, acl);
+        await removeAndWait(call, networkACLs, await getUnused(call, 'delete'));
         return sync();
       },
     },
@@ -76,80 +86,85 @@ function getAcl(call: Call): Promise<NetworkACL> {
   return getObject(call, networkACLs, call.param('name'), 'Network ACL');
 }
 
-function viewAcl(acl: NetworkACL, users: readonly User[]) {
+async function getUnused(call: Call, verb: string): Promise<NetworkACL> {
+  const acl = await getAcl(call);
+  if (viewAcl(acl, await readUsers(call)).used_by.length === 0) return acl;
+  throw new LxdError(400, `Cannot ${verb} an ACL that is in use`);
+}
+
+async function checkNewName(call: Call, body: Body): Promise<string> {
+  const name = checkName('network ACL', body.text('name'));
+  if (/^[@%#]/.test(body.text('name') ?? ''))
+    throw new LxdError(400, 'The name of an ACL cannot begin with @, % or #');
+  if ((await findObject(call, networkACLs, name)) === undefined) return name;
+  throw new LxdError(409, 'The network ACL already exists');
+}
+
+async function renameAcl(call: Call): Promise<Reply> {
+  const [acl, body] = [await getUnused(call, 'rename'), await call.readBody()];
+  const name = await checkNewName(call, body);
+  body.finish();
+  const { annotations = {}, labels = {} } = acl.metadata;
+  const renamed = await create(call, networkACLs, { name, annotations, labels }, { spec: acl.spec });
+  await removeAndWait(call, networkACLs, acl).catch(async (error: unknown) => {
+    await discard(call, networkACLs, renamed);
+    throw error;
+  });
+  return created(pathOf(['network-acls', name], call.namespace));
+}
+
+async function readUsers(call: Call): Promise<Users> {
+  return {
+    layers: await listUsers(call, listObjects),
+    networks: (await listIfAllowed(call, networks)) ?? [],
+  };
+}
+
+function viewAcl(acl: NetworkACL, users: Users) {
   const { name, namespace: project } = acl.metadata;
-  const neighbors = users.filter(({ metadata }) => metadata.namespace === project);
+  const neighbors = users.layers.filter(({ metadata }) => metadata.namespace === project);
+  const listing = users.networks.filter((network) => listsAcl(network, keyOf(acl)));
   return {
     name,
     project,
     description: acl.spec.description ?? '',
-    config: {},
+    config: showConfig(aclRules, acl),
     egress: showRules(acl, 'egress'),
     ingress: showRules(acl, 'ingress'),
-    used_by: usersOf(neighbors, ({ nic }) => nic?.acls?.includes(name) === true),
+    used_by: [
+      ...listing.map(({ metadata }) => pathOf(['networks', metadata.name])),
+      ...usersOf(neighbors, ({ nic }) => nic?.acls?.includes(name) === true),
+    ],
   };
 }
 
-/** Go leaves out empty fields when it reads, and may send them when it writes. */
-function toValues(rule: unknown): Values {
-  const entries = Object.entries(asObject(rule)).map(([key, value]) => [key, asText(value)] as const);
-  return Object.fromEntries(entries.filter(([, value]) => value !== ''));
-}
-
-/** Rules are reordered and disabled ones dropped in the spec, so they are shown as written until the spec changes. */
+/** Rules are reordered in the spec, so they are shown as written until the spec changes. */
 function showRules(acl: NetworkACL, direction: Direction): readonly Values[] {
   const rules = acl.spec[direction]?.rules ?? [];
   const [guard, written] = readSpellings(acl, 'rules').get(direction) ?? [];
-  if (guard === guardOf(rules) && Array.isArray(written)) return written.map(toValues);
-  return rules.flatMap((rule) => formatRule(direction, rule));
-}
-
-/** A peer that LXD's keys cannot express is shown as JSON, which a write of that direction refuses. */
-function formatRule(
-  direction: Direction,
-  rule: NetworkACLIngressRule & { to?: NetworkACLIngressRule['from'] },
-): Values[] {
-  const peers = (rule.from ?? rule.to)?.map((peer) =>
-    peer.ipBlock === undefined || peer.ipBlock.except !== undefined
-      ? JSON.stringify(peer)
-      : peer.ipBlock.cidr,
-  );
-  return (rule.ports ?? [undefined]).map((one) =>
-    toValues({
-      action: rule.action.toLowerCase(),
-      state: rule.log === true ? 'logged' : 'enabled',
-      description: rule.description,
-      [direction === 'ingress' ? 'source' : 'destination']: peers?.join(','),
-      protocol: one && protocols[one.protocol ?? 'TCP'],
-      icmp_type: one?.icmpType?.toString(),
-      icmp_code: one?.icmpCode?.toString(),
-      destination_port: [one?.port, one?.endPort].filter((port) => port !== undefined).join('-'),
-    }),
-  );
+  if (guard === guardOf(rules) && Array.isArray(written)) return written.map(withoutEmpty);
+  return rules.flatMap((rule) => formatAclRule(direction, rule));
 }
 
 /** A direction that the client sends back unchanged keeps its stored rules, including fields that LXD cannot express. */
 function writeAcl(stored: NetworkACL, body: Body): NetworkACL {
-  const read = (direction: Direction): readonly Values[] =>
-    (body.objects(direction) ?? []).map((rule) =>
-      toValues(Object.fromEntries(Object.keys(rule.json).map((key) => [key, rule.text(key)]))),
+  const described = { ...stored, spec: { ...stored.spec, description: body.text('description') } };
+  let acl = writeConfig<NetworkACL>(aclRules, described, body.values('config') ?? {});
+  for (const direction of directions) {
+    const given = (body.objects(direction) ?? []).map((rule) =>
+      withoutEmpty(Object.fromEntries(Object.keys(rule.json).map((key) => [key, rule.text(key)]))),
     );
-  const changed = directions.filter((one) => !isDeepStrictEqual(read(one), showRules(stored, one)));
-  for (const direction of changed) limitWords(direction, read(direction));
-  const given = {
-    config: body.values('config'),
-    description: body.text('description'),
-    ...Object.fromEntries(changed.map((one) => [one, read(one)])),
-  };
-  const translated = aclForm.translate(given, stored.spec, { note: () => undefined });
-  const kept = directions
-    .filter((one) => !changed.includes(one))
-    .map((one) => [one, stored.spec[one]] as const);
-  const spec = { ...translated, ...Object.fromEntries(kept) };
-  const spellings = changed.map((one) => [one, [guardOf(translated[one]?.rules ?? []), read(one)]] as const);
-  return withSpellings(
-    { ...stored, spec },
-    'rules',
-    new Map([...readSpellings(stored, 'rules'), ...spellings]),
-  );
+    if (isDeepStrictEqual(given, showRules(stored, direction))) continue;
+    limitWords(direction, given);
+    const rules = translateRules(direction, given);
+    if (new Set(rules?.map(guardOf)).size < given.length)
+      throw new LxdError(400, `Duplicate of an ${direction} rule`);
+    const spellings = new Map(readSpellings(acl, 'rules')).set(direction, [guardOf(rules ?? []), given]);
+    acl = withSpellings(
+      { ...acl, spec: patchSpec(acl.spec, { [direction]: { rules } }) },
+      'rules',
+      spellings,
+    );
+  }
+  return acl;
 }

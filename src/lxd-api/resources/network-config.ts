@@ -1,25 +1,32 @@
+import { ignoreReasons } from '../../api/api-error.ts';
 import { networkSettings } from '../../api/defaults.ts';
+import { toObjectName } from '../../api/formats/lxd-name.ts';
 import type { Network } from '../../api/generated/network.ts';
+import { networkACLs } from '../../api/generated/resources.ts';
+import { defaultNamespace, systemNamespace } from '../../api/names.ts';
 import { networkForm } from '../../lxd/forms/network-forms.ts';
 import type { Values } from '../../lxd/lxd-objects.ts';
 import { formatSetting, networkRules, withSettings } from '../../lxd/network-settings.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { rememberConfig, showConfig, writeConfig } from '../../lxd/views/config-view.ts';
+import type { Call } from '../call.ts';
+import { findObject } from '../objects.ts';
 import { LxdError } from '../reply.ts';
 import { splitConfig } from './pending.ts';
 
 const memberKeys = ['bgp.ipv4.nexthop', 'bgp.ipv6.nexthop', 'bridge.external_interfaces', 'parent'];
 export const ownNetworkKeys = new RegExp(`^(${memberKeys.join('|').replaceAll('.', '\\.')})$`);
+const aclKey = 'security.acls';
 const families = ['ipv4', 'ipv6'] as const;
 const musterKeys = networkRules.musterOnly ?? /^$/;
 
 /** LXD stores the subnet that it has chosen for `auto`, and NAT with it. Clients read them from `config`. */
-function showChosen(network: Network, written: Values): Values {
+function showChosen(network: Network): Values {
   if (!['bridge', 'ovn'].includes(network.spec.type)) return {};
   const settings = networkSettings(network);
   const entries = families.flatMap((family): [string, string][] => {
     const address = network.status?.[`${family}Address`] ?? settings[family].address;
-    const isChosen = (written[`${family}.address`] ?? 'auto') === 'auto';
+    const isChosen = (network.spec[family]?.address ?? 'auto') === 'auto';
     const hasUsualNat =
       network.spec[family]?.nat === undefined &&
       address.includes('/') &&
@@ -40,7 +47,26 @@ function showOwn({ spec }: Network, member: string | undefined): Values {
 
 export function showNetworkConfig(network: Network, member: string | undefined): Values {
   const written = splitConfig(showConfig(networkRules, network), musterKeys).shared;
-  return { ...written, ...showChosen(network, written), ...showOwn(network, member) };
+  const acls = written[aclKey]?.replaceAll(`${defaultNamespace}/`, '');
+  return { ...written, ...showChosen(network), ...showOwn(network, member), ...(acls && { [aclKey]: acls }) };
+}
+
+/** Turns the names in `security.acls` into entries of `spec.acls`. An entry that the network has keeps its meaning. */
+export async function resolveAcls(call: Call, config: Values, { spec }: Network): Promise<Values> {
+  let text = '';
+  for (const part of (config[aclKey] ?? '').split(/([\s,]+)/)) {
+    const name = toObjectName(part);
+    const entries = [name, `${defaultNamespace}/${name}`];
+    let entry = /^[\s,]*$/.test(part) ? part : entries.find((one) => spec.acls?.includes(one));
+    for (const [index, namespace] of [systemNamespace, defaultNamespace].entries())
+      entry ??=
+        (await findObject({ ...call, namespace }, networkACLs, name).catch(ignoreReasons('Forbidden'))) &&
+        entries[index];
+    if (entry === undefined)
+      throw new LxdError(400, `Network ACL "${name}" does not exist in the default project`);
+    text += entry;
+  }
+  return { ...config, [aclKey]: text };
 }
 
 export function buildNetwork(blank: Network, shared: Values, configs: ReadonlyMap<string, Values>): Network {
@@ -60,7 +86,7 @@ export function writeNetworkConfig(stored: Network, config: Values, member: stri
   if (member === undefined && ownKey !== undefined)
     throw new LxdError(400, `Config key "${ownKey}" is cluster member specific`);
   const written = showConfig(networkRules, stored);
-  const chosen = showChosen(stored, written);
+  const chosen = showChosen(stored);
   // A value that the cluster chose is not written to the spec when the client sends it back unchanged.
   const given = Object.entries(shared).map(
     ([key, value]) => [key, chosen[key] === value ? (written[key] ?? '') : value] as const,
@@ -70,10 +96,14 @@ export function writeNetworkConfig(stored: Network, config: Values, member: stri
   const withoutNat = families.filter(
     (family) => shared[`${family}.address`]?.includes('/') === true && !(`${family}.nat` in shared),
   );
-  const spec = patchSpec(
-    writeConfig(networkRules, stored, wanted).spec,
-    Object.fromEntries(withoutNat.map((family) => [family, { nat: false }])),
-  );
+  // In LXD, only a new network gets a subnet for a missing key.
+  const shown = stored.spec.bridge?.mode === 'fan' ? {} : { ...written, ...chosen };
+  const unset = families.filter((family) => `${family}.address` in shown && !(`${family}.address` in shared));
+  const patches = [
+    ...withoutNat.map((family) => ({ [family]: { nat: false } })),
+    ...unset.map((family) => ({ [family]: { address: 'none' } })),
+  ];
+  const spec = patches.reduce(patchSpec<Network['spec']>, writeConfig(networkRules, stored, wanted).spec);
   const whole = member === undefined ? spec : setOwn(spec, member, showOwn(stored, member), own);
   return rememberConfig(networkRules, { ...stored, spec: whole }, wanted);
 }

@@ -1,21 +1,31 @@
 import { ignoreReasons, isApiError } from '../../api/api-error.ts';
+import { findCondition } from '../../api/conditions.ts';
 import { networkSettings } from '../../api/defaults.ts';
+import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { Network } from '../../api/generated/network.ts';
-import { members, networkPorts, networks } from '../../api/generated/resources.ts';
+import { members, networkForwards, networkPorts, networks } from '../../api/generated/resources.ts';
 import { deviceId } from '../../api/instance/device-names.ts';
 import type { NetworkState } from '../../api/network/network-state.ts';
 import { addressesOfPort, admitsNamespace, spansMembers } from '../../api/network/network.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { requestOnce } from '../../runtime/request.ts';
+import { waitUntil } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { isSet, pathOf, replyWithList } from '../collection.ts';
-import { changeObject, checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
+import { grantDnsmasq, revokeDnsmasq } from '../instances/grants.ts';
+import { checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
 import { listUsableNetworks } from '../own-projects.ts';
 import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { show, updateRoutes } from './requests.ts';
-import { build, removeAndWait, waitUntilReady } from './writes.ts';
-import { buildNetwork, ownNetworkKeys, showNetworkConfig, writeNetworkConfig } from './network-config.ts';
+import { build, changeOrRevert, removeAndWait, waitUntilReady } from './writes.ts';
+import {
+  buildNetwork,
+  ownNetworkKeys,
+  resolveAcls,
+  showNetworkConfig,
+  writeNetworkConfig,
+} from './network-config.ts';
 import {
   clearPending,
   definePending,
@@ -26,7 +36,7 @@ import {
   viewPending,
   type Pending,
 } from './pending.ts';
-import { listUsers, usersOf, type User } from './users.ts';
+import { listUsers, listVisible, usersOf, type User } from './users.ts';
 
 const path = '/networks/:name';
 const answerMs = 10_000;
@@ -47,20 +57,57 @@ export const networkRoutes: RouteGroup = {
     { method: 'GET', path, handle: showNetwork },
     ...updateRoutes(path, async (call, merge) => {
       if (call.target !== undefined) await getObject(call, members, call.target, 'Cluster member');
-      const changed = await changeObject(call, networks, await getNetwork(call), (stored) => {
-        const body = merge(viewNetwork(call, stored, []));
-        const { member } = describeParts(call, stored.status?.members);
-        const written = writeNetworkConfig(stored, body.values('config') ?? {}, member);
-        return patchSpec(written, { spec: { description: body.text('description') } });
+      const network = await getNetwork(call);
+      await changeOrRevert(call, networks, network, {
+        async change(stored) {
+          const body = merge(viewNetwork(call, stored, []));
+          const { member } = describeParts(call, stored.status?.members);
+          const config = await resolveAcls(call, body.values('config') ?? {}, stored);
+          return patchSpec(writeNetworkConfig(stored, config, member), {
+            spec: { description: body.text('description') },
+          });
+        },
+        settle: (changed) => settle(call, changed, network),
       });
-      await waitUntilReady(call, networks, changed);
       return sync();
     }),
+    { method: 'POST', path, handle: renameNetwork },
     { method: 'DELETE', path, handle: deleteNetwork },
     { method: 'GET', path: `${path}/state`, handle: showState },
     { method: 'GET', path: `${path}/leases`, handle: listLeases },
   ],
 };
+
+/** Waits until the network is in effect. An administrator's request may grant the `raw.dnsmasq` that it sets. */
+async function settle(call: Call, network: Network, before?: Network): Promise<void> {
+  const isNew = network.spec.raw?.dnsmasq !== before?.spec.raw?.dnsmasq;
+  const isJustGranted = isNew && (await grantDnsmasq(call, network));
+  // These reasons are final, and the condition Stalled would report them only after a delay.
+  const final = [
+    'NoFreeSubnet',
+    'NotInSubnet',
+    'SubnetOfMembers',
+    'SubnetTaken',
+    ...(isJustGranted ? [] : ['NotAllowed']),
+  ];
+  const judged = await waitUntil(call, networks, network, ({ metadata, status }) => {
+    const ready = findCondition(status, 'Ready');
+    if (ready === undefined || (ready.observedGeneration ?? metadata.generation) !== metadata.generation)
+      return 'waiting for the cluster';
+    if (final.includes(ready.reason))
+      throw new LxdError(400, `Network ${metadata.name} is refused: ${ready.message}`);
+    return ready.reason !== 'NotAllowed' || ready.message;
+  });
+  await waitUntilReady(call, networks, judged);
+}
+
+async function createOrDiscard(call: Call, draft: Network): Promise<void> {
+  const network = await call.clusterApi.create(networks, draft, call.signal);
+  await settle(call, network).catch(async (error: unknown) => {
+    await removeAndWait({ ...call, signal: call.lasting }, networks, network);
+    throw error;
+  });
+}
 
 function getNetwork(call: Call): Promise<Network> {
   return getObject(call, networks, call.param('name'));
@@ -149,9 +196,8 @@ async function createNetwork(call: Call): Promise<Reply> {
   const blank = build(call, networks, { name }, { spec: { type, description } });
   if (call.target === undefined) {
     const { shared, configs } = await gatherConfigs(call, 'Network', { name, type, config }, ownNetworkKeys);
-    const network = await call.clusterApi.create(networks, buildNetwork(blank, shared, configs), call.signal);
+    await createOrDiscard(call, buildNetwork(blank, await resolveAcls(call, shared, blank), configs));
     await clearPending(call, 'Network', name);
-    await waitUntilReady(call, networks, network);
   } else {
     // Checks the name, the values and the caller's permission.
     const trial = buildNetwork(blank, {}, new Map([[call.target, config]]));
@@ -166,12 +212,51 @@ async function deleteNetwork(call: Call): Promise<Reply> {
   const name = call.param('name');
   if ((await clearPending(call, 'Network', name)) && (await findObject(call, networks, name)) === undefined)
     return sync();
+  const network = await getUnused(call);
+  await removeAndWait(call, networks, network);
+  for (const forward of await listForwardsOn(call, name)) await removeAndWait(call, networkForwards, forward);
+  await revokeDnsmasq(call, name);
+  return sync();
+}
+
+async function getUnused(call: Call): Promise<Network> {
   const network = await getNetwork(call);
-  const isUplink = (await listObjects(call, networks)).some(({ spec }) => spec.ovn?.uplink === name);
+  const isUplink = (await listObjects(call, networks)).some(
+    ({ spec }) => spec.ovn?.uplink === network.metadata.name,
+  );
   if (isUplink || viewNetwork(call, network, await listUsers(call)).used_by.length > 0)
     throw new LxdError(400, 'The network is currently in use');
-  await removeAndWait(call, networks, network);
-  return sync();
+  return network;
+}
+
+async function listForwardsOn(call: Call, name: string): Promise<readonly NetworkForward[]> {
+  return (await listVisible(call, networkForwards)).filter(({ spec }) => spec.network === name);
+}
+
+/** Two networks cannot have one subnet, so the old one goes first, and comes back if the new one fails. */
+async function renameNetwork(call: Call): Promise<Reply> {
+  const [network, body] = [await getUnused(call), await call.readBody()];
+  const name = checkName('network', body.text('name'));
+  body.finish();
+  const { annotations = {}, labels = {}, name: former } = network.metadata;
+  if ((await listForwardsOn(call, former)).length > 0)
+    throw new LxdError(400, 'A network with forwards cannot be renamed');
+  const pinned = {
+    ipv4: { address: network.status?.ipv4Address },
+    ipv6: { address: network.status?.ipv6Address },
+  };
+  const chosen = Object.entries(pinned).filter(([, { address }]) => address !== undefined);
+  const spec = patchSpec(network.spec, Object.fromEntries(chosen));
+  const named = (one: string): Network => build(call, networks, { name: one, annotations, labels }, { spec });
+  await call.clusterApi.create(networks, named(name), call.signal, { isDryRun: true });
+  const lasting = { ...call, signal: call.lasting };
+  await removeAndWait(lasting, networks, network);
+  await createOrDiscard(lasting, named(name)).catch(async (error: unknown) => {
+    await call.clusterApi.create(networks, named(former), call.lasting);
+    throw error;
+  });
+  await revokeDnsmasq(lasting, former);
+  return created(pathOf(['networks', name]));
 }
 
 function readState({ endpoint, signal }: Call, { metadata }: Network, member: string): Promise<NetworkState> {

@@ -10,8 +10,8 @@ const writableFields = [
   ...['ingress', 'members', 'ports', 'properties', 'target'],
 ];
 
-/** Checks `If-Match` against the current view, and returns the desired view. */
-export type Merge = (view: object) => Body;
+/** Checks `If-Match` against the current view, and returns the desired view. A PATCH starts from `base`, or else the view. */
+export type Merge = (view: object, base?: object) => Body;
 
 function tagOf(view: object): string {
   return etagOf(Object.fromEntries(Object.entries(view).filter(([name]) => writableFields.includes(name))));
@@ -32,11 +32,11 @@ export function updateRoutes(
     path,
     async handle(call) {
       const body = await call.readBody();
-      const reply = await update(call, (view) => {
+      const reply = await update(call, (view, base = view) => {
         checkEtag(call, tagOf(view));
         body.finish([...Object.keys(view), ...moreFields]);
         if (method === 'PUT') return body;
-        const current = asObject(view);
+        const current = asObject(base);
         const given = Object.entries(body.json).map(([name, value]): [string, unknown] => [
           name,
           isJsonObject(value) ? { ...asObject(current[name]), ...value } : (value ?? current[name]),

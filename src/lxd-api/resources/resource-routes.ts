@@ -1,6 +1,7 @@
 import type { RouteGroup } from '../call.ts';
 import { aclRoutes } from './acls.ts';
 import { clusterRoutes } from './cluster/cluster-routes.ts';
+import { forwardRoutes } from './forwards.ts';
 import { imageRoutes } from './images/image-routes.ts';
 import { networkRoutes } from './networks.ts';
 import { poolRoutes } from './pools.ts';
@@ -12,6 +13,7 @@ export const resourceGroups: readonly RouteGroup[] = [
   projectRoutes,
   networkRoutes,
   aclRoutes,
+  forwardRoutes,
   poolRoutes,
   volumeRoutes,
   clusterRoutes,

@@ -6,6 +6,7 @@ import type { OperationRequest } from '../../api/operation.ts';
 import type { Resource } from '../../api/resource.ts';
 import type { Call } from '../call.ts';
 import { createOperation, followOperation } from '../instances/follow.ts';
+import { changeObject } from '../objects.ts';
 import { LxdError } from '../reply.ts';
 import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 
@@ -82,4 +83,30 @@ export async function runOperation(
   request: OperationRequest,
 ): Promise<void> {
   await followOperation(call, await createOperation(call, target, request));
+}
+
+/** Changes an object and waits with `settle`. If that fails, takes the change back, because LXD does not store a failed one. */
+export async function changeOrRevert<T extends Conditioned & { readonly spec: object }>(
+  call: Call,
+  resource: Resource<T>,
+  given: T,
+  {
+    change,
+    settle,
+  }: { readonly change: (stored: T) => Promise<T> | T; readonly settle: (changed: T) => Promise<unknown> },
+): Promise<void> {
+  let before = given;
+  const changed = await changeObject(call, resource, given, (stored) => change((before = stored)));
+  await settle(changed).catch(async (error: unknown) => {
+    await changeObject({ ...call, signal: call.lasting }, resource, changed, (stored) =>
+      stored.metadata.generation === changed.metadata.generation
+        ? {
+            ...stored,
+            metadata: { ...stored.metadata, annotations: before.metadata.annotations },
+            spec: before.spec,
+          }
+        : stored,
+    );
+    throw error;
+  });
 }

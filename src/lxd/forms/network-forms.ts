@@ -2,11 +2,11 @@ import type { NetworkACLIngressRule, NetworkACLSpec } from '../../api/generated/
 import type { NetworkAddressSet } from '../../api/generated/network-address-set.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Direction } from '../../api/policy/compiled-policy.ts';
-import { readAclRule } from '../acl-rule.ts';
+import { readAclRule, withoutEmpty } from '../acl-rule.ts';
 import { atKey, KeyError } from '../key-error.ts';
 import { findRule } from '../key-tables.ts';
 import type { Values } from '../lxd-objects.ts';
-import { networkRules, withSettings } from '../network-settings.ts';
+import { aclRules, networkRules, withSettings } from '../network-settings.ts';
 import { patchSpec } from '../translate-config.ts';
 import { commonReadOnly, translateCommon, type LxdForm, type Site } from './lxd-form.ts';
 import { fitName } from './site-naming.ts';
@@ -58,7 +58,9 @@ function withFittingNames(config: Values, { note }: Site): Values {
     ...(acls !== '' && {
       'security.acls': acls
         .split(',')
-        .map((name) => fitName('acl', name.trim(), note))
+        .map((entry) =>
+          entry.trim().replace(/(?<=^default\/).+|^(?!default\/).*/, (name) => fitName('acl', name, note)),
+        )
         .join(','),
     }),
   };
@@ -72,30 +74,27 @@ const noKeys = {
 export const aclForm: LxdForm<NetworkACLSpec> = {
   fields: ['config', 'description', 'egress', 'ingress'],
   readOnly: commonReadOnly,
+  rules: aclRules,
   translate: (body, stored, site) =>
-    patchSpec(translateCommon(noKeys, body, stored, site), {
-      egress: { rules: translateRules('egress', body.egress ?? [], site) },
-      ingress: { rules: translateRules('ingress', body.ingress ?? [], site) },
+    patchSpec(translateCommon(aclRules, body, stored, site), {
+      egress: { rules: translateRules('egress', body.egress ?? []) },
+      ingress: { rules: translateRules('ingress', body.ingress ?? []) },
     }),
 };
 
 /** LXD evaluates rules in this order, regardless of their position. In Muster the first match wins. */
 const actionOrder = ['Drop', 'Reject', 'Allow'];
 
-function translateRules(
+export function translateRules(
   direction: Direction,
   given: readonly Values[],
-  { note }: Site,
-): readonly NetworkACLIngressRule[] | undefined {
-  const rules = given.flatMap((rule, index) => {
-    if (rule['state'] === 'disabled') {
-      note(`${direction} rule ${index + 1} is left out, because it is disabled`);
-      return [];
-    }
-    const values = new Map(Object.entries(rule).filter(([, value]) => value !== ''));
-    if (!values.has('protocol') && values.has('destination_port'))
-      throw new KeyError([direction, String(index)], 'destination_port needs a protocol');
-    return [atKey([direction, String(index)], () => readAclRule(direction, values))];
+): NetworkACLIngressRule[] | undefined {
+  const rules = given.map((rule, index) => {
+    const values = new Map(Object.entries(withoutEmpty(rule)));
+    const port = ['destination_port', 'source_port'].find((key) => values.has(key));
+    if (!values.has('protocol') && port !== undefined)
+      throw new KeyError([direction, String(index)], `${port} needs a protocol`);
+    return atKey([direction, String(index)], () => readAclRule(direction, values));
   });
   if (rules.length === 0) return undefined;
   return rules.toSorted((a, b) => actionOrder.indexOf(a.action) - actionOrder.indexOf(b.action));

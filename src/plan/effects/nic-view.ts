@@ -1,7 +1,9 @@
 import type { InstanceDeviceNic } from '../../api/generated/instance.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { networkACLs } from '../../api/generated/resources.ts';
-import { defaultNamespace, systemNamespace } from '../../api/names.ts';
+import { defaultNamespace } from '../../api/names.ts';
+import { keyOfNetworkAcl } from '../../api/policy/compile-policy.ts';
+import { parseKey } from '../../api/resource.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { isInRanges, usableRange } from '../../base/net/ipv4-ranges.ts';
 import { canonicalSubnet, containsSubnet } from '../../base/net/subnets.ts';
@@ -48,8 +50,11 @@ export function readNics(
       findOutside(nic, network) ??
       ('reason' in found && !found.reason.endsWith('NotReady') ? found.message : undefined) ??
       (refusal && `network ${nic.network} ${refusal}`) ??
-      findMissingAcl(view, namespace, nic.acls) ??
-      findMissingAcl(view, systemNamespace, network.spec.acls);
+      findMissingAcl(
+        view,
+        nic.acls?.map((acl) => `${namespace}/${acl}`),
+      ) ??
+      findMissingAcl(view, network.spec.acls?.map(keyOfNetworkAcl));
     return { nic, network, resolved, problem };
   };
   return new Map([...devices].flatMap(([name, { nic }]) => (nic ? [[name, read(name, nic)] as const] : [])));
@@ -70,14 +75,10 @@ function findOutside(nic: InstanceDeviceNic, { metadata, status = {} }: Network)
   return undefined;
 }
 
-function findMissingAcl(
-  view: StoreView,
-  namespace: string,
-  names: readonly string[] = [],
-): string | undefined {
-  const missing = names.find((name) => {
-    const acl = view.get(networkACLs, { namespace, name });
+function findMissingAcl(view: StoreView, keys: readonly string[] = []): string | undefined {
+  const missing = keys.find((key) => {
+    const acl = view.get(networkACLs, parseKey(key));
     return acl === undefined || isDeleting(acl.metadata);
   });
-  return missing && `all traffic is dropped while NetworkACL ${namespace}/${missing} does not exist`;
+  return missing && `all traffic is dropped while NetworkACL ${missing} does not exist`;
 }

@@ -4,6 +4,7 @@ import {
   type Direction,
   type FlatRule,
   type Match,
+  type PortRange,
   type Service,
 } from '../../api/policy/compiled-policy.ts';
 import { hostOfCidr } from '../../base/net/subnets.ts';
@@ -105,16 +106,17 @@ function matchServices(logical: LogicalNetwork): string {
 }
 
 function formatMatch({ matches }: FlatRule, direction: Direction, prefix: string): string {
-  const side = direction === 'egress' ? 'dst' : 'src';
-  const formatOne = ({ peers, services }: Match): readonly string[] =>
+  const [side, ownSide] = direction === 'egress' ? (['dst', 'src'] as const) : (['src', 'dst'] as const);
+  const inSets = (end: string, names: readonly string[]): string =>
+    anyOf(
+      families.map(
+        (family) => `${family}.${end} == {${names.map((name) => `$${prefix}_${name}_${family}`).join(', ')}}`,
+      ),
+    );
+  const formatOne = ({ local, peers, services }: Match): readonly string[] =>
     present(
-      peers &&
-        anyOf(
-          families.map(
-            (family) =>
-              `${family}.${side} == {${peers.map((name) => `$${prefix}_${name}_${family}`).join(', ')}}`,
-          ),
-        ),
+      peers && inSets(side, peers),
+      local && inSets(ownSide, [local]),
       services && anyOf(services.map(formatService)),
     );
   return ['ip', ...matches.flatMap(formatOne)].join(' && ');
@@ -122,12 +124,10 @@ function formatMatch({ matches }: FlatRule, direction: Direction, prefix: string
 
 function formatService(service: Service): string {
   if ('first' in service) {
-    const { protocol, first, last } = service;
-    if (first === last) return `${protocol}.dst == ${first}`;
+    const { protocol, source } = service;
     return present(
-      protocol,
-      first > 0 && `${protocol}.dst >= ${first}`,
-      last < 65_535 && `${protocol}.dst <= ${last}`,
+      formatPorts(protocol, 'dst', service),
+      source && formatPorts(protocol, 'src', source),
     ).join(' && ');
   }
   const { type, code } = service;
@@ -137,6 +137,14 @@ function formatService(service: Service): string {
     type !== undefined && `${icmp}.type == ${type}`,
     code !== undefined && `${icmp}.code == ${code}`,
   ).join(' && ');
+}
+
+function formatPorts(protocol: string, end: string, { first, last }: PortRange): string {
+  const field = `${protocol}.${end}`;
+  if (first === last) return `${field} == ${first}`;
+  return present(protocol, first > 0 && `${field} >= ${first}`, last < 65_535 && `${field} <= ${last}`).join(
+    ' && ',
+  );
 }
 
 function anyOf(parts: readonly string[]): string {

@@ -79,7 +79,8 @@ function renderBalancer(
   protocol: string,
   vips: ReadonlyMap<string, string>,
 ): Row {
-  const { key, listenAddress, targets } = forward;
+  const { listenAddress, part, targets } = forward;
+  const key = part === undefined ? forward.key : `${forward.key} ${part}`;
   const subnet = gatewaysOf(network).find((one) => familyOf(one) === familyOf(listenAddress));
   const check = protocol === 'all' || subnet === undefined ? undefined : forward.healthCheck;
   const prober = subnet === undefined ? '' : bracket(proberOf(subnet));

@@ -10,6 +10,7 @@ import {
   clusterAddressReason,
   isGranted,
   listForwardedPorts,
+  listOwnPorts,
   type ForwardedPorts,
 } from '../../api/policy/forwards.ts';
 import { hasPolicies } from '../../api/policy/compile-policy.ts';
@@ -58,7 +59,7 @@ export function findRefusal(forward: NetworkForward, deps: AcceptanceDeps): Outc
     const remedy = 'an administrator can add it to spec.grants[].listenAddresses of the Network';
     return refuse('NotAllowed', `network ${name} does not grant it the address ${listenAddress}; ${remedy}`);
   }
-  const ports = listForwardedPorts(forward) ?? [];
+  const ports = listOwnPorts(forward);
   if (ports.some((one, index) => ports.slice(index + 1).some((other) => overlap(one, other))))
     return refuse('PortTwice', 'two of its ports overlap');
   const holder = findHolder(forward, network, deps);
@@ -138,7 +139,9 @@ function canShare(one: NetworkForward, other: NetworkForward): boolean {
   if (one.metadata.namespace !== other.metadata.namespace || one.spec.network !== other.spec.network)
     return false;
   const [these, those] = [one, other].map(listForwardedPorts);
-  return these?.every((port) => those?.every((another) => !overlap(port, another))) ?? false;
+  return (
+    those !== undefined && these?.every((port) => those.every((another) => !overlap(port, another))) === true
+  );
 }
 
 function overlap(one: ForwardedPorts, other: ForwardedPorts): boolean {

@@ -15,8 +15,8 @@ export interface AclDeps {
 }
 
 export interface GuardedDeps {
-  /** Looks in the cluster's own namespace. */
-  readonly hasAcl: (name: string) => boolean;
+  /** Takes an entry of the Network's `spec.acls`. */
+  readonly hasAcl: (entry: string) => boolean;
 }
 
 const directions = ['ingress', 'egress'] as const;
@@ -79,7 +79,8 @@ export const guarded: Step<Draft<Network>, GuardedDeps> = {
   run({ spec: { acls = [] } }, { hasAcl }) {
     const missing = acls.filter((name) => !hasAcl(name));
     if (missing.length === 0) return settled;
-    const message = `NetworkACL ${enumerate(missing)} does not exist in namespace ${systemNamespace}; until it does, all traffic is dropped`;
+    const where = missing.some((entry) => entry.includes('/')) ? '' : ` in namespace ${systemNamespace}`;
+    const message = `NetworkACL ${enumerate(missing)} does not exist${where}; until it does, all traffic is dropped`;
     return blocked('NetworkACLNotFound', message, true);
   },
 };

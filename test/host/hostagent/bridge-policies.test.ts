@@ -269,6 +269,16 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
         );
       });
 
+      it('sends a port to its own target, and the other ports to the usual one', async () => {
+        const ports = [{ port: 443, targetPort: 80, targetAddress: cast.db.ipv4 }];
+        const both = served(listen4, ['web', 'db'], { ports, otherPorts: true });
+        await stage.apply(none, [{ ...both, spec: { ...both.spec, targets: [{ instance: 'web' }] } }]);
+        await expectAll([
+          ['outside', listen4, 443, 'tcp', /^db/],
+          ['outside', listen4, 22, 'tcp', /^web/],
+        ]);
+      });
+
       it(`has the ACL of a target${isFar ? ' on another member' : ''} judge the client`, async () => {
         const from = [{ ipBlock: { cidr: `${outside.ipv4}/32` } }, app('db')];
         const acls = [

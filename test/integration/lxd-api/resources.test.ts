@@ -144,7 +144,8 @@ describe("LXD's API: resources", function () {
       { action: 'drop', state: 'disabled' },
       { action: 'allow', destination: '10.0.0.1', state: 'enabled' },
     ];
-    await member.call('PATCH', '/1.0/network-acls/web', { egress });
+    const shown = await member.call<object>('GET', '/1.0/network-acls/web');
+    await member.call('PUT', '/1.0/network-acls/web', { ...shown, egress });
     assert.deepEqual(valueAt(await member.call('GET', '/1.0/network-acls/web'), ['egress']), egress);
     assert.deepEqual((await member.api.get(networkACLs, metadata, signal))?.spec.ingress, ingress);
   });

@@ -204,6 +204,40 @@ export const aclScenes: readonly AclScene[] = [
     ),
   },
   {
+    name: 'both ends, source ports and external peers, in an ACL of the default namespace',
+    networkAcls: ['default/ends'],
+    acls: [
+      buildAcl('default/ends', {
+        ingress: {
+          rules: [
+            { action: 'Allow', disabled: true },
+            { action: 'Allow', from: [{ external: true }], ports: port(80) },
+            {
+              action: 'Allow',
+              from: [{ ipRange: '10.77.0.11-10.77.0.13' }],
+              localAddresses: ['10.77.0.20-10.77.0.21'],
+            },
+            { action: 'Allow', ports: port(8000), sourcePorts: [{ port: 1_024, endPort: 65_535 }] },
+            { action: 'Allow', ports: port(22), sourcePorts: [{ port: 53 }] },
+          ],
+        },
+        egress: { defaultAction: 'Allow', rules: [{ action: 'Reject', localAddresses: ['fd77::12'] }] },
+      }),
+    ],
+    cases: cases(
+      ['outside', 'db', 'tcp/80', 'passes'],
+      ['outside', 'web', 'tcp6/80', 'passes'],
+      ['web', 'db', 'tcp/80', 'rejected'],
+      ['cache', 'rival', 'tcp/80', 'passes'],
+      ['web', 'rival', 'tcp6/80', 'rejected'],
+      ['watcher', 'rival', 'tcp/80', 'rejected'],
+      ['web', 'db', 'tcp6/8000', 'passes'],
+      ['web', 'db', 'tcp/22', 'rejected'],
+      ['db', 'web', 'tcp/8000', 'passes'],
+      ['db', 'web', 'tcp6/8000', 'rejected'],
+    ),
+  },
+  {
     name: 'what is missing',
     nicAcls: { rival: ['nope'] },
     acls: [

@@ -40,13 +40,13 @@ describe('cli/policy-words', () => {
 
   const refusals = [
     ['source=10.0.0.1', /an action must be one of allow, drop, reject/],
-    ['action=allow destination=10.0.0.1', /for ingress has no "destination"/],
-    ['action=allow source_port=1', /has no "source_port"/],
+    ['action=allow destination=@internal', /not valid for the instance's own end/],
+    ['action=allow port=1', /has no "port"/],
     ['action=allow source=web', /"web" is not a valid source or destination/],
     ['action=allow source=', /empty item/],
     ['action=allow destination_port=http', /is not a port/],
     ['action=allow protocol=icmp4 icmp_type=echo', /must be a number/],
-    ['action=allow state=disabled', /one of enabled, logged/],
+    ['action=allow state=off', /one of enabled, logged, disabled/],
   ] as const;
   for (const [line, want] of refusals) {
     it(`refuses ${line}`, () => {

@@ -179,7 +179,13 @@ describe('lxd/forms', () => {
         priority: 1,
         instanceSelector: {},
         egress: { defaultAction: 'Allow' },
-        ingress: { rules: [{ action: 'Drop', ports: [{ protocol: 'UDP' }] }, { action: 'Allow' }] },
+        ingress: {
+          rules: [
+            { action: 'Drop', ports: [{ protocol: 'UDP' }] },
+            { action: 'Drop', disabled: true },
+            { action: 'Allow' },
+          ],
+        },
       },
     ],
     [
@@ -235,11 +241,7 @@ describe('lxd/forms', () => {
     ['cluster', 'config:\n  core.proxy_http: a:b@squid:1', /f:2: set a proxy that has a password with/],
     ['cluster-group', 'members: [n1]', /f:1: members are stored in each Member/],
     ['network', 'config:\n  bridge.external_interfaces: eth1', /f:2: .* is member-specific/],
-    [
-      'network-acl',
-      'ingress:\n- action: drop\n  source_port: 53',
-      /f:3: a rule for ingress has no "source_port"/,
-    ],
+    ['network-acl', 'ingress:\n- action: drop\n  source_port: 53', /f:2: source_port needs a protocol/],
   ];
   for (const [name, text, want] of refused)
     it(`refuses the ${name} ${JSON.stringify(text.slice(0, 70))}`, () =>

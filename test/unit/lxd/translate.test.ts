@@ -81,13 +81,13 @@ describe('cli: the objects of LXD', () => {
   it('lets no more pass an ACL than before', () => {
     const ingress = [
       { action: 'allow', protocol: 'tcp', destination_port: '80,90-99', source: '10.0.0.1' },
-      { action: 'allow', source: '@internal' },
-      { action: 'drop', protocol: 'udp', source_port: '53' },
+      { action: 'allow', source: 'other-acl' },
+      { action: 'drop', protocol: 'udp', source_port: '53', source: '@lan/peer' },
       { action: 'drop', state: 'disabled' },
     ];
     const { spec, left } = translateAcl({ name: 'web', ingress });
     assert.deepEqual(spec.ingress?.rules, [
-      { action: 'Drop', ports: [{ protocol: 'UDP' }] },
+      { action: 'Drop', ports: [{ protocol: 'UDP' }], sourcePorts: [{ port: 53 }] },
       {
         action: 'Allow',
         from: [{ ipBlock: { cidr: '10.0.0.1/32' } }],

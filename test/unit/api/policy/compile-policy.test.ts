@@ -148,3 +148,21 @@ describe('api/policy/compile-policy', () => {
     });
   }
 });
+
+describe('api/policy/compile-policy: the defaults of a network', () => {
+  it('take precedence over those of its ACLs, also in a direction that they omit', () => {
+    const acls = [buildAcl('default/base', { ingress: {} })];
+    const aclDefaults = { ingress: { action: 'Allow', log: true }, egress: { action: 'Drop' } } as const;
+    const [group] = compilePolicy({
+      ...castSources({ acls, networkAcls: ['default/base'] }),
+      aclDefaults,
+    }).groups;
+    assert.deepEqual(
+      [group?.ingress, group?.egress],
+      [
+        [[{ action: 'Allow', isLogged: true, origin: 'network ingress default' }]],
+        [[{ action: 'Drop', isLogged: false, origin: 'network egress default' }]],
+      ],
+    );
+  });
+});

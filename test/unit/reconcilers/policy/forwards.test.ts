@@ -34,7 +34,12 @@ const accepted = { conditions: [buildCondition('Accepted')] };
 
 function forward(key: string, spec: Spec = {}, status: NonNullable<NetworkForward['status']> = {}) {
   return {
-    ...buildForward(key, { network: 'lan', listenAddress: '203.0.113.1', targets: [], ...spec }),
+    ...buildForward(key, {
+      network: 'lan',
+      listenAddress: '203.0.113.1',
+      targets: [{ instance: 'none' }],
+      ...spec,
+    }),
     status,
   };
 }
@@ -191,5 +196,32 @@ describe('reconcilers/policy/targets', () => {
       { nic: 'web', address: '10.77.0.11' },
     ]);
     assert.deepEqual(compileForwards(net('lan', { grants: [] }), [one], castNics()), []);
+  });
+});
+
+describe('api/policy/forwards', () => {
+  const status = {
+    ...accepted,
+    targets: ['web', 'db'].map((instance) => ({ instance, address: '', member: 'a' })),
+  };
+  const compile = (spec: Spec) =>
+    compileForwards(net('lan'), [forward('shop/a', spec, status)], castNics()).map(
+      ({ ports, targets: found }) => [ports?.map(({ first }) => first), found.map(({ nic }) => nic)],
+    );
+
+  it('sends a port to its own target before the other ports, and never into another namespace', () => {
+    const ports = [
+      { port: 22, targetAddress: '10.77.0.12' },
+      { port: 23, targetAddress: '10.77.0.21' },
+    ];
+    assert.deepEqual(compile({ ports, otherPorts: true, targets: [{ instance: 'web' }] }), [
+      [[22], ['db']],
+      [[23], []],
+      [undefined, ['web']],
+    ]);
+  });
+
+  it('forwards nothing without targets and ports', () => {
+    assert.deepEqual(compile({ targets: [] }), []);
   });
 });

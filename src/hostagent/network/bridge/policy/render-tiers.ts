@@ -66,29 +66,36 @@ export function renderTiers(
 
 function renderRule(
   network: string,
-  { action, isLogged, origin, peers, services }: CompiledRule,
+  { action, isLogged, origin, local, peers, services }: CompiledRule,
   direction: Direction,
   references: ReadonlyMap<string, string>,
 ): readonly string[] {
-  const side = direction === 'ingress' ? 'saddr' : 'daddr';
+  const [side, ownSide] = direction === 'ingress' ? ['saddr', 'daddr'] : ['daddr', 'saddr'];
   const matches = families.flatMap((family) => {
+    const ownSet = local && references.get(`${family} ${local}`);
+    if (local !== undefined && ownSet === undefined) return [];
+    const own = ownSet === undefined ? '' : ` ${family} ${ownSide} ${ownSet}`;
     const whos = peers?.flatMap((name) => references.get(`${family} ${name}`) ?? []);
     const whats = services?.flatMap((service) => matchService(service, family)) ?? [''];
     const either = whos?.map((set) => `${family} ${side} ${set}`) ?? [`meta protocol ${family}`];
-    return either.flatMap((who) => whats.map((what) => `${who} ${what}`.trim()));
+    return either.flatMap((who) => whats.map((what) => `${who}${own} ${what}`.trim()));
   });
   const prefix = `muster ${network} ${action} ${origin}`
     .replaceAll(/[^\w ./-]/g, '')
     .slice(0, longestLogPrefix);
   const log = `ct state new limit rate 10/second log prefix "${prefix}: "`;
-  // A rule without peers and services matches all packets, regardless of their protocol.
-  return (peers === undefined && services === undefined ? [''] : matches).flatMap((match) =>
+  // A rule without conditions matches all packets, regardless of their protocol.
+  return ((local ?? peers ?? services) === undefined ? [''] : matches).flatMap((match) =>
     [...(isLogged ? [log] : []), verdicts[action]].map((deed) => `${match} ${deed}`.trim()),
   );
 }
 
 function matchService(service: Service, family: Family): readonly string[] {
-  if ('first' in service) return [matchPorts(service.protocol, service.first, service.last)];
+  if ('first' in service) {
+    const { protocol, first, last, source } = service;
+    const from = source === undefined ? '' : ` ${matchPorts(protocol, source.first, source.last, 'sport')}`;
+    return [matchPorts(protocol, first, last) + from];
+  }
   const { protocol, type, code } = service;
   if ((protocol === 'icmp') !== (family === 'ip')) return [];
   if (type === undefined) return [`meta l4proto ${family === 'ip' ? 'icmp' : 'ipv6-icmp'}`];

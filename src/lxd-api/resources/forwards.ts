@@ -1,0 +1,210 @@
+import { isIP } from 'node:net';
+import { ignoreReasons } from '../../api/api-error.ts';
+import { findCondition } from '../../api/conditions.ts';
+import type { NetworkForward } from '../../api/generated/network-forward.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { networkForwards, networks } from '../../api/generated/resources.ts';
+import { admitsNamespace, describeNotAdmitted } from '../../api/network/network.ts';
+import { acceptedCondition, isGranted, listForwardedPorts } from '../../api/policy/forwards.ts';
+import { keyOf } from '../../api/resource.ts';
+import { canonicalIp } from '../../base/net/canonical-ip.ts';
+import { containsSubnet } from '../../base/net/subnets.ts';
+import { withoutEmpty } from '../../lxd/acl-rule.ts';
+import { formatForwardPort, readForwardPorts } from '../../lxd/forward-ports.ts';
+import type { Values } from '../../lxd/lxd-objects.ts';
+import type { ConfigRules } from '../../lxd/translate-config.ts';
+import { showConfig, writeConfig } from '../../lxd/views/config-view.ts';
+import { guardOf, readSpellings, withSpellings } from '../../lxd/views/spellings.ts';
+import { waitUntil } from '../../runtime/wait-for.ts';
+import type { Body } from '../body.ts';
+import type { Call, RouteGroup } from '../call.ts';
+import { pathOf, replyWithList } from '../collection.ts';
+import { grantOnNetwork, isGranting, revokeOnNetworks } from '../instances/grants.ts';
+import { limitWords } from '../limit-field.ts';
+import { findObject, listObjects } from '../objects.ts';
+import { listUsableNetworks } from '../own-projects.ts';
+import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
+import { show, updateRoutes } from './requests.ts';
+import { build, changeOrRevert, discard, removeAndWait } from './writes.ts';
+
+/** The NetworkForwards of one listen address, which LXD shows as one forward. */
+type Group = readonly [NetworkForward, ...NetworkForward[]];
+
+const path = '/networks/:name/forwards/:address';
+const forwardRules: ConfigRules = { owner: 'a forward', keys: {}, free: /^user\./ };
+const blankPort = { description: '', protocol: '', listen_port: '', target_port: '', target_address: '' };
+
+export const forwardRoutes: RouteGroup = {
+  extensions: ['network_forward'],
+  routes: [
+    {
+      method: 'GET',
+      path: '/networks/:name/forwards',
+      handle: async (call) =>
+        replyWithList(call, [...(await listGroups(call)).values()].map(viewForward), (view) =>
+          locate(call, view.listen_address),
+        ),
+    },
+    { method: 'POST', path: '/networks/:name/forwards', handle: createForward },
+    { method: 'GET', path, handle: async (call) => show(viewForward(await getGroup(call))) },
+    ...updateRoutes(path, async (call, merge) => {
+      const [network, [forward, ...others]] = [await getNetwork(call), await getGroup(call)];
+      await changeOrRevert(call, networkForwards, forward, {
+        change(stored) {
+          const { targets } = stored.spec;
+          if (others.length > 0 || targets.length > 1 || targets.some(({ address }) => address === undefined))
+            throw new LxdError(
+              400,
+              `LXD's API cannot express this forward: use "kubectl edit networkforward"`,
+            );
+          return writeForward(stored, merge(viewForward([stored])), network);
+        },
+        settle: (changed) => waitUntilAccepted(call, changed),
+      });
+      return sync();
+    }),
+    {
+      method: 'DELETE',
+      path,
+      async handle(call) {
+        for (const forward of await getGroup(call)) {
+          await removeAndWait(call, networkForwards, forward);
+          await revokeOnNetworks(call, keyOf(forward), 'listenAddresses');
+        }
+        return sync();
+      },
+    },
+  ],
+};
+
+function locate(call: Call, address: string): string {
+  return pathOf(['networks', call.param('name'), 'forwards', address], call.namespace);
+}
+
+/** A tenant may have forwards on a network without being allowed to read it. */
+async function getNetwork(call: Call): Promise<Network> {
+  const name = call.param('name');
+  const network =
+    (await findObject(call, networks, name).catch(ignoreReasons('Forbidden'))) ??
+    (await listUsableNetworks(call)).find(({ metadata }) => metadata.name === name);
+  if (network === undefined) throw notFound('Network');
+  return network;
+}
+
+async function listGroups(call: Call): Promise<ReadonlyMap<string, Group>> {
+  const { name } = (await getNetwork(call)).metadata;
+  const own = (await listObjects(call, networkForwards)).filter(({ spec }) => spec.network === name);
+  return Map.groupBy(own, ({ spec }) => canonicalIp(spec.listenAddress)) as Map<string, [NetworkForward]>; // no group is empty
+}
+
+async function getGroup(call: Call): Promise<Group> {
+  const address = call.param('address');
+  const group = (await listGroups(call)).get(isIP(address) === 0 ? '' : canonicalIp(address));
+  if (group === undefined) throw notFound('Network forward');
+  return group;
+}
+
+async function createForward(call: Call): Promise<Reply> {
+  const [network, body] = [await getNetwork(call), await call.readBody()];
+  const given = body.text('listen_address') ?? '';
+  if (isIP(given) === 0) throw new LxdError(400, 'listen_address must be an IP address');
+  const spec = { network: network.metadata.name, listenAddress: canonicalIp(given), targets: [] };
+  if ((await listGroups(call)).has(spec.listenAddress))
+    throw new LxdError(409, 'A forward for that listen address already exists');
+  const name = `${spec.network}-${spec.listenAddress.replace(/:$/, ':0')}`.replaceAll(/[.:]/g, '-');
+  const draft = writeForward(build(call, networkForwards, { name }, { spec }), body, network);
+  body.finish();
+  if (!admitsNamespace(network, call.namespace))
+    throw new LxdError(403, describeNotAdmitted(network, call.namespace));
+  const needsGrant = !isGranted(draft, network);
+  if (needsGrant && !isGranting(call, call.namespace))
+    throw new LxdError(
+      403,
+      `Network ${spec.network} does not grant the address ${given}; an administrator can add it to spec.grants[].listenAddresses of the Network`,
+    );
+  const forward = await call.clusterApi.create(networkForwards, draft, call.signal);
+  const [key, subnet] = [keyOf(forward), `${spec.listenAddress}/${isIP(given) === 4 ? 32 : 128}`];
+  try {
+    if (needsGrant) await grantOnNetwork(call, spec.network, { key, field: 'listenAddresses', subnet });
+    await waitUntilAccepted(call, forward, needsGrant);
+  } catch (error) {
+    await discard(call, networkForwards, forward);
+    if (needsGrant) await revokeOnNetworks({ ...call, signal: call.lasting }, key, 'listenAddresses');
+    throw error;
+  }
+  return created(locate(call, spec.listenAddress));
+}
+
+/** The controller may see a forward before its new grant. */
+function waitUntilAccepted(call: Call, forward: NetworkForward, isJustGranted = false): Promise<unknown> {
+  return waitUntil(call, networkForwards, forward, ({ metadata, status }) => {
+    const accepted = findCondition(status, acceptedCondition);
+    if (accepted === undefined || accepted.observedGeneration !== metadata.generation)
+      return 'waiting for the cluster';
+    if (accepted.status === 'True') return true;
+    if (isJustGranted && accepted.reason === 'NotAllowed') return accepted.message;
+    throw new LxdError(400, `The forward is refused: ${accepted.message}`);
+  });
+}
+
+function viewForward(group: Group) {
+  const [first] = group;
+  const whole = group.find((one) => listForwardedPorts(one) === undefined);
+  return {
+    listen_address: first.spec.listenAddress,
+    description: first.spec.description ?? '',
+    config: { ...showConfig(forwardRules, first), ...(whole && { target_address: showTargets(whole) }) },
+    ports: group.flatMap(showPorts).map((port) => ({ ...blankPort, ...port })),
+    location: '',
+  };
+}
+
+/** Targets that are chosen by name or label are shown with their present addresses. */
+function showTargets({ spec, status }: NetworkForward): string {
+  const isFixed = spec.targets.every(({ address }) => address !== undefined);
+  return (isFixed ? spec.targets : (status?.targets ?? [])).map(({ address }) => address).join(',');
+}
+
+function showPorts(forward: NetworkForward): readonly Values[] {
+  const { ports = [] } = forward.spec;
+  const [guard, written] = readSpellings(forward, 'ports').get('ports') ?? [];
+  if (guard === guardOf(ports) && Array.isArray(written)) return written.map(withoutEmpty);
+  return ports.map((port) => formatForwardPort(port, showTargets(forward)));
+}
+
+function writeForward(stored: NetworkForward, body: Body, { status }: Network): NetworkForward {
+  const { target_address: address = '', ...config } = body.values('config') ?? {};
+  const given = (body.objects('ports') ?? []).map((port) => {
+    const values = withoutEmpty(
+      Object.fromEntries(Object.keys(blankPort).map((key) => [key, port.text(key)])),
+    );
+    port.finish();
+    return values;
+  });
+  limitWords('ports', given);
+  if (given.some((port) => port['target_address'] === address))
+    throw new LxdError(400, 'The target address of a port must differ from the default one');
+  const ports = given.flatMap(readForwardPorts);
+  const spec = {
+    ...stored.spec,
+    description: body.text('description'),
+    targets: address === '' ? [] : [{ address }],
+    ports: ports.length === 0 ? undefined : ports,
+    otherPorts: (address !== '' && ports.length > 0) || undefined,
+  };
+  const subnet = (spec.listenAddress.includes(':') ? status?.ipv6Address : status?.ipv4Address) ?? '';
+  const stray = [address, ...ports.map(({ targetAddress = '' }) => targetAddress)].find(
+    (one) => one !== '' && (isIP(one) === 0 || !containsSubnet(subnet, one)),
+  );
+  if (stray !== undefined)
+    throw new LxdError(
+      400,
+      `The target "${stray}" is not in the network's subnet of the listen address's IP version`,
+    );
+  const spellings = new Map(given.length === 0 ? [] : [['ports', [guardOf(ports), given] as const]]);
+  return withSpellings(
+    writeConfig<NetworkForward>(forwardRules, { ...stored, spec }, config),
+    'ports',
+    spellings,
+  );
+}
