@@ -49,7 +49,7 @@ describe("long: exec, files, backups and the guest socket of LXD's API", functio
     await run('lxc project create shared -c features.images=false -c features.profiles=false');
     for (const [compression, ending] of Object.entries({ none: 'tar', xz: 'tar.xz', bzip2: 'tar.bz2' })) {
       await run(
-        `lxc publish -q far/packed --alias packed --compression ${compression}; lxc image export -q packed packed`,
+        `lxc publish -q far/packed --alias packed --compression ${compression}; lxc image export -q packed`,
       );
       await run(`ls *.${ending}; ${lxc} launch -q packed one --target n1`);
       assert.equal(await run(`${lxc} exec one -- cat /root/mark`), 'kept');

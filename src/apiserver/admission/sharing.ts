@@ -38,7 +38,13 @@ export const admitSharing: AdmissionRule = (request, deps) => {
     if (isDeepStrictEqual(request.stored?.['spec'], object['spec'])) return undefined;
     throw forbiddenWrite(kind, place.name, 'it is a shared copy; change its original in namespace default');
   }
-  // A saved manifest or a backup of a copy gives an ordinary object.
+  // A saved manifest or a backup of a copy gives an ordinary object. A profile that is still shared would then hide its original.
+  const isNewProfile = kind.prefix === profilePrefix && before === undefined;
+  if (
+    isNewProfile &&
+    isSharing(viewStore(deps.store).get(namespaces, { name: place.namespace ?? '' }), 'profiles')
+  )
+    return undefined;
   const { [copyOfAnnotation]: _mark, ...annotations } = after.metadata.annotations ?? {};
   return { object: withMetadata(object, { ...metadataOf(object), annotations }) };
 };

@@ -1,4 +1,5 @@
 import { ignoreReasons } from '../../api/api-error.ts';
+import { namespaces } from '../../api/builtin.ts';
 import { wantsRunning } from '../../api/defaults.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -15,6 +16,7 @@ import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { referToTarget } from '../../api/operation.ts';
 import { nameSource } from '../../api/storage/snapshot-source.ts';
+import { isSharing } from '../../api/sharing.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import { read, tryCreate } from '../client.ts';
 import { findResource } from '../kinds.ts';
@@ -81,6 +83,8 @@ async function createDependency(job: Job, object: KubernetesObject): Promise<voi
   const resource = findResource(object);
   const created = await createMarked(job, resource, object).catch(ignoreReasons('AlreadyExists'));
   if (created !== undefined || !comesWithNamespace(object)) return;
+  // There the profile is a copy, which only its controller writes.
+  if (isSharing(await read(job.own, namespaces, object.metadata.namespace ?? ''), 'profiles')) return;
   const specOf = (one: KubernetesObject | undefined): unknown => (one && 'spec' in one ? one.spec : {});
   const spec = mergeDiff(specOf(await read(job.own, resource, object.metadata.name)), specOf(object));
   await patch(job.user, resource, object, { metadata: object.metadata, spec });

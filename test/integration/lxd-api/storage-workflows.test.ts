@@ -89,6 +89,9 @@ describe('lxd-api: projects, volumes and images with the real lxc', function () 
       member().api.mergePatch(profiles, { namespace: 'team', name: 'extra' }, change, {}, signal),
       /shared copy/,
     );
+    await run('lxc project create other -c features.images=false -c features.profiles=false');
+    await run(`${lxc} snapshot one && ${lxc} copy one one --target-project other`);
+    await run('lxc delete --project other one && lxc project delete other');
     await run(`${lxc} delete one two && lxc project set team features.profiles=true`);
     assert.equal(await run(`${lxc} profile list -f csv`), 'default,Default LXD profile for project team,0');
     await run('lxc project delete team && lxc image info made');
