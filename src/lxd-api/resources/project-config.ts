@@ -71,7 +71,6 @@ const rules: ConfigRules = {
         flag('other', name),
       ]),
     ),
-    'limits.networks': { ...count(''), path: ['other', 'limit'] },
     ...Object.fromEntries(
       Object.entries(quotaNames).map(([key, name]) => [
         `limits.${key}`,
