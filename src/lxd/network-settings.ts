@@ -25,7 +25,8 @@ export const networkRules: ConfigRules = {
   },
 };
 
-export const aclRules: ConfigRules = { owner: 'an ACL', keys: {}, free: /^user\./ };
+/** For ACLs and forwards. */
+export const userKeyRules: ConfigRules = { keys: {}, free: /^user\./ };
 
 /** Returns the spec with LXD's keys set; an empty value restores the default. Member-specific keys apply to `target`. */
 export function withSettings(

@@ -1,4 +1,5 @@
-import type { KubernetesObject } from '../api/meta.ts';
+import { findCondition, type Conditioned } from '../api/conditions.ts';
+import type { Condition, KubernetesObject } from '../api/meta.ts';
 import type { Resource } from '../api/resource.ts';
 import { systemClock } from '../base/clock.ts';
 import { watchUntil, type Waiter } from './watch-until.ts';
@@ -42,4 +43,19 @@ export async function waitUntil<T extends KubernetesObject>(
   const found = await waitFor(...order);
   if (found !== undefined) return found;
   throw new Error(`${order[1].kind} ${order[2].metadata.name} was deleted meanwhile`);
+}
+
+/** Like `waitUntil`, but `judge` sees only the condition of this type, once that describes the current spec. */
+export function waitForVerdict<T extends Conditioned>(
+  waiter: Waiter,
+  resource: Resource<T>,
+  given: T,
+  type: string,
+  judge: Check<Condition>,
+): Promise<T> {
+  return waitUntil(waiter, resource, given, ({ metadata: { generation }, status }) => {
+    const found = findCondition(status, type);
+    const isCurrent = found !== undefined && (found.observedGeneration ?? generation) === generation;
+    return isCurrent ? judge(found) : 'waiting for the cluster';
+  });
 }

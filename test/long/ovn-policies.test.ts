@@ -145,6 +145,22 @@ describe('long: ACLs and forwards on OVN', function () {
         );
       });
 
+    it('sends a port to its own target, and the other ports to the usual one', async () => {
+      await apply({ acls: [] });
+      const ports = [{ port: 443, targetPort: 80, targetAddress: cast.db.ipv4 }];
+      await forward('split', {
+        listenAddress: listen4,
+        ports,
+        otherPorts: true,
+        targets: [{ instance: 'web' }],
+      });
+      await expectAll([
+        ['outside', listen4, 443, /^db/],
+        ['outside', listen4, 22, /^web/],
+      ]);
+      await cluster().kubectl(['delete', 'networkforward', 'split', '-n', 'shop']);
+    });
+
     it('leaves a closed instance its DHCP and DNS', async () => {
       await apply({ acls: [buildAcl('shop/db', { ...app('db'), ingress: {}, egress: {} })] });
       await expectAll([['db', cast.web.ipv4, 80, /rejected/]]);

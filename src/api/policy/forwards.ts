@@ -119,7 +119,16 @@ export function listForwardedPorts({ spec }: NetworkForward): readonly Forwarded
   return takesAll && spec.targets.length > 0 ? undefined : listOwnPorts({ spec });
 }
 
-export function listOwnPorts({ spec }: Pick<NetworkForward, 'spec'>): readonly ForwardedPorts[] {
+export function hasPortTwice(forward: Pick<NetworkForward, 'spec'>): boolean {
+  const ports = listOwnPorts(forward);
+  return ports.some((one, index) => ports.slice(index + 1).some((other) => overlap(one, other)));
+}
+
+export function overlap(one: ForwardedPorts, other: ForwardedPorts): boolean {
+  return one.protocol === other.protocol && one.first <= other.last && other.first <= one.last;
+}
+
+function listOwnPorts({ spec }: Pick<NetworkForward, 'spec'>): readonly ForwardedPorts[] {
   return (spec.ports ?? []).map(({ protocol, port, endPort = port, targetPort }) => ({
     protocol: protocol === 'UDP' ? 'udp' : 'tcp',
     first: port,

@@ -2,23 +2,22 @@ import { findCondition } from '../../api/conditions.ts';
 import { toLxdName } from '../../api/formats/lxd-name.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
-import { instances } from '../../api/generated/resources.ts';
+import { instances, profiles } from '../../api/generated/resources.ts';
 import {
   classifyProgress,
   evaluateChange,
   findUnresolved,
   type Progress,
 } from '../../api/instance/instance-progress.ts';
-import { keyBeside } from '../../api/resource.ts';
+import { findNewTwinNics } from '../../api/network/twin-nics.ts';
 import { asObject } from '../../base/json-object.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
-import type { LxdDevices, Values } from '../../lxd/lxd-objects.ts';
 import { showInstance, showStatus, showWritable, type Surroundings } from '../../lxd/views/instance-view.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { checkEtag, etagOf } from '../etag.ts';
-import { changeObject, getObject } from '../objects.ts';
+import { changeObject, getObject, listIfAllowed } from '../objects.ts';
 import { LxdError, notSupported, sync, type Reply } from '../reply.ts';
 import { resolveImage } from '../resources/resolve-image.ts';
 import {
@@ -82,35 +81,13 @@ async function applyBody(call: Call, stored: Instance, body: Body, isPatch: bool
     throw notSupported('A change of the architecture');
   body.finish(readOnlyFields);
   refuseVolatileHwaddr(wanted.config, showInstance(stored, around).config);
-  const expand = ({ devices, profiles }: typeof wanted): LxdDevices =>
-    Object.assign(
-      {},
-      ...profiles.map((name) => around.profiles.get(keyBeside(stored, name))?.devices),
-      devices,
-    ) as LxdDevices; // merges maps of devices
-  refuseSecondNic(call, expand(shown), expand(wanted));
-  return writeInstance(call, stored, wanted, { around, shown });
-}
-
-/** Muster's own API allows this. LXD's does not, because the instance's name in the bridge's DNS would be ambiguous. */
-function refuseSecondNic({ server }: Call, before: LxdDevices, after: LxdDevices): void {
-  const linkOf = ({ network, parent, type, vlan }: Values = {}): string =>
-    `${type} ${network ?? parent} ${vlan}`;
-  for (const [name, device] of Object.entries(after)) {
-    if (device['type'] !== 'nic' || linkOf(device) === linkOf(before[name])) continue;
-    const { spec } =
-      server
-        .listNetworks()
-        .find(({ metadata }) => metadata.name === (device['network'] ?? device['parent'])) ?? {};
-    const twin = Object.keys(after).find(
-      (other) => other !== name && linkOf(after[other]) === linkOf(device),
-    );
-    if (twin !== undefined && spec?.type === 'bridge' && spec.dns?.mode !== 'none')
-      throw new LxdError(
-        409,
-        `Instance DNS name already used on network: the NICs "${twin}" and "${name}" would both have it`,
-      );
-  }
+  const changed = await writeInstance(call, stored, wanted, { around, shown });
+  if (around === nothingAround) return changed;
+  // Muster's own API allows such NICs, so admission cannot refuse them.
+  const known = (await listIfAllowed(call, profiles)) ?? [];
+  const twins = findNewTwinNics([stored, changed], known, call.server.listNetworks());
+  if (twins === undefined) return changed;
+  throw new LxdError(409, `Instance DNS name already used on network, by the NICs ${twins.join(' and ')}`);
 }
 
 /** A patch of an instance's own keys depends on no profile, image or volume, and reading those would double its requests. */

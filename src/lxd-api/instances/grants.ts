@@ -10,22 +10,20 @@ import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { clusters, instances, networks, profiles } from '../../api/generated/resources.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
-import {
-  findHostAccess,
-  listDenied,
-  listNetworkGrants,
-  type Denial,
-  type HostGrant,
-} from '../../api/instance/host-access.ts';
+import { findHostAccess, listDenied, type Denial, type HostGrant } from '../../api/instance/host-access.ts';
 import { clusterName, defaultNamespace, mastersGroup } from '../../api/names.ts';
-import { validateNicRequests } from '../../api/network/nic-grants.ts';
+import {
+  isMet,
+  listRouteNeeds,
+  withAutomaticGrant,
+  withoutAutomaticGrants,
+  type NetworkNeed,
+} from '../../api/network/automatic-grants.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { JsonObject } from '../../base/json-object.ts';
-import { patchSpec } from '../../lxd/translate-config.ts';
 import type { Call } from '../call.ts';
 import { changeObject, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
 
-type NetworkGrantField = 'listenAddresses' | 'routes';
 type Change = readonly [before: Instance | undefined, after: Instance];
 
 /** The grant of a copy precedes its instance, which may take this long to appear. */
@@ -55,12 +53,9 @@ export async function grantNew(
     }),
   );
   for (const [before, after] of changes) {
-    const old = before === undefined ? [] : listRoutes(before, formerly);
-    const added = listRoutes(after, known).filter(
-      (one) => !old.some((other) => isDeepStrictEqual(one, other)),
-    );
-    for (const { network, route } of added)
-      await grantOnNetwork(call, network, { key: keyOf(after), field: 'routes', subnet: route });
+    const old = before === undefined ? [] : listRouteNeeds(before, formerly);
+    for (const need of listRouteNeeds(after, known))
+      if (!old.some((one) => isDeepStrictEqual(one, need))) await grantOnNetwork(call, need);
   }
 }
 
@@ -89,14 +84,8 @@ export async function grantLike(call: Call, original: Instance, copy: Instance):
     const refused = listLacking(cluster, original, here);
     return [[copy, listLacking(cluster, copy, there).filter((one) => !isAmong(one, refused))]];
   });
-  for (const { network, route } of listRoutes(copy, there)) {
-    const stored = await findObject(call, networks, network);
-    if (
-      stored &&
-      validateNicRequests(original.metadata, { network, ipv4Routes: [route] }, stored).denied.length === 0
-    )
-      await grantOnNetwork(call, network, { key: keyOf(copy), field: 'routes', subnet: route });
-  }
+  for (const need of listRouteNeeds(copy, there))
+    await grantOnNetwork(call, need, (network) => isMet({ ...need, key: keyOf(original) }, network));
 }
 
 /** Removes the automatic grant of an instance that is gone, so that a later one of that name does not inherit it. */
@@ -108,66 +97,26 @@ export async function revokeAutomatic(call: Call, instance: Instance): Promise<v
   await revokeOnNetworks(call, keyOf(instance), 'routes');
 }
 
-/** `key` is that of an instance for `routes`, and of a forward for `listenAddresses`. */
-export async function grantOnNetwork(
-  call: Call,
-  name: string,
-  {
-    key,
-    field,
-    subnet,
-  }: { readonly key: string; readonly field: NetworkGrantField; readonly subnet: string },
-): Promise<void> {
-  const network = await findObject(call, networks, name);
-  if (network === undefined) return;
-  const grant = { instances: [key], [field]: [subnet], automatic: true };
-  await changeObject(call, networks, network, (stored) => {
-    const others = (stored.spec.grants ?? []).filter((one) => !isDeepStrictEqual(one, grant));
-    return patchSpec(stored, { spec: { grants: [...others, grant] } });
-  });
+export async function grantOnNetwork(call: Call, need: NetworkNeed, isDue = (_: Network) => true) {
+  const network = await findObject(call, networks, need.network);
+  if (network !== undefined && isDue(network))
+    await changeObject(call, networks, network, (stored) => withAutomaticGrant(stored, need));
 }
 
-export async function revokeOnNetworks(call: Call, key: string, field: NetworkGrantField): Promise<void> {
+export async function revokeOnNetworks(call: Call, key: string, field: NetworkNeed['field']): Promise<void> {
+  const revoke = (stored: Network): Network => withoutAutomaticGrants(stored, key, field);
   for (const network of (await listIfAllowed(call, networks)) ?? [])
-    await changeObject(call, networks, network, (stored) => {
-      const grants = stored.spec.grants?.filter(
-        (one) => !(one.automatic && one[field] && one.instances.includes(key)),
-      );
-      return { ...stored, spec: { ...stored.spec, grants } };
-    }).catch(ignoreReasons('Forbidden'));
+    await changeObject(call, networks, network, revoke).catch(ignoreReasons('Forbidden'));
 }
 
-/** Returns whether the network needs the grant and gets it. Networks belong to LXD's default project. */
-export async function grantDnsmasq(call: Call, network: Network): Promise<boolean> {
-  const [grant] = listNetworkGrants(network);
-  if (grant === undefined || !isGranting(call, defaultNamespace)) return false;
-  await revokeDnsmasq(call, network.metadata.name, [
-    { ...grant, automaticSince: formatTimestamp(call.clock.now()) },
-  ]);
-  return true;
-}
-
-export async function revokeDnsmasq(
-  call: Call,
-  name: string,
-  successors: readonly HostGrant[] = [],
-): Promise<void> {
+/** Replaces the automatic grants of a network's `raw.dnsmasq`. Networks belong to LXD's default project. */
+export async function grantDnsmasq(call: Call, name: string, grants: readonly HostGrant[]): Promise<void> {
   if (!isGranting(call, defaultNamespace)) return;
-  const isKept = (grant: HostGrant): boolean =>
-    grant.automaticSince === undefined || !isDeepStrictEqual(grant.networks, [name]);
-  await changeGrants(call, ({ spec }) => [...(spec?.hostAccess ?? []).filter(isKept), ...successors]);
-}
-
-function listRoutes(instance: Instance, known: readonly Profile[]) {
-  const { devices } = expandPresent(instance, (name) => known.find(({ metadata }) => metadata.name === name));
-  return [...devices.values()].flatMap(({ nic }) =>
-    nic
-      ? [...(nic.ipv4Routes ?? []), ...(nic.ipv6Routes ?? [])].map((route) => ({
-          network: nic.network,
-          route,
-        }))
-      : [],
-  );
+  const automaticSince = formatTimestamp(call.clock.now());
+  await changeGrants(call, ({ spec }) => [
+    ...(spec?.hostAccess ?? []).filter((one) => !one.automaticSince || one.networks?.join() !== name),
+    ...grants.map((grant) => ({ ...grant, automaticSince })),
+  ]);
 }
 
 async function addGrants(

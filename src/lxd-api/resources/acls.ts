@@ -8,7 +8,7 @@ import { keyOf } from '../../api/resource.ts';
 import { formatAclRule, withoutEmpty } from '../../lxd/acl-rule.ts';
 import { translateRules } from '../../lxd/forms/network-forms.ts';
 import type { Values } from '../../lxd/lxd-objects.ts';
-import { aclRules } from '../../lxd/network-settings.ts';
+import { userKeyRules } from '../../lxd/network-settings.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { showConfig, writeConfig } from '../../lxd/views/config-view.ts';
 import { guardOf, readSpellings, withSpellings } from '../../lxd/views/spellings.ts';
@@ -128,7 +128,7 @@ function viewAcl(acl: NetworkACL, users: Users) {
     name,
     project,
     description: acl.spec.description ?? '',
-    config: showConfig(aclRules, acl),
+    config: showConfig(userKeyRules, acl),
     egress: showRules(acl, 'egress'),
     ingress: showRules(acl, 'ingress'),
     used_by: [
@@ -149,7 +149,7 @@ function showRules(acl: NetworkACL, direction: Direction): readonly Values[] {
 /** A direction that the client sends back unchanged keeps its stored rules, including fields that LXD cannot express. */
 function writeAcl(stored: NetworkACL, body: Body): NetworkACL {
   const described = { ...stored, spec: { ...stored.spec, description: body.text('description') } };
-  let acl = writeConfig<NetworkACL>(aclRules, described, body.values('config') ?? {});
+  let acl = writeConfig<NetworkACL>(userKeyRules, described, body.values('config') ?? {});
   for (const direction of directions) {
     const given = (body.objects(direction) ?? []).map((rule) =>
       withoutEmpty(Object.fromEntries(Object.keys(rule.json).map((key) => [key, rule.text(key)]))),

@@ -1,21 +1,20 @@
 import { isIP } from 'node:net';
 import { ignoreReasons } from '../../api/api-error.ts';
-import { findCondition } from '../../api/conditions.ts';
 import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { networkForwards, networks } from '../../api/generated/resources.ts';
-import { admitsNamespace, describeNotAdmitted } from '../../api/network/network.ts';
-import { acceptedCondition, isGranted, listForwardedPorts } from '../../api/policy/forwards.ts';
+import { admitsNamespace } from '../../api/network/network.ts';
+import { acceptedCondition, hasPortTwice, isGranted, listForwardedPorts } from '../../api/policy/forwards.ts';
 import { keyOf } from '../../api/resource.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
 import { withoutEmpty } from '../../lxd/acl-rule.ts';
 import { formatForwardPort, readForwardPorts } from '../../lxd/forward-ports.ts';
 import type { Values } from '../../lxd/lxd-objects.ts';
-import type { ConfigRules } from '../../lxd/translate-config.ts';
+import { userKeyRules } from '../../lxd/network-settings.ts';
 import { showConfig, writeConfig } from '../../lxd/views/config-view.ts';
 import { guardOf, readSpellings, withSpellings } from '../../lxd/views/spellings.ts';
-import { waitUntil } from '../../runtime/wait-for.ts';
+import { waitForVerdict } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
@@ -31,7 +30,8 @@ import { build, changeOrRevert, discard, removeAndWait } from './writes.ts';
 type Group = readonly [NetworkForward, ...NetworkForward[]];
 
 const path = '/networks/:name/forwards/:address';
-const forwardRules: ConfigRules = { owner: 'a forward', keys: {}, free: /^user\./ };
+/** The API refuses more, so they need not be compared. */
+const maxPorts = 20;
 const blankPort = { description: '', protocol: '', listen_port: '', target_port: '', target_address: '' };
 
 export const forwardRoutes: RouteGroup = {
@@ -53,10 +53,7 @@ export const forwardRoutes: RouteGroup = {
         change(stored) {
           const { targets } = stored.spec;
           if (others.length > 0 || targets.length > 1 || targets.some(({ address }) => address === undefined))
-            throw new LxdError(
-              400,
-              `LXD's API cannot express this forward: use "kubectl edit networkforward"`,
-            );
+            throw new LxdError(400, 'LXD cannot express this forward; edit it with kubectl');
           return writeForward(stored, merge(viewForward([stored])), network);
         },
         settle: (changed) => waitUntilAccepted(call, changed),
@@ -114,18 +111,15 @@ async function createForward(call: Call): Promise<Reply> {
   const name = `${spec.network}-${spec.listenAddress.replace(/:$/, ':0')}`.replaceAll(/[.:]/g, '-');
   const draft = writeForward(build(call, networkForwards, { name }, { spec }), body, network);
   body.finish();
-  if (!admitsNamespace(network, call.namespace))
-    throw new LxdError(403, describeNotAdmitted(network, call.namespace));
-  const needsGrant = !isGranted(draft, network);
-  if (needsGrant && !isGranting(call, call.namespace))
-    throw new LxdError(
-      403,
-      `Network ${spec.network} does not grant the address ${given}; an administrator can add it to spec.grants[].listenAddresses of the Network`,
-    );
+  const needsGrant =
+    isGranting(call, call.namespace) &&
+    admitsNamespace(network, call.namespace) &&
+    !isGranted(draft, network);
   const forward = await call.clusterApi.create(networkForwards, draft, call.signal);
   const [key, subnet] = [keyOf(forward), `${spec.listenAddress}/${isIP(given) === 4 ? 32 : 128}`];
   try {
-    if (needsGrant) await grantOnNetwork(call, spec.network, { key, field: 'listenAddresses', subnet });
+    if (needsGrant)
+      await grantOnNetwork(call, { key, field: 'listenAddresses', network: spec.network, subnet });
     await waitUntilAccepted(call, forward, needsGrant);
   } catch (error) {
     await discard(call, networkForwards, forward);
@@ -137,13 +131,9 @@ async function createForward(call: Call): Promise<Reply> {
 
 /** The controller may see a forward before its new grant. */
 function waitUntilAccepted(call: Call, forward: NetworkForward, isJustGranted = false): Promise<unknown> {
-  return waitUntil(call, networkForwards, forward, ({ metadata, status }) => {
-    const accepted = findCondition(status, acceptedCondition);
-    if (accepted === undefined || accepted.observedGeneration !== metadata.generation)
-      return 'waiting for the cluster';
-    if (accepted.status === 'True') return true;
-    if (isJustGranted && accepted.reason === 'NotAllowed') return accepted.message;
-    throw new LxdError(400, `The forward is refused: ${accepted.message}`);
+  return waitForVerdict(call, networkForwards, forward, acceptedCondition, ({ message, reason, status }) => {
+    if (status === 'True' || (isJustGranted && reason === 'NotAllowed')) return status === 'True' || message;
+    throw new LxdError(400, `The forward is refused: ${message}`);
   });
 }
 
@@ -153,7 +143,7 @@ function viewForward(group: Group) {
   return {
     listen_address: first.spec.listenAddress,
     description: first.spec.description ?? '',
-    config: { ...showConfig(forwardRules, first), ...(whole && { target_address: showTargets(whole) }) },
+    config: { ...showConfig(userKeyRules, first), ...(whole && { target_address: showTargets(whole) }) },
     ports: group.flatMap(showPorts).map((port) => ({ ...blankPort, ...port })),
     location: '',
   };
@@ -192,18 +182,15 @@ function writeForward(stored: NetworkForward, body: Body, { status }: Network): 
     ports: ports.length === 0 ? undefined : ports,
     otherPorts: (address !== '' && ports.length > 0) || undefined,
   };
+  if (ports.length <= maxPorts && hasPortTwice({ spec })) throw new LxdError(400, 'Two of the ports overlap');
   const subnet = (spec.listenAddress.includes(':') ? status?.ipv6Address : status?.ipv4Address) ?? '';
   const stray = [address, ...ports.map(({ targetAddress = '' }) => targetAddress)].find(
     (one) => one !== '' && (isIP(one) === 0 || !containsSubnet(subnet, one)),
   );
-  if (stray !== undefined)
-    throw new LxdError(
-      400,
-      `The target "${stray}" is not in the network's subnet of the listen address's IP version`,
-    );
+  if (stray !== undefined) throw new LxdError(400, `The target "${stray}" is not in the network's subnet`);
   const spellings = new Map(given.length === 0 ? [] : [['ports', [guardOf(ports), given] as const]]);
   return withSpellings(
-    writeConfig<NetworkForward>(forwardRules, { ...stored, spec }, config),
+    writeConfig<NetworkForward>(userKeyRules, { ...stored, spec }, config),
     'ports',
     spellings,
   );

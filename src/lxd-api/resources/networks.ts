@@ -1,19 +1,20 @@
 import { ignoreReasons, isApiError } from '../../api/api-error.ts';
-import { findCondition } from '../../api/conditions.ts';
+import { isTrue } from '../../api/conditions.ts';
 import { networkSettings } from '../../api/defaults.ts';
-import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { members, networkForwards, networkPorts, networks } from '../../api/generated/resources.ts';
 import { deviceId } from '../../api/instance/device-names.ts';
+import { listNetworkGrants } from '../../api/instance/host-access.ts';
+import { defaultNamespace } from '../../api/names.ts';
 import type { NetworkState } from '../../api/network/network-state.ts';
 import { addressesOfPort, admitsNamespace, spansMembers } from '../../api/network/network.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { requestOnce } from '../../runtime/request.ts';
-import { waitUntil } from '../../runtime/wait-for.ts';
+import { waitForVerdict } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { isSet, pathOf, replyWithList } from '../collection.ts';
-import { grantDnsmasq, revokeDnsmasq } from '../instances/grants.ts';
+import { grantDnsmasq, isGranting } from '../instances/grants.ts';
 import { checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
 import { listUsableNetworks } from '../own-projects.ts';
 import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
@@ -39,6 +40,8 @@ import {
 import { listUsers, listVisible, usersOf, type User } from './users.ts';
 
 const path = '/networks/:name';
+/** The condition Stalled would report these only after a delay. */
+const finalReasons = ['NoFreeSubnet', 'NotAllowed', 'NotInSubnet', 'SubnetOfMembers', 'SubnetTaken'];
 const answerMs = 10_000;
 
 export const networkRoutes: RouteGroup = {
@@ -71,7 +74,6 @@ export const networkRoutes: RouteGroup = {
       });
       return sync();
     }),
-    { method: 'POST', path, handle: renameNetwork },
     { method: 'DELETE', path, handle: deleteNetwork },
     { method: 'GET', path: `${path}/state`, handle: showState },
     { method: 'GET', path: `${path}/leases`, handle: listLeases },
@@ -80,33 +82,26 @@ export const networkRoutes: RouteGroup = {
 
 /** Waits until the network is in effect. An administrator's request may grant the `raw.dnsmasq` that it sets. */
 async function settle(call: Call, network: Network, before?: Network): Promise<void> {
-  const isNew = network.spec.raw?.dnsmasq !== before?.spec.raw?.dnsmasq;
-  const isJustGranted = isNew && (await grantDnsmasq(call, network));
-  // These reasons are final, and the condition Stalled would report them only after a delay.
-  const final = [
-    'NoFreeSubnet',
-    'NotInSubnet',
-    'SubnetOfMembers',
-    'SubnetTaken',
-    ...(isJustGranted ? [] : ['NotAllowed']),
-  ];
-  const judged = await waitUntil(call, networks, network, ({ metadata, status }) => {
-    const ready = findCondition(status, 'Ready');
-    if (ready === undefined || (ready.observedGeneration ?? metadata.generation) !== metadata.generation)
-      return 'waiting for the cluster';
-    if (final.includes(ready.reason))
-      throw new LxdError(400, `Network ${metadata.name} is refused: ${ready.message}`);
-    return ready.reason !== 'NotAllowed' || ready.message;
-  });
-  await waitUntilReady(call, networks, judged);
-}
-
-async function createOrDiscard(call: Call, draft: Network): Promise<void> {
-  const network = await call.clusterApi.create(networks, draft, call.signal);
-  await settle(call, network).catch(async (error: unknown) => {
-    await removeAndWait({ ...call, signal: call.lasting }, networks, network);
+  const { name } = network.metadata;
+  const isGranted =
+    isGranting(call, defaultNamespace) && network.spec.raw?.dnsmasq !== before?.spec.raw?.dnsmasq;
+  if (isGranted) await grantDnsmasq(call, name, listNetworkGrants(network));
+  try {
+    const judged = await waitForVerdict(call, networks, network, 'Ready', ({ message, reason }) => {
+      if (reason === 'NotAllowed' && isGranted) return message;
+      if (finalReasons.includes(reason)) throw new LxdError(400, `Network ${name} is refused: ${message}`);
+      return true;
+    });
+    await waitUntilReady(call, networks, judged);
+  } catch (error) {
+    if (isGranted)
+      await grantDnsmasq(
+        call,
+        name,
+        before && isTrue(before.status, 'Ready') ? listNetworkGrants(before) : [],
+      );
     throw error;
-  });
+  }
 }
 
 function getNetwork(call: Call): Promise<Network> {
@@ -196,7 +191,12 @@ async function createNetwork(call: Call): Promise<Reply> {
   const blank = build(call, networks, { name }, { spec: { type, description } });
   if (call.target === undefined) {
     const { shared, configs } = await gatherConfigs(call, 'Network', { name, type, config }, ownNetworkKeys);
-    await createOrDiscard(call, buildNetwork(blank, await resolveAcls(call, shared, blank), configs));
+    const draft = buildNetwork(blank, await resolveAcls(call, shared, blank), configs);
+    const network = await call.clusterApi.create(networks, draft, call.signal);
+    await settle(call, network).catch(async (error: unknown) => {
+      await removeAndWait({ ...call, signal: call.lasting }, networks, network);
+      throw error;
+    });
     await clearPending(call, 'Network', name);
   } else {
     // Checks the name, the values and the caller's permission.
@@ -212,51 +212,15 @@ async function deleteNetwork(call: Call): Promise<Reply> {
   const name = call.param('name');
   if ((await clearPending(call, 'Network', name)) && (await findObject(call, networks, name)) === undefined)
     return sync();
-  const network = await getUnused(call);
-  await removeAndWait(call, networks, network);
-  for (const forward of await listForwardsOn(call, name)) await removeAndWait(call, networkForwards, forward);
-  await revokeDnsmasq(call, name);
-  return sync();
-}
-
-async function getUnused(call: Call): Promise<Network> {
   const network = await getNetwork(call);
-  const isUplink = (await listObjects(call, networks)).some(
-    ({ spec }) => spec.ovn?.uplink === network.metadata.name,
-  );
+  const isUplink = (await listObjects(call, networks)).some(({ spec }) => spec.ovn?.uplink === name);
   if (isUplink || viewNetwork(call, network, await listUsers(call)).used_by.length > 0)
     throw new LxdError(400, 'The network is currently in use');
-  return network;
-}
-
-async function listForwardsOn(call: Call, name: string): Promise<readonly NetworkForward[]> {
-  return (await listVisible(call, networkForwards)).filter(({ spec }) => spec.network === name);
-}
-
-/** Two networks cannot have one subnet, so the old one goes first, and comes back if the new one fails. */
-async function renameNetwork(call: Call): Promise<Reply> {
-  const [network, body] = [await getUnused(call), await call.readBody()];
-  const name = checkName('network', body.text('name'));
-  body.finish();
-  const { annotations = {}, labels = {}, name: former } = network.metadata;
-  if ((await listForwardsOn(call, former)).length > 0)
-    throw new LxdError(400, 'A network with forwards cannot be renamed');
-  const pinned = {
-    ipv4: { address: network.status?.ipv4Address },
-    ipv6: { address: network.status?.ipv6Address },
-  };
-  const chosen = Object.entries(pinned).filter(([, { address }]) => address !== undefined);
-  const spec = patchSpec(network.spec, Object.fromEntries(chosen));
-  const named = (one: string): Network => build(call, networks, { name: one, annotations, labels }, { spec });
-  await call.clusterApi.create(networks, named(name), call.signal, { isDryRun: true });
-  const lasting = { ...call, signal: call.lasting };
-  await removeAndWait(lasting, networks, network);
-  await createOrDiscard(lasting, named(name)).catch(async (error: unknown) => {
-    await call.clusterApi.create(networks, named(former), call.lasting);
-    throw error;
-  });
-  await revokeDnsmasq(lasting, former);
-  return created(pathOf(['networks', name]));
+  await removeAndWait(call, networks, network);
+  for (const forward of await listVisible(call, networkForwards))
+    if (forward.spec.network === name) await removeAndWait(call, networkForwards, forward);
+  await grantDnsmasq(call, name, []);
+  return sync();
 }
 
 function readState({ endpoint, signal }: Call, { metadata }: Network, member: string): Promise<NetworkState> {

@@ -6,7 +6,7 @@ import { readAclRule, withoutEmpty } from '../acl-rule.ts';
 import { atKey, KeyError } from '../key-error.ts';
 import { findRule } from '../key-tables.ts';
 import type { Values } from '../lxd-objects.ts';
-import { aclRules, networkRules, withSettings } from '../network-settings.ts';
+import { userKeyRules, networkRules, withSettings } from '../network-settings.ts';
 import { patchSpec } from '../translate-config.ts';
 import { commonReadOnly, translateCommon, type LxdForm, type Site } from './lxd-form.ts';
 import { fitName } from './site-naming.ts';
@@ -74,9 +74,9 @@ const noKeys = {
 export const aclForm: LxdForm<NetworkACLSpec> = {
   fields: ['config', 'description', 'egress', 'ingress'],
   readOnly: commonReadOnly,
-  rules: aclRules,
+  rules: userKeyRules,
   translate: (body, stored, site) =>
-    patchSpec(translateCommon(aclRules, body, stored, site), {
+    patchSpec(translateCommon(userKeyRules, body, stored, site), {
       egress: { rules: translateRules('egress', body.egress ?? []) },
       ingress: { rules: translateRules('ingress', body.ingress ?? []) },
     }),

@@ -8,9 +8,10 @@ import { genevePort, ovnDatabases } from '../../api/network/ovn.ts';
 import {
   acceptedCondition,
   clusterAddressReason,
+  hasPortTwice,
   isGranted,
   listForwardedPorts,
-  listOwnPorts,
+  overlap,
   type ForwardedPorts,
 } from '../../api/policy/forwards.ts';
 import { hasPolicies } from '../../api/policy/compile-policy.ts';
@@ -59,9 +60,7 @@ export function findRefusal(forward: NetworkForward, deps: AcceptanceDeps): Outc
     const remedy = 'an administrator can add it to spec.grants[].listenAddresses of the Network';
     return refuse('NotAllowed', `network ${name} does not grant it the address ${listenAddress}; ${remedy}`);
   }
-  const ports = listOwnPorts(forward);
-  if (ports.some((one, index) => ports.slice(index + 1).some((other) => overlap(one, other))))
-    return refuse('PortTwice', 'two of its ports overlap');
+  if (hasPortTwice(forward)) return refuse('PortTwice', 'two of its ports overlap');
   const holder = findHolder(forward, network, deps);
   return holder === undefined ? undefined : refuse('AddressTaken', `${listenAddress} ${holder}`);
 }
@@ -142,10 +141,6 @@ function canShare(one: NetworkForward, other: NetworkForward): boolean {
   return (
     those !== undefined && these?.every((port) => those.every((another) => !overlap(port, another))) === true
   );
-}
-
-function overlap(one: ForwardedPorts, other: ForwardedPorts): boolean {
-  return one.protocol === other.protocol && one.first <= other.last && other.first <= one.last;
 }
 
 function refuse(reason: string, message: string): Outcome {

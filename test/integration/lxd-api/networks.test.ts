@@ -78,10 +78,9 @@ describe('lxd-api: networks, ACLs and forwards with the real lxc', function () {
   });
 
   it('does not store a network, or a change, that the cluster refuses', async () => {
-    await fails('lxc network create twin ipv4.address=10.9.0.1/24', /overlaps/);
-    await run('lxc network create twin ipv4.address=10.8.0.1/24');
-    await fails('lxc network set twin ipv4.address=10.9.0.1/24', /overlaps/);
-    await run('lxc network rename twin other');
+    await fails('lxc network create other ipv4.address=10.9.0.1/24', /overlaps/);
+    await run('lxc network create other ipv4.address=10.8.0.1/24');
+    await fails('lxc network set other ipv4.address=10.9.0.1/24', /overlaps/);
     assert.equal(
       (await member().api.get(networks, { name: 'other' }, signal))?.status?.ipv4Address,
       '10.8.0.1/24',
