@@ -3,7 +3,7 @@ import { ignoreReasons } from '../api/api-error.ts';
 import type { Cluster } from '../api/generated/cluster.ts';
 import { clusters } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
-import { serverRules } from '../lxd/cluster-settings.ts';
+import { clusterRules } from '../lxd/cluster-settings.ts';
 import type { Values } from '../lxd/lxd-objects.ts';
 import { showConfig, writeConfig } from '../lxd/views/config-view.ts';
 import { isTrusted, type Call, type RouteGroup } from './call.ts';
@@ -70,7 +70,7 @@ async function describeServer(call: Call): Promise<Reply> {
 }
 
 function showCluster(cluster: Cluster | undefined): Values {
-  return cluster === undefined ? {} : showConfig(serverRules, cluster);
+  return cluster === undefined ? {} : showConfig(clusterRules, cluster);
 }
 
 async function changeServer(call: Call): Promise<Reply> {
@@ -81,7 +81,7 @@ async function changeServer(call: Call): Promise<Reply> {
     const shown = showCluster(stored);
     checkEtag(call, etagOf(shown));
     return writeConfig(
-      serverRules,
+      clusterRules,
       stored,
       call.request.method === 'PATCH' ? { ...shown, ...config } : config,
     );

@@ -6,7 +6,7 @@ import { clientSecretKey, clusterKeys, refuseClientSecret } from './key-tables.t
 import { proxyKeys } from './proxy-keys.ts';
 import { patchConfig, readSetting, type ConfigRules } from './translate-config.ts';
 
-export const clusterRules: ConfigRules = {
+export const settingRules: ConfigRules = {
   keys: clusterKeys.keys,
   musterOnly: /^acme\.(dns|http)\./,
   explain(key) {
@@ -17,10 +17,10 @@ export const clusterRules: ConfigRules = {
 };
 
 /** The keys of `/1.0` in LXD's API. In a preseed, `core.https_address` is the address of the member instead. */
-export const serverRules: ConfigRules = {
-  ...clusterRules,
+export const clusterRules: ConfigRules = {
+  ...settingRules,
   keys: {
-    ...clusterRules.keys,
+    ...settingRules.keys,
     // Members serve LXD's API on the HTTPS port that they already have.
     'core.https_address': {
       path: ['lxdAPI', 'https'],
@@ -32,7 +32,7 @@ export const serverRules: ConfigRules = {
   explain: (key) =>
     key === 'core.trust_password'
       ? 'clients cannot log in with a password; create a token with "lxc config trust add"'
-      : clusterRules.explain?.(key),
+      : settingRules.explain?.(key),
 };
 
 /** Whether an argument in the position of a member's name is a cluster-wide key instead. */
@@ -46,7 +46,7 @@ export function isClusterSetting(word: string): boolean {
 export function readClusterSetting(cluster: Cluster | undefined, key: string): string {
   const field = proxyKeys.get(key);
   if (field !== undefined) return String(cluster?.spec?.proxy?.[field] ?? '');
-  const { path } = readSetting(clusterRules, [key, undefined]);
+  const { path } = readSetting(settingRules, [key, undefined]);
   const settings: Readonly<Record<string, boolean | number | string | readonly string[] | undefined>> =
     path[0] === 'acme' ? { ...acmeSettings(cluster) } : clusterSettings(cluster);
   return String(settings[path.at(-1) ?? ''] ?? '');
@@ -55,7 +55,7 @@ export function readClusterSetting(cluster: Cluster | undefined, key: string): s
 /** Returns a merge patch of the spec that sets the keys. An undefined value restores the default. Skips the proxy keys. */
 export function clusterChangeFor(values: ReadonlyMap<string, string | undefined>): object {
   return patchConfig(
-    clusterRules,
+    settingRules,
     [...values].filter(([key]) => !proxyKeys.has(key)),
   );
 }

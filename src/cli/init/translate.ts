@@ -12,7 +12,7 @@ import {
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName, defaultNamespace } from '../../api/names.ts';
 import type { Resource } from '../../api/resource.ts';
-import { clusterRules } from '../../lxd/cluster-settings.ts';
+import { settingRules } from '../../lxd/cluster-settings.ts';
 import { describeParentNetwork, nameParentNetwork } from '../../lxd/describe-parent-network.ts';
 import { groupForm } from '../../lxd/forms/cluster-forms.ts';
 import { profileForm } from '../../lxd/forms/instance-forms.ts';
@@ -178,10 +178,10 @@ function translateCluster(config: Values, site: Site): readonly Translated[] {
       Object.entries(config).filter(([key]) => !plannedKeys.test(key) && !proxyKeys.has(key)),
     ),
   };
-  const spec = { ...translateCommon(clusterRules, body, {}, site), ...(proxy && { proxy }) };
+  const spec = { ...translateCommon(settingRules, body, {}, site), ...(proxy && { proxy }) };
   const locate = (field: string): KeyPath => [
     'config',
-    ...findOrigin({ rules: clusterRules }, body, field).slice(1),
+    ...findOrigin({ rules: settingRules }, body, field).slice(1),
   ];
   return [...(secret === undefined ? [] : [secret]), build(clusters, clusterName, spec)].map((object) => ({
     object,

@@ -3,7 +3,7 @@ import type { ClusterLinkSpec } from '../../api/generated/cluster-link.ts';
 import type { ClusterProxy, ClusterSpec } from '../../api/generated/cluster.ts';
 import type { MemberSpec } from '../../api/generated/member.ts';
 import type { ReplicatorSpec } from '../../api/generated/replicator.ts';
-import { clusterRules } from '../cluster-settings.ts';
+import { settingRules } from '../cluster-settings.ts';
 import { atKey, KeyError } from '../key-error.ts';
 import { integer, text } from '../key-tables.ts';
 import type { Values } from '../lxd-objects.ts';
@@ -18,12 +18,12 @@ const free = /^user\../;
 export const clusterForm: LxdForm<ClusterSpec> = {
   fields: ['config'],
   readOnly: [],
-  rules: clusterRules,
+  rules: settingRules,
   translate({ config = {} }, stored, site) {
     const shared = Object.entries(config).filter(
       ([key, value]) => !proxyKeys.has(key) && !isUnchanged(key, value, site),
     );
-    const spec = translateCommon(clusterRules, { config: Object.fromEntries(shared) }, stored, site);
+    const spec = translateCommon(settingRules, { config: Object.fromEntries(shared) }, stored, site);
     return patchSpec(spec, { proxy: atKey(['config'], () => translateProxy(config, stored.proxy ?? {})) });
   },
 };
