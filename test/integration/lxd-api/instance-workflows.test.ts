@@ -34,6 +34,7 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
       '/1.0/instances/Web',
     ]);
     assert.match(await run('lxc storage volume show Fast_1 my_data/A:1'), /name: .*A:1/);
+    await run('lxc publish Web/Before_upgrade --alias kept && lxc image delete kept');
     await fails('lxc info WEB', /not found/);
     await fails('lxc init box Web', /"Web" already exists/);
     await fails('lxc init box my_web', /Invalid instance name/);

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { Readable } from 'node:stream';
+import { toObjectName } from '../../../api/formats/lxd-name.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import { images, instances } from '../../../api/generated/resources.ts';
 import { typeFor } from '../../../api/image/remote-word.ts';
@@ -128,7 +129,9 @@ async function publish(call: Call, name: string, details: Details, compression: 
     async run(inner) {
       const to = { name: generateImageName(), compression };
       const own = { ...inner, namespace };
-      await runOperation(own, instance, { action: 'Publish', snapshot: word && nameSnapshot(word), to });
+      const snapshot =
+        word && nameSnapshot({ instance: instance.metadata.name, snapshot: toObjectName(word.snapshot) });
+      await runOperation(own, instance, { action: 'Publish', snapshot, to });
       const image = await getObject(own, images, to.name, 'Image');
       return finish(inner, namespace === inner.namespace ? image : await moveImage(inner, image), details);
     },
