@@ -69,14 +69,19 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
     await inside('packed', 'echo early >/root/note');
     await muster('snapshot packed early');
     await inside('packed', 'echo late >/root/note');
+    await muster('config set packed environment.LATE=yes');
     await muster('export packed ~/packed.tar');
     await muster('delete packed --force');
     await muster('import ~/packed.tar unpacked --target n2 --storage fast');
     await muster('start unpacked');
     await assertHasData('unpacked');
     assert.equal(await inside('unpacked', 'cat /root/note'), 'late');
-    await muster('restore unpacked early');
-    assert.equal(await inside('unpacked', 'cat /root/note'), 'early');
+    const spec = { of: { kind: 'Instance', name: 'unpacked' }, replaces: 'unpacked.early' };
+    const metadata = { name: 'unpacked.renamed' };
+    await cluster().apply({ apiVersion: 'muster.dev/v1alpha1', kind: 'Snapshot', metadata, spec });
+    await cluster().kubectl(['wait', '--for=condition=Ready', 'snapshot/unpacked.renamed']);
+    await muster('restore unpacked renamed --with-settings');
+    assert.equal(await inside('unpacked', 'cat /root/note; printenv LATE || true'), 'early');
   });
 
   it('keeps a local volume on one member, and copies it to another under the same name', async () => {

@@ -223,6 +223,31 @@ export const sections: readonly Section[] = [
       lxc storage show nothing`),
   },
   {
+    name: 'workflows',
+    lines: split(String.raw`
+      lxc profile create Mixed_Case; lxc init box BuildHost -p default -p Mixed_Case -c environment.STAGE=old
+      lxc snapshot BuildHost before_Upgrade; lxc config set BuildHost environment.STAGE=new
+      lxc config show BuildHost/before_Upgrade | grep -E 'STAGE|Mixed'
+      lxc rename BuildHost/before_Upgrade BuildHost/v1:good; lxc restore BuildHost v1:good
+      lxc config get BuildHost environment.STAGE
+      lxc info buildhost 2>/dev/null
+      lxc start BuildHost; lxc exec BuildHost -- uname -n
+      lxc config set BuildHost raw.lxc=lxc.nothing=1 2>/dev/null
+      lxc publish BuildHost/v1:good --alias open --public --compression none >/dev/null; lxc image show open | grep ^public
+      lxc delete --force BuildHost; lxc profile delete Mixed_Case
+      lxc project create sharing -c features.images=false -c features.profiles=false
+      lxc init open w1 --project sharing; lxc project set sharing limits.instances=0 2>/dev/null
+      lxc delete w1 --project sharing; lxc project delete sharing; lxc image delete open
+      lxc storage volume create $POOL my_data user.owner=me; lxc storage volume get $POOL my_data user.owner
+      lxc storage volume export -q $POOL my_data data.tar.gz; lxc storage volume delete $POOL my_data
+      lxc storage volume import -q $POOL data.tar.gz; lxc storage volume get $POOL my_data user.owner
+      lxc storage volume delete $POOL my_data
+      lxc network acl create Web-In; lxc network acl rule add Web-In ingress action=allow protocol=tcp source=192.0.2.1-192.0.2.9 source_port=1024-2048 destination_port=80
+      lxc network acl show Web-In
+      lxc network acl create 192.0.2.1 2>/dev/null
+      lxc network acl delete Web-In`),
+  },
+  {
     name: 'cluster',
     lines: split(String.raw`
       lxc cluster list -f csv | grep -o 'ONLINE'
