@@ -54,7 +54,11 @@ describe('smoke: a standby takes over when it has switched the leader off', func
   async function cutPower(cluster: TestCluster): Promise<void> {
     const member = cluster.lab.member(1);
     await cluster.kill(member);
-    await stopInstances(member);
+    // One attempt may time out under load, and a container that survived would seem to have run twice.
+    await eventually('the end of its containers', 60_000, async () => {
+      await stopInstances(member);
+      assert.deepEqual(cluster.runs.listRunning(), []);
+    });
     // The hosts of a lab share one kernel, which does not boot again.
     for await (const file of glob(`${member.dataDirectory}/*/*/state.json`))
       await writeFile(file, (await readFile(file, 'utf8')).replaceAll(await readBootId(), 'earlier'));
