@@ -81,7 +81,7 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
     await cluster().apply({ apiVersion: 'muster.dev/v1alpha1', kind: 'Snapshot', metadata, spec });
     await cluster().kubectl(['wait', '--for=condition=Ready', 'snapshot/unpacked.renamed']);
     await muster('restore unpacked renamed --with-settings');
-    assert.equal(await inside('unpacked', 'cat /root/note; printenv LATE || true'), 'early');
+    assert.equal(await inside('unpacked', 'cat /root/note; echo "$LATE"'), 'early');
   });
 
   it('keeps a local volume on one member, and copies it to another under the same name', async () => {

@@ -84,7 +84,7 @@ describe('apiserver: a tenant at its limits', function () {
   describe('quotas', () => {
     const big = {
       image: 'i',
-      resources: { cpus: 5, memory: '3Gi' },
+      resources: { cpus: 5, memory: '3Gi', processes: 500 },
       devices: {
         root: { type: 'disk', disk: { path: '/', pool: 'local', size: '3GiB' } },
         eth0: { type: 'nic', nic: { network: 'lan' } },
@@ -101,6 +101,9 @@ describe('apiserver: a tenant at its limits', function () {
       ['muster.dev/object-bytes', '10', 'ConfigMap', '\\d+'],
       ['requests.storage', '1Gi', 'Instance', '2Gi'],
       ['muster.dev/addresses', '0', 'Instance', '1'],
+      ['muster.dev/containers', '0', 'Instance', '1'],
+      ['muster.dev/virtual-machines', '0', 'Instance', '1'],
+      ['muster.dev/processes', '400', 'Instance', '100'],
     ];
     it('keeps no backup and no rename from its snapshots', async () => {
       const { create } = await openNamespace();
@@ -142,8 +145,9 @@ describe('apiserver: a tenant at its limits', function () {
       it(name, async () => {
         const { create } = await openNamespace();
         succeed(await create(admin, 'ResourceQuota', 'team', { hard: { [name]: hard } }));
+        const spec = name.endsWith('machines') ? { image: 'i', type: 'virtual-machine' } : big;
         refuse(
-          await create(tenant, kind, 'one', kind === 'Instance' ? big : undefined),
+          await create(tenant, kind, 'one', kind === 'Instance' ? spec : undefined),
           new RegExp(
             `quota: team, .*limited: ${name}=${hard}, over by: ${name}=${over}\\w*; ask ops@example.org$`,
           ),

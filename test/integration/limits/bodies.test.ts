@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { imageFile } from '../../../scripts/demo/demo-lab.ts';
 import { parseIndex } from '../../../src/api/formats/export-index.ts';
+import { clusters } from '../../../src/api/generated/resources.ts';
 import { planPath } from '../../../src/api/plan.ts';
 import { isStoredSubresource } from '../../../src/apiserver/subresources/stored-subresources.ts';
 import { maxJsonValues } from '../../../src/base/json-limits.ts';
@@ -125,7 +126,12 @@ describe('limits: no request blocks a member', function () {
   });
 
   describe("LXD's API", () => {
-    const names: Record<string, string> = { name: 'one', snapshot: 'one', pool: 'local' };
+    const names: Record<string, string> = {
+      name: 'one',
+      snapshot: 'one',
+      pool: 'local',
+      address: '192.0.2.7',
+    };
     const writes = groups
       .flatMap(({ routes }) => routes)
       .filter(({ method }) => ['PATCH', 'POST', 'PUT'].includes(method));
@@ -168,6 +174,14 @@ describe('limits: no request blocks a member', function () {
       ])
         await lxd.call('POST', `/1.0/${path}`, { name: 'one' });
       await lxd.call('POST', '/1.0/networks', { name: 'lan' });
+      await lxd.api.mergePatch(
+        clusters,
+        { name: 'cluster' },
+        { spec: { lxdAPI: { grantIn: ['default'] } } },
+        {},
+        AbortSignal.timeout(30_000),
+      );
+      await lxd.call('POST', '/1.0/networks/one/forwards', { listen_address: names['address'] });
     });
 
     it('refuses too many values and too many levels on every route', async () => {
