@@ -1,4 +1,5 @@
 import type { NetworkACL, NetworkACLEgressRule, NetworkACLIngressRule } from '../generated/network-acl.ts';
+import type { NetworkAclDefaults } from '../generated/network.ts';
 import { defaultNamespace } from '../names.ts';
 import { keyOf } from '../resource.ts';
 import type { Action, CompiledRule, Direction, Service, Tier } from './compiled-policy.ts';
@@ -10,7 +11,7 @@ export interface TierTools {
   readonly peers: PeerSets;
   readonly problems: string[];
   /** Takes precedence over the defaults of the ACLs. */
-  readonly usual?: { readonly action?: Action | undefined; readonly log?: boolean | undefined } | undefined;
+  readonly usual?: NetworkAclDefaults['egress' | 'ingress'];
 }
 
 type Rule = (NetworkACLEgressRule | NetworkACLIngressRule) & { readonly peers: readonly Peer[] | undefined };
@@ -24,8 +25,8 @@ export function compileTier(acls: readonly NetworkACL[], direction: Direction, t
       compileRule(acl, rule, `${keyOf(acl)} ${direction} ${index + 1}`, tools),
     ),
   );
-  const { action, log } = tools.usual ?? {};
-  const isLogged = log ?? acls.some(({ spec }) => spec[direction]?.logDefault === true);
+  const action = tools.usual?.action;
+  const isLogged = tools.usual?.log ?? acls.some(({ spec }) => spec[direction]?.logDefault === true);
   if (action !== undefined) return [...rules, { action, isLogged, origin: `network ${direction} default` }];
   const defaults = acls.map((acl) => ({
     action: acl.spec[direction]?.defaultAction ?? 'Reject',
