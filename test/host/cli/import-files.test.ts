@@ -76,7 +76,7 @@ describe('what an import makes of archives that tar has written', () => {
     ],
     [
       'a wrong checksum at its very end',
-      `${pack}; gzip archive; mv archive.gz archive; printf x | ${overwrite} seek=$(($(stat -c %s archive) - 6))`,
+      `${pack}; gzip archive; mv archive.gz archive; printf xxxx | ${overwrite} seek=$(($(stat -c %s archive) - 8))`,
       /crc error/,
     ],
     ['a dump of a machine', "printf 'VMA\\0' | gzip >archive", /vma extract/],
