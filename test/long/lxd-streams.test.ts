@@ -114,7 +114,7 @@ describe("long: exec, files, backups and the guest socket of LXD's API", functio
   it('restarts an instance that has a NIC without an address, twice', async () => {
     await cluster().apply(buildInstance('spare', { placement: { member: 'n1' } }));
     await waitUntilReady(cluster(), ['spare']);
-    await run('lxc network attach musterbr0 spare eth7 eth7');
+    await run('lxc network create second </dev/null && lxc network attach second spare eth7 eth7');
     const pid = () => run('lxc info spare | grep PID');
     const before = await pid();
     await run('lxc restart -f spare; lxc restart -f spare; lxc exec spare -- ip link show eth7');
