@@ -77,10 +77,11 @@ async function runRename(call: Call, former: Instance, name: string): Promise<vo
   const { clusterApi, signal } = call;
   if (isUp(former)) throw new Error('Renaming of running container not allowed');
   const wanted = buildRenamed(former, name);
-  await grantLike(call, former, wanted);
   const created = await clusterApi.create(instances, wanted, signal);
+  await grantLike(call, former, created);
   await followInstance(call, created, classifyProgress).catch(async (error: unknown) => {
     await withdrawRename(call, created);
+    await revokeAutomatic({ ...call, signal: call.lasting }, created);
     throw error;
   });
   await waitFor(call, instances, former, () => 'deleting the former name');
