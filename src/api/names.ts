@@ -78,8 +78,9 @@ export const membersGroup = 'system:members';
 /** The group of controllers, and of other member components that act for the whole cluster. */
 export const controllersGroup = 'system:controllers';
 /**
- * On a controller's request: the URI-encoded name of the user for whom it acts, under whom the audit log has it. It grants and
- * limits nothing. Like all headers of impersonation, it is not forwarded to another member.
+ * A header of a controller's request, with the URI-encoded name of the user for whom it acts. The audit log attributes
+ * the request to that user. The header neither grants nor limits permissions. Like all impersonation headers, it is not
+ * forwarded to another member.
  */
 export const requesterHeader = 'impersonate-requester';
 export const mastersGroup = 'system:masters';
@@ -101,5 +102,5 @@ export const cloudNames = {
 /** The first name in the certificate that LXD's clients pin, which they then send as the TLS server name. */
 export const lxdServerName = 'lxd.muster.internal';
 
-/** On an Image: what LXD stores about an image or an alias, and for which an Image has no field. */
+/** An annotation on an Image, with the data that LXD stores about an image or an alias and for which an Image has no field. */
 export const imageNotesAnnotation = 'muster.dev/lxd-image';

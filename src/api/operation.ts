@@ -31,7 +31,7 @@ export function nameTarget(spec: OperationSpec): string {
   return bringsBack(spec) ? (spec.to?.name ?? spec.of.name) : spec.of.name;
 }
 
-/** Whether a BackupRestore carries the operation out. Its instance or volume need not exist. */
+/** Whether the operation is carried out by a BackupRestore. Its instance or volume need not exist then. */
 export function bringsBack({ action }: Pick<OperationSpec, 'action'>): boolean {
   return action === 'RestoreBackup' || action === 'RestoreTrash';
 }

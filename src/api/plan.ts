@@ -57,7 +57,7 @@ export interface Effect {
   /** The members or pools of a `Move`. `to` is also the member of a new instance. */
   readonly from?: string;
   readonly to?: string;
-  /** Set on a `Stop` of traffic on this network: a NIC is cut off while its instance runs, or a forward serves no more. */
+  /** Set on a `Stop` of traffic on this network: a NIC is cut off while its instance runs, or a forward stops serving. */
   readonly network?: string;
   /** The changed object that leads to this effect, if it is another one. */
   readonly cause?: string;

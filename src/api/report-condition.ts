@@ -29,7 +29,7 @@ export function reportCondition(
 ): ConditionChange | undefined {
   const update = { ...saying, observedGeneration: generation };
   const change = setCondition(status, { type, ...update }, nowMs);
-  // Many writers report that an instance stops, and none of them must leave it `Serving`.
+  // Several writers report that an instance has stopped, so `Serving` is cleared here for all of them.
   const isDown = type === 'Running' && (saying.status !== 'True' || saying.reason !== 'Running');
   if (isDown && findCondition(status, servingCondition) !== undefined) {
     const known = saying.status === 'Unknown' ? 'Unknown' : 'False';

@@ -10,7 +10,7 @@ export type SharedKind = (typeof sharedKinds)[number];
 
 type Marked = Pick<KubernetesObject, 'metadata'>;
 
-/** On a copy: the name of its original. */
+/** An annotation on a shared copy, with the name of its original. */
 export const copyOfAnnotation = `${musterGroup}/copy-of`;
 
 export function sharingAnnotation(kind: SharedKind): string {

@@ -1,6 +1,6 @@
 import { blankControls } from '../base/plain-line.ts';
 
-/** A directory or destination that only administrators may know, and the words that stand for it. */
+/** A directory or backup destination that only administrators may know, and the text that replaces it in messages. */
 export interface HiddenPlace {
   readonly path: string;
   readonly name: string;
@@ -13,7 +13,7 @@ const location = /(?<![\w.>/-])(?:[\w.-]+:(?=\/))?\/[^\s'"`‘’“”()<>[\]{}
 const inDisk = /\/instances\/[^/]+\/rootfs(?=\/|$)(.*)$/;
 const placeholder = /<(?:backup destination|cgroup|data directory|disk|installation|pool [\w.-]+)>/;
 
-/** A cheap test, which most messages fail. */
+/** A cheap test for a path, which rules out most messages. */
 export function hasPath(text: string): boolean {
   return /(?<![\w.>-])\/./.test(text);
 }
@@ -38,7 +38,10 @@ export function hidePaths(text: string, places: readonly HiddenPlace[], own = ''
   });
 }
 
-/** Whether `stored` is what the API server makes of this message. A writer that took it for news would report it at every pass. */
+/**
+ * Whether `stored` is this message after the API server has rewritten it. A writer that saw a difference would write
+ * its status again in every pass.
+ */
 export function isSameMessage(stored: string | undefined, message: string | undefined): boolean {
   if (stored === message) return true;
   if (stored === undefined || message === undefined) return false;

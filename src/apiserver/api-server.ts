@@ -83,7 +83,7 @@ export interface ApiServerDeps {
   readonly version: string;
   /** The directory of the built web page. */
   readonly webDirectory?: string;
-  /** Messages that tenants can read do not name these. */
+  /** The server's own directories, which are hidden in messages that tenants can read. */
   readonly ownDirectories?: OwnDirectories;
   readonly extraRoutes?: readonly ExtraRoute[];
   readonly subresources?: readonly StreamedSubresource[];

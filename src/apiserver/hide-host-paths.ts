@@ -6,8 +6,8 @@ import type { StoreReader } from '../consensus/store/store.ts';
 import { viewStore } from './admission/store-view.ts';
 
 /**
- * Returns a message as a tenant may see it, and logs the whole one for administrators. `about` names its subject in the log.
- * Paths that occur in `own`, the tenant's own input, stay.
+ * Returns a message without the host's paths, for a tenant, and logs the full message for administrators. `about` names
+ * its subject in the log. Paths that occur in `own`, the tenant's own input, are kept.
  */
 export type HideHostPaths = (message: string, about: string, own?: string) => string;
 
@@ -17,7 +17,7 @@ export interface OwnDirectories {
   readonly installation: string;
 }
 
-// A failure is reported again at each retry, and is logged once.
+// The number of logged messages to remember. A failure is reported again at each retry, but should be logged only once.
 const loggedMax = 1_000;
 
 export function createPathHider(

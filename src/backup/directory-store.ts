@@ -19,9 +19,10 @@ interface Root {
 }
 
 /**
- * Opens a backup store in a directory. The directory itself is never created: if it is missing, a disk is probably not mounted.
- * A file server's owner controls the content and root writes here, so no link is followed and no open call can block.
- * `resolved` is the same directory without links. If it is given, no link on the way to the directory is followed either.
+ * Opens a backup store in a directory. The directory itself is never created: if it is missing, a disk is probably not
+ * mounted. A file server's owner controls the content and root writes here, so no symlink is followed and no open call
+ * can block. `resolved` is the same directory with its symlinks resolved. If it is given, no symlink in the directory's
+ * own path is followed either.
  */
 export function openDirectoryStore(place: string, resolved?: string): BackupStore {
   const root: Root = { place, resolved };

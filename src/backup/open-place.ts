@@ -13,7 +13,7 @@ export interface PlaceDeps {
   readonly clusterApi: Pick<ClusterReader, 'get'>;
   /** Throws if the directory is on a file server that does not respond. */
   readonly probeDirectory: (directory: string, signal: AbortSignal) => Promise<void>;
-  /** Returns the directory's path without links. Throws at a link that an instance may have made. */
+  /** Returns the directory's path with its symlinks resolved. Throws at a symlink that an instance may have created. */
   readonly resolvePath: (directory: string, signal: AbortSignal) => Promise<string>;
 }
 
@@ -32,7 +32,7 @@ export async function openPlace(
   if (!isBucket(to)) await deps.probeDirectory(to, signal);
   const resolved = isBucket(to) ? undefined : await deps.resolvePath(to, signal);
   const readAccess = async (): Promise<BucketAccess> => {
-    // One read: the three values are only valid together.
+    // The Secret is read once, because the three values are only valid together.
     const { need, find } = await readSecret(deps, credentialsSecretName, signal);
     const [accessKeyId, secretAccessKey] = [need('accessKeyId'), need('secretAccessKey')];
     return { accessKeyId, secretAccessKey, sessionToken: find('sessionToken'), region };

@@ -35,7 +35,7 @@ export async function* cutIntoParts(chunks: Chunks, limits = s3Limits): AsyncGen
         yield { bytes: buffer, isLast: false };
         [filled, count] = [0, count + 1];
       } else if (filled === buffer.length) {
-        // Not Buffer.concat: it fills the rest with zeros, which makes all of it resident.
+        // Avoids Buffer.concat, which fills the unused part with zeros and so makes the whole buffer resident.
         const larger = Buffer.allocUnsafe(largeBytes);
         larger.set(buffer);
         buffer = larger;

@@ -1,6 +1,6 @@
 import type { Clock } from './clock.ts';
 
-/** Returns a function that does the work, unless it has begun it within the interval. */
+/** Returns a function that runs the work, unless the work was last started within the interval. */
 export function atMostEvery<Args extends readonly unknown[]>(
   clock: Pick<Clock, 'monotonicMs'>,
   intervalMs: number,

@@ -8,8 +8,8 @@ export class Counts {
   }
 
   /**
-   * The rule for everything that tenants share: a holder may have no more than remains free. One holder alone gets half
-   * of the capacity, two get a third each, and so on, so that some is left for the next.
+   * The rule for every resource that tenants share: a holder may have no more than remains free. A single holder gets
+   * half of the capacity, two get a third each, and so on, so that some is always left for the next holder.
    */
   hasShareFor(holder: string, capacity: number, amount = 1): boolean {
     return this.of(holder) + amount <= capacity - this.total;

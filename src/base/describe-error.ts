@@ -5,7 +5,7 @@ export function describeError(error: unknown): string {
   return describe(error, 0);
 }
 
-// An error can be its own cause.
+// The depth is limited because an error can be its own cause.
 const maxDepth = 16;
 
 function describe(error: unknown, depth: number): string {

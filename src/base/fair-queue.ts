@@ -3,7 +3,7 @@ import { Counts } from './counts.ts';
 export interface FairLimits {
   /** The number of workers that any work may use, and the maximum for one namespace. */
   readonly workers: number;
-  /** Extra workers for when those are busy, so that one namespace's long work does not block the others. */
+  /** Extra workers for when the regular ones are busy, so that one namespace's long work does not block the others. */
   readonly spareWorkers?: number | undefined;
 }
 
@@ -12,14 +12,17 @@ export type WhileIdle = <T>(wait: () => Promise<T>) => Promise<T>;
 
 /** A worker that is held until it is disposed. */
 export interface Worker extends Disposable {
-  /** Afterwards, the work gets the namespace's next worker. The signal aborts only the wait for that. */
+  /**
+   * Releases the worker during a wait. Afterwards, the work gets the namespace's next free worker. The signal aborts
+   * only the wait for that worker.
+   */
   whileIdle<T>(wait: () => Promise<T>, signal: AbortSignal): Promise<T>;
 }
 
 type Start = (release: () => void) => void;
 
 interface Line {
-  /** Work that has begun goes first, because it may keep an instance stopped. */
+  /** Work that resumes after a wait goes first, because it may be keeping an instance stopped. */
   readonly resumed: Set<Start>;
   readonly fresh: Set<Start>;
 }
@@ -35,8 +38,8 @@ export function hasFreeWorker(
 }
 
 /**
- * Shares workers among namespaces. A free worker goes to the namespace that has the fewest, and among equals to each in
- * turn. Within a namespace, work starts in order of arrival.
+ * Shares workers among namespaces. A free worker goes to the namespace that has the fewest workers, and round-robin
+ * among equals. Within a namespace, work starts in order of arrival.
  */
 export class FairQueue {
   readonly #limits: FairLimits;
@@ -53,7 +56,7 @@ export class FairQueue {
     return this.#hold(namespace, await this.#wait(namespace, 'fresh', signal));
   }
 
-  /** Like `take`, but calls `start`, and at once if a worker is free. Returns a function that leaves the queue. */
+  /** Like `take`, but with a callback, which runs synchronously if a worker is free. Returns a function that cancels the wait. */
   enqueue(namespace: string, start: (worker: Worker) => void): () => void {
     return this.#join(namespace, 'fresh', (release) => start(this.#hold(namespace, release)));
   }

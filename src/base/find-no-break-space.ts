@@ -1,9 +1,12 @@
 export const noBreakSpaceProblem =
   'a no-break space (U+00A0) is in the place of a space, as in text copied from a web page; replace it';
 
-/** In the indentation, after a list's dash, or after a key's colon. Elsewhere it is ordinary text. */
+/** Matches a no-break space in the indentation, after a list's dash, or after a key's colon. Elsewhere it is ordinary text. */
 const misplaced = /^[ \t-]*(?:[\w"'./][\w"'./-]*:)?\u00a0/;
-/** In lines. One further from the error is more likely part of a block of text. */
+/**
+ * The maximum distance from the error, in lines. A no-break space that is further away is more likely part of a block
+ * of text.
+ */
 const maxDistance = 10;
 
 /**

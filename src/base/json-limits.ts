@@ -2,12 +2,15 @@ import { parseJson } from './json-object.ts';
 
 /** An object has at most 50,000 fields and items, and as many again in managedFields. A patch may replace all of them. */
 export const maxJsonValues = 200_000;
-/** For bodies with a fixed structure. The deepest, an instance of LXD with its snapshots' devices, has five levels. */
+/**
+ * The depth limit for bodies with a fixed structure. The deepest of them, an LXD instance with its snapshots' devices,
+ * has five levels.
+ */
 const maxDepth = 32;
 
 /**
- * Says how a client's JSON exceeds the limits, if it does. This allocates nothing, whereas parsing a million nested lists
- * takes seconds. The text need not be valid.
+ * Returns how a client's JSON exceeds the limits, if it does. This allocates nothing, whereas parsing a million nested
+ * lists takes seconds. The text need not be valid.
  */
 export function findJsonExcess(text: string): string | undefined {
   let [values, depth, isInString] = [0, 0, false];

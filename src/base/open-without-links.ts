@@ -2,7 +2,10 @@ import { constants } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 
-/** Linux's flag that opens a file only as a place, which has no effect on a device or a pipe. Node has no name for it. */
+/**
+ * Linux's flag that opens a file only as a path reference, without side effects on a device or a pipe. Node has no
+ * constant for it.
+ */
 export const O_PATH = 0o10000000;
 
 /** Returns a path that stays within this open directory, even if that is renamed or replaced meanwhile. */

@@ -31,7 +31,7 @@ export function blankControls(text: string): string {
   return text.replace(unsafe, ' ');
 }
 
-/** Marks untrusted text within a message. It can neither close its quotes nor begin a line. */
+/** Quotes untrusted text within a message. The text can neither close its quotes nor begin a new line. */
 export function quoteText(text: string, maxChars: number): string {
   return JSON.stringify(briefLine(text, maxChars));
 }

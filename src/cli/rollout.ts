@@ -137,7 +137,7 @@ export async function retryRollout(connection: ClusterConnection, word: string):
   });
 }
 
-/** Also takes `instanceset/NAME`, as kubectl does. */
+/** Reads a set by its name. Like kubectl, this also accepts `instanceset/NAME`. */
 async function readSet(
   { clusterApi, namespace, signal }: ClusterConnection,
   word: string,

@@ -25,7 +25,7 @@ interface RestoreFlags {
   readonly overwrite?: boolean;
 }
 
-/** A disk with many files takes long, and its member reports no progress. */
+/** The timeout of an erasure. A disk with many files takes long to erase, and its member reports no progress. */
 const erasureMs = 3 * 3_600_000;
 
 const columns: readonly Column<TrashItem>[] = [
@@ -115,7 +115,7 @@ function isErasing({ status }: TrashItem): boolean {
   return findCondition(status, 'Ready')?.reason === erasingReason;
 }
 
-/** An administrator can name an item of a deleted namespace, to restore it into the present one. */
+/** An administrator can also name an item of a deleted namespace, to restore it into the current namespace. */
 async function chooseItem(
   connection: ClusterConnection,
   word: string | undefined,

@@ -11,7 +11,7 @@ const name = 'claims';
 const deadlineMs = 60_000;
 const recheckMs = 2_000;
 
-/** Ends the claims on instances that their holders have not ended. */
+/** Ends the claims on instances whose holders are gone or have exceeded their deadline. */
 export function createClaimController(
   { informers: { backupRestores, instances, operations } }: World,
   { clusterApi, clock, random, logger }: ControllerTools,

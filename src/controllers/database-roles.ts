@@ -16,7 +16,7 @@ const key = 'roles';
 const lookEveryMs = 2_000;
 // Nodes and roles change only through this member, which is notified. The periodic list catches missed changes.
 const listEveryMs = 30_000;
-// Long, because a member that becomes a voter first has to catch up with the database.
+// The deadline is long because a member that becomes a voter first has to catch up with the database.
 const callDeadlineMs = 60_000;
 // A member that failed to take a role is skipped for this long, so that the next candidate is tried.
 const passOverMs = 10_000;

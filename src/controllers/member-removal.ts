@@ -9,10 +9,13 @@ import { dropTrashItem } from '../runtime/drop-trash-item.ts';
 import type { ControllerTools } from './controller.ts';
 import type { World } from './views/world.ts';
 
-/** A member that is offline erases nothing, and must not wait forever. */
+/**
+ * How long a removal waits for the member to erase its trash. An offline member erases nothing, and must not block the
+ * removal forever.
+ */
 const erasureMs = 60_000;
 
-/** What the removal of a member does to other objects. */
+/** Creates the functions with which the removal of a member changes other objects. */
 export function createRemovalActions({ informers }: World, { clock, clusterApi, events }: ControllerTools) {
   const cephDisksOn = (member: string) =>
     informers.cephDisks.list().filter(({ spec }) => spec.member === member);

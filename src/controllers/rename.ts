@@ -67,7 +67,7 @@ export function createRenameController(
           : instances.get(keyBeside(stored, renamedFrom));
       if (former === undefined) return undefined;
       if (former.status?.renamedTo === undefined) await advance(former, stored, signal);
-      // Polled, because the former instance has no reference to the one that waits for it.
+      // Polled, because the instance with the former name has no reference to the new one that waits for it.
       return { recheckMs };
     },
   });
@@ -80,7 +80,7 @@ export function createRenameController(
   return createQueueController(name, queue, keys);
 }
 
-/** Deletes the former instance last, so that a new leader can tell from it what is left to do. */
+/** Completes a rename. The former instance is deleted last, so that a new leader can tell from it what is left to do. */
 async function finish(
   clusterApi: ClusterApi,
   { metadata }: Instance,

@@ -11,7 +11,7 @@ import { createController, type Controller, type ControllerTools } from './contr
 import { isReferenceChange, onChange, tallyQuietMs } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-// Long, because each pass reads the whole namespace and its result is only informational.
+// The debounce delay is long, because each pass reads the whole namespace and its result is only informational.
 const quietMs = 500;
 
 export function createRestrictionController(

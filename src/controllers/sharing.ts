@@ -17,7 +17,7 @@ import type { ControllerInformers } from './informers.ts';
 
 type Writer = Pick<ClusterWriter, 'create' | 'delete' | 'mergePatch'>;
 
-/** A quota or a Restriction that has refused a copy may have been changed by then. */
+/** The delay before a rejected copy is retried. The quota or Restriction that rejected it may have changed by then. */
 const retryMs = 30_000;
 
 /** Keeps a copy of each Image or Profile of the namespace `default` in the namespaces that share them. */

@@ -91,7 +91,8 @@ export function createStorageVolumeController(world: World, tools: ControllerToo
           waits: (volume) =>
             volume.status?.member === undefined || cannotMove(volume) || isEvacuated(world, volume),
         }),
-        // Where a stranded volume can go depends on all that its user's placement depends on.
+        // Stranded volumes are polled, because their target depends on everything that affects the placement of their
+        // instances.
         periodicKeys(listStrandedKeys, strandedRecheckMs, clock),
         relatedKeys(instances, ({ before, after }) => [before, after].flatMap(listCarriedKeys)),
         onChange(informers.members, storageVolumes, clock, {

@@ -18,7 +18,7 @@ import type { ControllerInformers } from './informers.ts';
 
 const name = 'trash';
 
-/** Does for TrashItems what their members cannot: it follows the end of their namespace, pool or member. */
+/** Handles the deletion of a TrashItem's namespace, pool or member, which the item's own member cannot do. */
 export function createTrashController(
   { members, namespaces: allNamespaces, storagePools, trashItems }: ControllerInformers,
   clusterApi: ClusterApi,
@@ -32,7 +32,7 @@ export function createTrashController(
     await clusterApi.mergePatch(resource, metadata, patch, {}, signal).catch(ignoreReasons('NotFound'));
   }
 
-  /** A later owner of the namespace's name must not see the item. */
+  /** Moves the item to the administrators' namespace, because a later namespace with the same name must not see it. */
   async function passToAdministrators(item: TrashItem, signal: AbortSignal): Promise<void> {
     const { apiVersion, kind } = resource;
     const { namespace = '', name: former } = item.metadata;
@@ -54,7 +54,7 @@ export function createTrashController(
     const { metadata, spec, status } = item;
     const pool = storagePools.get(spec.pool);
     const isMemberGone = spec.member !== undefined && members.get(spec.member) === undefined;
-    // A deleted pool keeps serving while it is in use.
+    // A pool that is being deleted keeps its items for as long as it is in use.
     const ending = isMemberGone
       ? `member ${spec.member}`
       : pool === undefined || mayTearDown(pool)

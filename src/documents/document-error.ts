@@ -1,7 +1,7 @@
 import { UsageError } from '../base/usage-error.ts';
 
 export interface Place {
-  /** As the user named it, or `standard input`. */
+  /** The file's name as the user gave it, or `standard input`. */
   readonly file: string;
   /** Counted from 1. Absent if the whole file is meant. */
   readonly line?: number;

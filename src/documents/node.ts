@@ -5,7 +5,7 @@ export type YamlNode = MappingNode | ScalarNode | SequenceNode;
 
 export interface ScalarNode extends Required<Place> {
   readonly kind: 'scalar';
-  /** As typed, with quotes and escapes resolved. */
+  /** The scalar as it was written, with quotes and escapes resolved. */
   readonly text: string;
   /** Only an unquoted scalar can be a number, a boolean or null. */
   readonly isPlain: boolean;

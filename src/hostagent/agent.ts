@@ -33,7 +33,8 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   const { clusters, images, instances, members, networks, pools, profiles } = informers;
   const needed = [clusters, images, instances, members, networks, pools, profiles];
   await orAborted(Promise.all(needed.map(({ synced }) => synced)), signal).catch(() => undefined);
-  // Without the items, their disks would be taken for strays, or be erased with the rest of a deleted instance.
+  // Wait for the TrashItems too. Otherwise their disks would be taken for strays, or be erased with the rest of a
+  // deleted instance.
   if ((clusters.get(clusterName)?.status?.featureLevel ?? 0) >= trashLevel)
     await orAborted(informers.trash.synced, signal).catch(() => undefined);
   if (signal.aborted) return;

@@ -4,16 +4,20 @@ import type { CommandRunner } from './exec/command.ts';
 import { describePlaces } from './host-places.ts';
 import { diskProgram } from './storage/disk-program.ts';
 
-/** Returns the path without links, whether it exists or not. Open it with `openWithoutLinks`, or the check can be overtaken. */
+/**
+ * Returns the path with all symlinks resolved, whether it exists or not. Open it with `openWithoutLinks`, because a
+ * symlink may be inserted after this check.
+ */
 export type ResolvePath = (path: string, signal: AbortSignal) => Promise<string>;
 
 /**
- * Keeps root from following a link that an instance may have made. `native/shared/host-path.c` has the rule, and the helpers that
- * mount, listen and connect apply it themselves. Each call is a process, because the path may be on a file server that hangs.
+ * Keeps root from following a link that an instance may have created. `native/shared/host-path.c` has the rule, and the
+ * helpers that mount, listen and connect apply it themselves. Each call is a process, because the path may be on a file
+ * server that hangs.
  */
 export interface HostPaths {
   readonly resolve: ResolvePath;
-  /** From now on, no link below this directory is followed, also after the grant is revoked. */
+  /** Records a granted directory. From now on, no symlink below it is followed, even after the grant is revoked. */
   recordGrant(path: string, signal: AbortSignal): Promise<void>;
   /** Refuses mounts through which an instance could replace a part of this path. Throws if one may have done so. */
   guardPool(

@@ -10,7 +10,7 @@ export function describePlaces(dataDir: string) {
     bgp: place('bgp'),
     ceph: place('ceph'),
     git: place('git'),
-    /** The ledger of `host-paths.ts`. */
+    /** The record of all directories that have ever been granted: see `host-paths.ts`. */
     grants: place('grants'),
     images: place('images'),
     imports: place('import'),

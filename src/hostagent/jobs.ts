@@ -53,8 +53,8 @@ export interface JobsOptions {
    */
   readonly clock?: Pick<Clock, 'after' | 'monotonicMs'>;
   /**
-   * Whether other namespaces use this host. A namespace's job then starts only once its last one has ended, or has run
-   * for a second. Concurrent short jobs flush the disk all the time, which slows every write of the others.
+   * Whether other namespaces use this host. A namespace's job then starts only once its previous job has ended, or has
+   * run for a second. Concurrent short jobs flush the disk constantly, which slows every write of the other namespaces.
    */
   readonly isShared?: () => boolean;
   /** Cancels all jobs. */

@@ -5,7 +5,10 @@ import { parseManifest, readObjects, type ManifestText, type ParsedFile } from '
 import type { DirectoryFiles } from './read-directory.ts';
 import { createSchemaFinder } from './schemas.ts';
 
-/** What earlier passes have parsed. A file is parsed again only if its text or a kind's definition has changed. */
+/**
+ * A cache of the files that earlier passes have parsed. A file is parsed again only if its text or a kind's definition
+ * has changed.
+ */
 export type ParseCache = WeakMap<ManifestText, Parsed>;
 
 interface Parsed {

@@ -17,7 +17,7 @@ export interface ManifestText extends DecodedText {
   readonly isChosen?: boolean;
 }
 
-/** A file whose scalars have no types yet: a commit can define the kinds of its own objects. */
+/** A parsed file whose scalars have no types yet, because a commit can define the kinds of its own objects. */
 export interface ManifestNodes {
   readonly file: string;
   /** One node for each object. Each has `apiVersion`, `kind` and `metadata.name`. */

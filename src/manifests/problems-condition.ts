@@ -4,9 +4,9 @@ import { briefLine } from '../base/plain-line.ts';
 import { formatRemark, type Remark } from '../documents/document-error.ts';
 
 export interface Findings {
-  /** What was not applied. */
+  /** Messages about what was not applied. */
   readonly problems: readonly Remark[];
-  /** What was applied, but perhaps not as its author meant. */
+  /** Messages about what was applied, but perhaps not as its author meant. */
   readonly warnings: readonly Remark[];
 }
 

@@ -13,7 +13,7 @@ export interface PruneDeps {
   /** The prefix of the file name in its objects' annotation. */
   readonly source: string;
   readonly isSpared?: (live: KubernetesObject) => boolean;
-  /** Asked just before each deletion. */
+  /** Called just before each deletion, which it can veto. */
   readonly mayDelete?: ((live: KubernetesObject) => Promise<boolean>) | undefined;
 }
 

@@ -74,7 +74,7 @@ export async function reconcileManifests(
 }
 
 interface DirectoryChanges {
-  /** Resolves after the time, or sooner: shortly after a change, also one that came since the last call. */
+  /** Resolves after the time, or shortly after a change. A change since the last call also counts. */
   wait(ms: number, signal: AbortSignal): Promise<void>;
   close(): Promise<void>;
 }

@@ -45,7 +45,8 @@ export async function advanceOperation(
   for (let writes = 1; ; writes += 1) {
     const step = planOperation(await readFacts(clients.own, operation, nowMs, signal));
     if (step === undefined || !('object' in step)) return report(operation, step, nowMs);
-    // The operation's result is deleted as the requester, because it is recognized by an annotation.
+    // The operation's result is deleted with the requester's permissions, because it is identified only by an
+    // annotation.
     const deletesResult = step.kind === 'delete' && step.object.kind !== snapshots.kind;
     const isOwn = step.kind === 'handOver' || (isCleanup && !deletesResult);
     try {
@@ -63,7 +64,7 @@ export function hasFinished({ status }: Operation): boolean {
   return status?.outcome !== undefined && status.phase === status.outcome.phase;
 }
 
-/** Not from a cache: a stale object would repeat a step. */
+/** Reads from the API, because a stale cached object would repeat a step. */
 async function readFacts(
   api: ClusterReader,
   operation: Operation,

@@ -22,7 +22,7 @@ export interface RestoreFacts {
   readonly nowMs: number;
 }
 
-/** Long enough for an administrator to read why it failed. */
+/** How long a finished BackupRestore is kept, so that an administrator can read why it failed. */
 const keptSeconds = 86_400;
 
 export function nameRestoreFor({ metadata }: Operation): string {
@@ -90,7 +90,10 @@ function describeProgress({ status }: BackupRestore): string {
   return `restoring${status.progress === undefined ? '' : `, ${status.progress} done`}`;
 }
 
-/** Only a rejection or refusal is about the requester's own objects. Any other message can name the destination or its Secrets. */
+/**
+ * Converts the result of a BackupRestore. Its message is passed on only for a rejection or refusal, which is about the
+ * requester's own objects. Any other message can name the backup destination or its Secrets.
+ */
 function describeEnd({ metadata, spec, status }: BackupRestore): Step {
   if (status?.phase === 'Succeeded') return succeed(status.notes?.join('; '));
   const { reason, message = '' } = findCondition(status, readyCondition) ?? {};

@@ -21,7 +21,7 @@ import {
   type Step,
 } from './step.ts';
 
-/** On an instance: the UID of the last Operation that has restored its settings. */
+/** An annotation on an instance, with the UID of the last Operation that has restored its settings. */
 const settingsAnnotation = 'muster.dev/settings-restored-by';
 
 /** Plans the actions Restore and Rebuild. */
@@ -48,10 +48,10 @@ export function planErase(facts: Facts): Step {
         handOver(facts, { action: 'Restore', diskID: spec.diskID, snapshot: spec.snapshot }));
 }
 
-/** The settings go first, so that the disk stays as it is if the API refuses them. */
+/** Restores the snapshot's settings before its disk, so that the disk stays unchanged if the API rejects the settings. */
 function planSettings({ operation: { metadata, spec }, snapshot, target }: Facts): Step | undefined {
   if (spec.withSettings !== true || snapshot === undefined || !isInstance(target)) return undefined;
-  // Admission may add defaults, so a difference does not show that the write is still due.
+  // The annotation shows that the write is done. Comparing the specs cannot, because admission may add defaults.
   if (target.metadata.annotations?.[settingsAnnotation] === metadata.uid) return undefined;
   const wanted = withSettingsOf(target, snapshot);
   if (wanted === undefined)
@@ -84,7 +84,7 @@ function beginRebuild(facts: Facts): Step {
     : { kind: 'patch', object: target, patch: { spec: { image } } };
 }
 
-/** Whether its first disk will have data: from a rename, a copy or a backup. */
+/** Whether the instance's first disk will have data: from a rename, a copy or a backup. */
 function awaitsOtherDisk({ spec, status }: Facts['target']): boolean {
   return (
     ('renamedFrom' in spec ? spec.renamedFrom : undefined) !== undefined ||
@@ -98,11 +98,12 @@ function followMember({ operation, target }: Facts, { image, phase }: InstanceSt
   const { message = '', reason } =
     findCondition(target.status, target.kind === 'Instance' ? 'Prepared' : 'Ready') ?? {};
   if (phase === 'Blocked') return fail('Blocked', message);
-  // The user of the volume is writing data that the safety snapshot of the BackupRestore lacks.
+  // An overwrite fails instead of waiting, because the instance that uses the volume is writing data that the
+  // BackupRestore's safety snapshot lacks.
   const isOverwrite = operation.metadata.annotations?.[restoredByAnnotation] !== undefined;
   if (isOverwrite && phase === 'Waiting' && reason === 'InUse') return fail('InUse', message);
   const progress = classifyProgress(target);
-  // Until the member has seen the request, a stall may be one that the request fixes.
+  // A stall counts only once the member has seen the request, because the request may fix its cause.
   if (phase !== undefined && isTrue(target.status, 'Stalled') && progress.kind === 'waiting')
     return follow(progress);
   return waitForMember(target, progress);

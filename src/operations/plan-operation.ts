@@ -50,7 +50,7 @@ function planAction({ target, ...rest }: AnyFacts): Step {
   if (target === undefined && status?.applied === true) {
     // A stop deletes an ephemeral instance.
     if (spec.action === 'ForceStop') return succeed();
-    // After a rename the disk lives on, and a failure would suggest that it has its former contents.
+    // After a rename the disk still exists, and reporting a failure would suggest that it has its former contents.
     if (spec.action === 'Restore' || spec.action === 'Rebuild')
       return succeed(`the disk was replaced, and ${nameSource(spec.of)} was then renamed or deleted`);
   }

@@ -8,7 +8,7 @@ import { mergeDiff } from '../runtime/commit.ts';
 
 type Shared = Image | Profile;
 
-/** Creates an object that is not `stored`, and deletes one that is not `wanted`. */
+/** One write of a copy: a creation if `stored` is absent, or a deletion if `wanted` is absent. */
 export type CopyChange =
   | { readonly stored: Shared; readonly wanted: Shared | undefined }
   | { readonly stored: undefined; readonly wanted: Shared };
@@ -36,14 +36,20 @@ export function planSharedCopies(
   return [...stale.map((stored) => ({ stored, wanted: release(stored) })), ...changes];
 }
 
-/** Instances keep the copy of an image's former content, and with it the name, so the new content has a second choice. */
+/**
+ * Returns the possible names of a copy. An image has a second name, because the copy of its former content keeps the
+ * first one while instances use it.
+ */
 function listNames(original: Shared): readonly string[] {
   const { name } = original.metadata;
   if (!isImage(original)) return [name];
   return [name, `image-${sha256Hex(`${name} ${original.status?.digest ?? ''}`).slice(0, 8)}`];
 }
 
-/** Every namespace starts with a profile `default`, which becomes the copy. Other objects of its own are left alone. */
+/**
+ * Whether the object is the copy of this original. The profile `default` that every namespace starts with becomes the
+ * copy; the namespace's other objects are left alone.
+ */
 function isCopyOf(one: Shared, original: Shared): boolean {
   if (one.metadata.deletionTimestamp !== undefined) return false;
   const isMarked = originalOf(one) === original.metadata.name;
@@ -78,7 +84,7 @@ function buildImageSpec(original: Image, { spec: before, status }: Partial<Image
   return { source: { file: 'shared', member }, digest, type, description };
 }
 
-/** A namespace keeps its profile `default`, with the devices that a new namespace would get. */
+/** Ends the sharing of a copy. A namespace keeps its profile `default`, with the devices that a new namespace would get. */
 function release(stored: Shared): Shared | undefined {
   if (isImage(stored) || stored.metadata.name !== defaultProfile) return undefined;
   const { [copyOfAnnotation]: _mark, ...annotations } = stored.metadata.annotations ?? {};

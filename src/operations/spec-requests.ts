@@ -7,7 +7,7 @@ import { hasDisk, type Target } from './step.ts';
 
 /** Turns a pending `spec.rebuild` or `spec.restore` into an Operation. Its name is the same each time. */
 export function listSpecOperations(target: Target): readonly Operation[] {
-  // A Transfer holds the object, and reports on its own restores.
+  // The restores of a held object belong to its Transfer, which reports on them itself.
   if (!hasDisk(target) || target.spec.hold !== undefined || target.metadata.deletionTimestamp !== undefined)
     return [];
   const { rebuild, restore } = findDueRequests(target);

@@ -67,7 +67,7 @@ export function fail(reason: string, message: string): End {
 
 /** Follows an object until it is ready. `prefix` tells the user what has already happened if it stalls. */
 export function follow(progress: Progress, prefix = ''): Step {
-  // The message is final, so it must not describe a state that is about to end.
+  // The Operation's message is never updated afterwards, so it must not describe a transient state.
   if (progress.kind === 'done') return succeed(progress.isTransient === true ? '' : progress.lacks);
   const { isMemberOffline, isStalled, message } = progress;
   if (isMemberOffline) return { kind: 'wait', reason: 'MemberOffline', message };

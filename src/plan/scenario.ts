@@ -85,7 +85,7 @@ export class Scenario {
     this.#affected.set(formatRef(ref), { ...ref, ...place, effects, isRequested: true });
   }
 
-  /** Notes the erasure of a disk, and until when the trash can undo it. */
+  /** Records the erasure of a disk, and the deadline for restoring it from the trash. */
   noteErasure(object: KubernetesObject, message: string, cause?: KubernetesObject): void {
     const hours = readRetentionHours(this.viewAfter().get(clusters, { name: clusterName }));
     const skips = [

@@ -53,7 +53,7 @@ export async function listWarnings(
 function isWarned({ kind }: Affected, { type, cause, network }: Effect): boolean {
   // A stop that the write itself requests needs no warning.
   if (type === 'Stop') return cause !== undefined || network !== undefined;
-  // An object may name one that is written after it. Its own status reports what is still missing then.
+  // An object may refer to one that is written after it. If that is still missing then, the object's status reports it.
   if (type === 'Blocked') return cause !== undefined || kind === networks.kind;
   return true;
 }

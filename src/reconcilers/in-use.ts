@@ -59,7 +59,10 @@ export function enumerate(names: readonly string[]): string {
   return names.length > namesShown ? `${shown} and ${names.length - namesShown} more` : shown;
 }
 
-/** Omits the count, because each launch would otherwise cause a write to its image, its pool and its network. */
+/**
+ * Lists some of the names. Omits their count, because each launch would otherwise cause a write to its image, its pool
+ * and its network.
+ */
 function nameSome(names: readonly string[]): string {
   return `${firstOf(names).join(', ')}${names.length > namesShown ? ' and others' : ''}`;
 }

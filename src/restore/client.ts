@@ -9,7 +9,7 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { outlastElection } from '../runtime/outlast-election.ts';
 import { pollUntil, watchUntil } from '../runtime/watch-until.ts';
 
-/** The API as one user, on a member or in the CLI. Every step is an ordinary request of that user. */
+/** An API client for one user, on a member or in the CLI. Every step of a restore is an ordinary request of that user. */
 export interface Client {
   readonly clusterApi: ClusterApi;
   readonly endpoint: ApiEndpoint;
@@ -20,7 +20,7 @@ export interface Client {
   readonly lasting: AbortSignal;
   /** How long an object may keep failing. A new network or Image, or an election, causes a short failure. */
   readonly troubleMs?: number;
-  /** The user under whom the audit log has this client's deletions. */
+  /** The user to whom the audit log attributes this client's deletions. */
   readonly requestedBy?: string | undefined;
   /** The disks that this client deletes skip the trash. */
   readonly purges?: true;
@@ -41,7 +41,7 @@ export function read<T extends KubernetesObject>(
   return outlastElection(() => clusterApi.get(resource, { namespace, name }, signal));
 }
 
-/** For a condition that spans several objects. Returns false if `isDone` has not returned true within the time. */
+/** Polls a condition that spans several objects. Returns false if `isDone` has not returned true within the time. */
 export function poll({ signal }: Client, limitMs: number, isDone: () => Promise<boolean>): Promise<boolean> {
   const endMs = systemClock.monotonicMs() + limitMs;
   return pollUntil({ signal }, pollMs, async () => {
@@ -72,7 +72,7 @@ export function waitFor<T extends Awaited>(
   });
 }
 
-/** Like `waitFor`, but also gives up, with the object's own message, if that keeps failing. */
+/** Like `waitFor`, but also throws the object's own error message if the object keeps failing. */
 export function waitUntil<T extends Awaited>(
   ...[client, resource, object, isDone, limitMs]: Parameters<typeof waitFor<T>>
 ): Promise<T> {

@@ -5,7 +5,7 @@ import type { Resource } from '../api/resource.ts';
 
 type Kinds = readonly Resource<KubernetesObject>[];
 
-/** What instances refer to, in the order of creation. */
+/** The kinds that instances refer to, in the order of creation. */
 export const kindsBeforeDisks: Kinds = [
   ...[namespaces, ours.networkAddressSets, ours.networkACLs, ours.networks],
   ...[configMaps, secrets, ours.profiles, ours.placementGroups],

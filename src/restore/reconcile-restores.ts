@@ -71,7 +71,10 @@ export async function reconcileRestores(deps: RestoreDeps, signal: AbortSignal):
   await queue.run(signal);
 }
 
-/** Administrators have a share of their own, so that they do not wait behind the tenant whose disks they restore. */
+/**
+ * Returns the namespace whose share of the workers a restore uses. Administrators have a separate share, so that they
+ * do not wait behind the tenant whose disks they restore.
+ */
 function findShare(restore: BackupRestore | undefined): string {
   const { of, to, user } = restore?.spec ?? {};
   const isTenant = user !== undefined && !user.groups.includes(mastersGroup);
@@ -84,7 +87,7 @@ async function reconcile(
   signal: AbortSignal,
 ): Promise<WorkResult | undefined> {
   const { clusterApi, memberName } = deps;
-  // Not from the cache: an attempt must not begin twice.
+  // Read from the API, because with a stale cache an attempt could begin twice.
   const stored = await clusterApi.get(resource, { name }, signal);
   const { of, schedule } = stored?.spec ?? {};
   if (stored === undefined || isRestoreFinished(stored)) return undefined;
@@ -96,7 +99,7 @@ async function reconcile(
   // The leader ends the restores of a member that is gone.
   const isOrphan = reader !== undefined && (found === undefined || isUnheard(found));
   if ((isOrphan ? undefined : reader) !== deps.member) return { recheckMs };
-  // `watch` would mistake a deleted namesake in the cache for this restore.
+  // Wait until the cache has this restore. `watch` would otherwise mistake a deleted restore of the same name for it.
   if (deps.informer.get(name)?.metadata.uid !== stored.metadata.uid) return { recheckMs };
   const attempts = (stored.status?.attempts ?? 0) + 1;
   // A refill sets its own phase, once it is accepted.
@@ -105,7 +108,7 @@ async function reconcile(
   const claimed = await commit(clusterApi, { resource, stored, draft, fieldManager }, signal);
   const offline = `member ${reader ?? ''}, which reads the backups of ${schedule ?? ''}, is offline`;
   const interrupted = { reason: 'Interrupted', message: `it was interrupted ${maxAttempts} times` };
-  // A refill continues where it was interrupted, so it has no limit.
+  // A refill resumes where it was interrupted, so its attempts are not limited.
   const isExhausted = of !== undefined && attempts > maxAttempts;
   const refusal = isOrphan ? { reason: 'MemberOffline', message: offline } : isExhausted && interrupted;
   await attempt(deps, claimed, refusal === false ? undefined : { phase: 'Failed', ...refusal }, signal);
@@ -124,10 +127,11 @@ async function attempt(
   stack.defer(watch(deps.informer, restore, { lost, deleted }));
   const [{ clusterApi }, { of, to }] = [deps, restore.spec];
   const requester = restore.status?.requester ?? { name: 'system:anonymous', groups: [] };
-  // Admission has checked that the creator of a refill may change the status of every disk.
+  // A refill runs with the member's own permissions. Admission has checked that its creator may change the status of
+  // every disk.
   const endpoint = of === undefined ? deps.endpoint : deps.endpointAs(requester);
   const user = { endpoint, clusterApi: stack.use(createClusterApi(endpoint)) };
-  // Unlike an imported disk, one that a BackupRestore undoes has never been in use, so it is not worth keeping.
+  // The disks that an undo deletes skip the trash. Unlike an imported disk, they have never been in use.
   const own = {
     clusterApi,
     endpoint: deps.endpoint,
@@ -195,7 +199,7 @@ function watch(
 ): () => void {
   const check = (): void => {
     const seen = informer.get(claimed.metadata.name);
-    // The cache may be older than the claim.
+    // The cache may not show this attempt yet, so only a higher attempt count indicates a takeover.
     if (seen === undefined || (seen.status?.attempts ?? 0) > (claimed.status?.attempts ?? 0))
       lost.abort(new Error('another member has taken over the restore'));
     if ((seen?.metadata.deletionTimestamp ?? claimed.metadata.deletionTimestamp) !== undefined)

@@ -21,14 +21,17 @@ export interface Job {
   readonly own: Client;
   /** Stores fields of the status, and the message of `Ready`. */
   readonly report: (message: string, status?: BackupRestoreStatus, signal?: AbortSignal) => Promise<void>;
-  /** What a job of `startJob` has tried to create. Its user may not be allowed to list objects. */
+  /**
+   * The objects that a job of `startJob` has tried to create. They are remembered because the job's user may not be
+   * allowed to list objects.
+   */
   readonly created?: KubernetesObject[];
   readonly whileIdle: WhileIdle;
 }
 
 /**
- * Starts a job that lasts for one request, with only the rights of its user. It has no stored BackupRestore, so no other
- * member takes it over.
+ * Starts a job that lasts for one request, with only the permissions of its user. It has no stored BackupRestore, so no
+ * other member takes it over.
  */
 export function startJob(client: Client, name: string): Job {
   const { apiVersion, kind } = backupRestores;
@@ -38,7 +41,7 @@ export function startJob(client: Client, name: string): Job {
   return { restore, user, own: user, created: [], report, whileIdle: (wait) => wait() };
 }
 
-/** The same job, for the work that a cancellation must not stop. */
+/** Returns the same job without its cancellation signal, for work that must finish. */
 export function ignoreCancellation(job: Job): Job {
   const { lasting: signal } = job.own;
   return { ...job, user: { ...job.user, signal }, own: { ...job.own, signal } };
@@ -98,7 +101,7 @@ export function patchIfUnchanged<T extends KubernetesObject>(
   });
 }
 
-/** Patches the object as it is now, unless `change` returns undefined, and again if another write comes first. */
+/** Reads the object and patches it, unless `change` returns undefined. Retries on a conflict. */
 export function update<T extends KubernetesObject>(
   client: Client,
   object: T,

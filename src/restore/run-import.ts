@@ -12,8 +12,9 @@ import type { Source } from './sources/source.ts';
 import { undoRestore } from './undo-restore.ts';
 
 /**
- * Imports an instance or a volume, within the request of its user. Until the object exists, a failure deletes everything and
- * rejects. From then on controllers and members do the work, and this only reports it, and cleans up.
+ * Imports an instance or a volume, within the request of its user. Until the object exists, a failure deletes
+ * everything and rejects. From then on controllers and members do the work, and this function only reports their
+ * progress and cleans up.
  */
 export async function importArchive(
   client: Client,

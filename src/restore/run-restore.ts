@@ -63,7 +63,10 @@ export async function runRestore(deps: RunDeps, job: Job): Promise<Outcome> {
   }
 }
 
-/** Plans again after each new claim, because its former holder may have moved the instance or replaced a disk. */
+/**
+ * Plans the restore and takes its claims. It plans again after each new claim, because the former holder may have moved
+ * the instance or replaced a disk.
+ */
 async function planWithClaims(
   deps: RunDeps,
   job: Job,
@@ -77,7 +80,8 @@ async function planWithClaims(
     checkSpace(facts, plan, await readStaging(deps, job, facts));
     checkDiskID(job, of, plan);
     await tryPlan(job, plan);
-    // Lists the disks before checking for others, so that of two concurrent restores at least one sees the other.
+    // Publishes its own disks before it checks for other restores, so that of two concurrent restores at least one sees
+    // the other.
     const restored = [...plan.volumes, ...plan.instances].map(({ object }) => referToTarget(object));
     await job.report('checking other restores', { restored });
     await checkRivals(job, restored);
@@ -89,7 +93,7 @@ async function planWithClaims(
   }
 }
 
-/** Accepts a refill, which cancels an older one of the same objects, and waits for that to end. */
+/** Accepts a refill. That cancels any older refill of the same objects, and this function waits for it to end. */
 async function prepareRefill({ own, restore, report }: Job): Promise<void> {
   if (restore.status?.phase === 'Running') return;
   await poll(own, longestRunMs, async () => {
@@ -100,7 +104,8 @@ async function prepareRefill({ own, restore, report }: Job): Promise<void> {
     const { older } = findRivals(restore, restores);
     if (older !== undefined)
       await report(`waiting for BackupRestore ${older.metadata.name}`, { phase: 'Pending' });
-    // The cluster then creates each pool again. Storage that still exists is reused, and nothing in it is removed.
+    // Clearing the status makes the cluster create each pool again. Storage that still exists is reused, and nothing in
+    // it is removed.
     else
       for (const pool of pools)
         await patchIfUnchanged(own, storagePools, pool, { status: { made: null, members: null } });
@@ -117,7 +122,7 @@ function openSource(deps: RunDeps, job: Job, of: BackupRestoreOf): Promise<Plann
 
 async function readFacts(job: Job, of: BackupRestoreOf): Promise<ClusterFacts> {
   const { spec } = job.restore;
-  // The volumes of an instance have their own items in the trash.
+  // Restoring an instance from the trash leaves its volumes alone by default, because they have their own items.
   const { keepVolumes = spec.trashItem && of.kind === 'Instance' } = spec;
   return {
     request: { ...spec, of, keepVolumes },
@@ -150,7 +155,7 @@ function checkDiskID({ restore }: Job, of: BackupRestoreOf, plan: RestorePlan): 
     throw new Error(`the disk of ${existing.metadata.name} was replaced after the restore was requested`);
 }
 
-/** If two restores overwrote one disk, the one that fails would revert the other. */
+/** Throws if another restore overwrites the same disk, because the one that fails would revert the other's work. */
 async function checkRivals({ own, restore }: Job, wanted: readonly SnapshotOf[]): Promise<void> {
   for (const other of await listAll(own, backupRestores)) {
     const { metadata, spec, status } = other;

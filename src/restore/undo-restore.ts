@@ -29,14 +29,16 @@ export async function undoRestore(job: Job, entries: readonly BackupRestoreStatu
   try {
     for (const entry of entries) await revertDisk(job, entry);
   } catch (error) {
-    // The claims end when the restore is deleted, and the user may still want to repair the disks then.
+    // Stop the instances through their specs, because the claims end when the restore is deleted, and the user may
+    // still want to repair the disks then.
     for (const instance of await listClaimed(job))
       if (instance.status?.claim?.keepsStopped === true)
         await patch(own, instances, instance, buildRunPatch(instance, false));
     throw error;
   }
   await deleteMarked(job, snapshots);
-  // The user of an import may not be allowed to patch, and the instance may not be protected anyway.
+  // Lift the deletion protection. `Forbidden` is ignored: the user of an import may not be allowed to patch, and the
+  // instance may not be protected anyway.
   for (const instance of await listMarked(job, instances))
     if (instance.metadata.deletionTimestamp === undefined)
       await patch(own, instances, instance, { spec: { security: { protectedFromDeletion: false } } }).catch(
@@ -74,7 +76,7 @@ async function listMarked<T extends KubernetesObject>(
 }
 
 /**
- * Fails the items that a refill has left unfinished, and removes what it has offered them. The results are stored first,
+ * Marks the unfinished items of a refill as failed, and clears their `status.recovery`. The results are stored first,
  * because another attempt would mistake a cleared `status.recovery` for a restored disk.
  */
 export async function undoRefill(

@@ -95,7 +95,7 @@ export interface DeleteOptions {
   readonly resourceVersion?: string;
   /** The user for whom a controller deletes, for the audit log. */
   readonly requestedBy?: string | undefined;
-  /** The disk of an instance or volume skips the trash. */
+  /** If set, the disk of an instance or volume is erased at once instead of going to the trash. */
   readonly purge?: boolean | undefined;
 }
 

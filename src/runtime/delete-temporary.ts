@@ -4,7 +4,7 @@ import type { ObjectName, Resource } from '../api/resource.ts';
 import { snapshotSources } from '../api/storage/snapshot-source.ts';
 import type { ClusterWriter, DeleteOptions } from './cluster-api.ts';
 
-/** Deletes an object that holds no data of a user's. Its disk skips the trash, unless the client may not purge. */
+/** Deletes an object that holds no user data. Its disk skips the trash, unless the client lacks the permission to purge. */
 export async function deleteTemporary(
   clusterApi: Pick<ClusterWriter, 'delete'>,
   resource: Resource<KubernetesObject>,

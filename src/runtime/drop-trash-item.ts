@@ -15,7 +15,7 @@ export async function dropTrashItem(
   cause: string | undefined,
   signal: AbortSignal,
 ): Promise<undefined> {
-  // Conditional, because a stale cache may not show that a restore has renamed the disk.
+  // The deletion is conditional, because a stale cache may not show that a restore has renamed the disk.
   const { uid = '', resourceVersion = '' } = item.metadata;
   await clusterApi.delete(trashItems, item.metadata, { uid, resourceVersion }, signal);
   if (cause !== undefined)

@@ -38,7 +38,7 @@ export interface EventRecorderOptions {
 // A token bucket per object: a burst of Events, and then one per interval, so that a loop cannot fill the store.
 const burst = 25;
 const refillMs = 60_000;
-// One namespace gets half of this.
+// The limit of queued Events. One namespace gets at most half of it.
 const maxPending = 2_000;
 const messageCharsMax = 1_024;
 
@@ -123,7 +123,8 @@ async function upsert(
   const stored = await clusterApi.get(events, name, signal);
   // The Event has just expired. The queue retries.
   if (stored === undefined) throw apiError('Conflict', `the Event ${name.name} has just been deleted`);
-  // The name is predictable. Counting up a user's Event of that name would hide this one from Notifiers.
+  // A user can predict the name and create an Event with it. Incrementing that Event's count would hide this one from
+  // Notifiers.
   if (stored.reportingComponent !== event.reportingComponent) {
     const metadata = { ...event.metadata, name: `${name.name}.${randomUUID().slice(0, 8)}` };
     await clusterApi.create(events, { ...event, metadata, count: times }, signal);

@@ -7,7 +7,7 @@ import type { Waiter } from './watch-until.ts';
 
 const answerMs = 60_000;
 
-/** Asks the controllers what they would do. */
+/** Creates a review, in which the controllers report what a maintenance action would do. */
 export async function reviewMaintenance(
   { clusterApi }: Pick<Waiter, 'clusterApi'>,
   spec: MaintenanceReviewSpec,

@@ -32,7 +32,7 @@ export async function sendContent(
   const asked = connection.begin({ method, path, headers: {} }, signal);
   const answered = once(asked, 'response') as Promise<[IncomingMessage]>;
   if (body === undefined) asked.end();
-  // Not `pipeline`, because a refusal arrives before the end of the body and has to be read.
+  // Avoids `pipeline`, because an error response arrives before the end of the body and has to be read.
   else body.once('error', (error) => asked.destroy(error)).pipe(asked);
   try {
     const [response] = await answered;

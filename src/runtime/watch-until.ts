@@ -24,10 +24,16 @@ interface Source<T extends KubernetesObject> {
 }
 
 const tickMs = 300;
-/** A watch on a member without quorum only goes silent. A read reports the lost quorum, and also a revoked login. */
+/**
+ * The interval of reads beside the watch. A watch on a member without quorum only goes silent, whereas a read reports
+ * the lost quorum, and also a revoked login.
+ */
 const rereadMs = 10_000;
 
-/** Follows one object, through leader elections, until `evaluate` returns a result. It gets undefined for a missing object. */
+/**
+ * Follows one object, through leader elections, until `evaluate` returns a result. `evaluate` gets undefined for a
+ * missing object.
+ */
 export function watchUntil<T extends KubernetesObject, Result>(
   waiter: Waiter,
   resource: Resource<T>,
@@ -56,8 +62,9 @@ export function watchListUntil<T extends KubernetesObject, Result>(
 }
 
 /**
- * For what a watch cannot follow: a subresource, several kinds at once, or a cluster that needs a new connection for each
- * request because its members restart. `attempt` returns undefined to keep waiting, and handles its own errors and deadline.
+ * Polls what a watch cannot follow: a subresource, several kinds at once, or a cluster that needs a new connection for
+ * each request because its members restart. `attempt` returns undefined to keep waiting, and handles its own errors and
+ * deadline.
  */
 export async function pollUntil<Result>(
   { signal, clock = systemClock }: Partial<Pick<Waiter, 'clock' | 'signal'>>,
@@ -152,7 +159,7 @@ class Mirror<T extends KubernetesObject> implements Disposable {
         this.#changed.abort();
       }
     } catch (error) {
-      // The next read reports any failure that lasts.
+      // The error is not thrown, because the next read reports any failure that persists.
       this.isForbidden = isApiError(error, 'Forbidden');
     }
     this.hasEnded = true;

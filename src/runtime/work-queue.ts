@@ -126,7 +126,7 @@ class KeyQueue implements WorkQueue {
     };
     signal.addEventListener('abort', this.#stop, { once: true });
     if (signal.aborted) this.#stop();
-    // A copy, because a handler that starts at once may add keys.
+    // Iterate over a copy, because a handler that starts at once may add keys.
     for (const key of Array.from(this.#waiting)) this.#enqueue(key, signal);
     await promise;
   }

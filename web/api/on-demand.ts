@@ -24,7 +24,7 @@ export function onDemand<T>(
       const set = (next: T): void => {
         if (!stopped.aborted) value.value = next;
       };
-      // Not during the render that subscribed to the value.
+      // Deferred, so that the value does not change during the render that subscribed to it.
       queueMicrotask(() => void keep(set, stopped));
     },
     unwatched() {

@@ -43,7 +43,7 @@ export async function send(path: string, options: RequestOptions = {}): Promise<
     headers: { accept, ...(body === undefined ? {} : { 'content-type': contentType }) },
     body: body === undefined ? null : JSON.stringify(body),
     signal: options.signal ?? AbortSignal.timeout(deadlineMs),
-    // Otherwise Chromium queues a request behind an earlier one for the same URL.
+    // Without this, Chromium queues a request behind an earlier one for the same URL.
     cache: 'no-store',
   }).catch((cause: unknown) => {
     const doubt = method === 'GET' ? '' : ' The request may still have been applied.';

@@ -109,7 +109,7 @@ function formatBytes(bytes: number): string {
 }
 
 const imagePath = ['spec', 'image'];
-// Not a valid image name.
+// This marker cannot collide with an image, because it is not a valid image name.
 const other = ':';
 
 /** The images of the namespace, or a text field for any other. */

@@ -8,7 +8,7 @@ export function keepUnsaved({ kind }: AnyResource, id: string, value: object | u
   try {
     if (value !== undefined && kind !== secrets.kind) sessionStorage.setItem(key, JSON.stringify(value));
   } catch {
-    // It exceeds the browser's storage quota. The form still has it.
+    // The draft exceeds the browser's storage quota. The form still has it.
   }
 }
 

@@ -18,7 +18,7 @@ export interface Draft {
   readonly edited: KubernetesObject;
   /** Other clients' changes since the edit began, newest last. */
   readonly theirs: readonly Change[];
-  /** Those of `theirs` in fields that the user has changed too. For each, the user has to choose a value. */
+  /** The changes in `theirs` to fields that the user has changed too. For each, the user has to choose a value. */
   readonly clashes: readonly Change[];
 }
 

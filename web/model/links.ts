@@ -28,7 +28,7 @@ export function formatQuery(query: Query): string {
 }
 
 export function linkToPage(path: string, query: Query = {}): string {
-  // These are harmless in a query, and a filter stays readable with them.
+  // These characters stay unescaped: they are harmless in a query, and keep a filter readable.
   const search = formatQuery(query).replace(/%(3A|2F|2C)/g, decodeURIComponent);
   return root + path + (search === '' ? '' : `?${search}`);
 }

@@ -1,7 +1,7 @@
 import { ownProperty, valueAt } from '../../src/base/json-object.ts';
 import { isSame, withValue, type Path } from './changes.ts';
 
-/** What forms and completion read of an OpenAPI schema. */
+/** The parts of an OpenAPI schema that forms and completion use. */
 export interface Schema {
   readonly type?: string;
   readonly description?: string;

@@ -100,7 +100,10 @@ function findMoveFailure({ metadata, status = {} }: Instance): string | undefine
     : undefined;
 }
 
-/** The cluster keeps retrying, so it does not report `Stalled`. But missing capacity does not appear by itself. */
+/**
+ * Whether no member can take the instance. The cluster keeps retrying and so does not report `Stalled`, but missing
+ * capacity needs user action.
+ */
 function isUnplaceable({ status }: Instance): boolean {
   return status?.placement !== undefined && status.member === undefined;
 }

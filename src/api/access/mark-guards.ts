@@ -32,7 +32,7 @@ const names: Readonly<Record<MarkGuard, readonly string[]>> = {
     ...['replica-mode', 'scheduling-before-cordon', 'deleted-by', 'settings-restored-by'],
     // A sync prunes only what its inventory lists, which is in muster-system.
     ...['git-repository', 'manifest', 'manifest-sha256'],
-    // These do no more than a change of the same object's spec can.
+    // These marks have no more effect than a change of the same object's spec.
     ...['carried', 'cloud-init-id', 'compose-network', 'exported', 'force-stop', 'ignore-autostart'],
     ...['ignore-exit', 'lxd-client', 'paused-for-network', 'restarted-at', 'restored-from', 'retry-rollout'],
     ...['rollout', 'surge', 'sync-request'],

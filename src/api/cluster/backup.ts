@@ -52,7 +52,7 @@ export const restoreRefusedReason = 'Refused';
  */
 export const restoredByAnnotation = 'muster.dev/restored-by';
 
-/** An extra attribute of the user as whom a BackupRestore writes. No login or impersonation can have it. */
+/** An extra attribute of the user that a BackupRestore impersonates. No login or client impersonation can have it. */
 export const restoreExtra = 'authentication.muster.dev/backup-restore';
 
 /**

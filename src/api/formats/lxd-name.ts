@@ -1,7 +1,7 @@
 // LXD allows names that Kubernetes does not, such as "before_Upgrade". Such a name is stored as a lower-case stem, "--x" and
 // a code that restores it. The mapping needs no lookup, so it also works for references, paths and messages.
 
-/** What a dash in the stem stands for. One more value announces any other character. */
+/** The characters that a dash in the stem most often stands for. One further code value marks any other character. */
 const common = '-_:. @+';
 const codePoints = 0x11_00_00;
 const checkChars = 3;
@@ -15,7 +15,7 @@ const plainNames = {
 
 export type NameRule = keyof typeof plainNames;
 
-/** Returns the name of the object that LXD's clients know as `name`. A name that Kubernetes allows is its own. */
+/** Returns the name of the object that LXD's clients know as `name`. A name that Kubernetes allows is returned unchanged. */
 export function toObjectName(name: string, rule: NameRule = 'any'): string {
   return name === '' || name.length > 253 || plainNames[rule].test(name) ? name : encode(name);
 }
@@ -25,7 +25,7 @@ export function toLxdName(name: string): string {
   return (name.includes('--x') ? decode(name) : undefined) ?? name;
 }
 
-/** Replaces each object name in the text. */
+/** Replaces each object name in the text with the name that LXD's clients know. */
 export function withLxdNames(text: string): string {
   return text.includes('--x') ? text.replaceAll(encoded, toLxdName) : text;
 }
@@ -60,7 +60,8 @@ function decode(name: string): string | undefined {
     if (char !== '-') return take(2) === 1 ? char.toUpperCase() : char;
     return common[take(common.length + 1)] ?? String.fromCodePoint(take(codePoints));
   });
-  // A user can create any object name through Kubernetes, and must not get a path or a control character out of it.
+  // A user can create an object with any name through Kubernetes, and no name may decode to a path or a control
+  // character.
   return encode(original) === name && isLxdName(original) && !plainNames.volume.test(original)
     ? original
     : undefined;

@@ -11,7 +11,8 @@ export function buildRenamed(former: Instance, name: string): Instance {
   const { name: from, namespace = '', labels: allLabels = {}, annotations: all = {} } = former.metadata;
   const problem = findRenameLoss(former);
   if (problem !== undefined) throw new UsageError(problem);
-  // kubectl's annotation describes the object under its old name, and no restore has created the new one.
+  // Drop two annotations: kubectl's describes the object under its old name, and the new object was not created by a
+  // restore.
   const {
     'kubectl.kubernetes.io/last-applied-configuration': _applied,
     [restoredByAnnotation]: _restore,

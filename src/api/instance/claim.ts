@@ -1,5 +1,5 @@
-// An instance has one disruption at a time. Each begins with a conditional write to the Instance, after `findClaim` has shown
-// that the version which it read is free. The API server publishes the result in `status.claim`.
+// An instance has at most one disruption at a time. Each disruption begins with a conditional write to the Instance,
+// after `findClaim` has shown that this version has no claim. The API server publishes the result in `status.claim`.
 import { findCondition, isTrue } from '../conditions.ts';
 import type { Instance, InstanceStatusClaim } from '../generated/instance.ts';
 import { isHeld } from '../placement/evacuation.ts';
@@ -14,7 +14,10 @@ type Claimable = Pick<Instance, 'metadata' | 'spec' | 'status'>;
 /** The reason of a request that waits for a claim, or is refused because of one. */
 export const claimedReason = 'Claimed';
 
-/** In order of precedence. A later one that is also present acts for the holder, or is next in line. */
+/**
+ * The sources of claims, in order of precedence. If a later one is also present, it either acts for the holder or is
+ * next in line.
+ */
 const sources: readonly ((instance: Claimable) => Claim | undefined)[] = [
   ({ metadata }) =>
     metadata.deletionTimestamp === undefined ? undefined : { action: 'Delete', holder: 'its deletion' },
@@ -41,7 +44,7 @@ export function findClaim(instance: Claimable): Claim | undefined {
   return undefined;
 }
 
-/** The claim of a BackupRestore. It is the only one that its holder writes to `status.claim` itself. */
+/** Returns the claim of a BackupRestore. This is the only claim that its holder writes to `status.claim` itself. */
 export function findOverwrite({ status }: Pick<Instance, 'status'>): Claim | undefined {
   return status?.claim?.uid === undefined ? undefined : status.claim;
 }
@@ -50,7 +53,10 @@ export function isMoveClaim(claim: Claim | undefined): boolean {
   return claim?.action === 'Move' || claim?.action === 'Evacuate';
 }
 
-/** Whether the holder takes the instance away, so that waiting for it is pointless. The new name of a rename stays. */
+/**
+ * Whether the claim's holder removes the instance, so that waiting for the claim is pointless. In a rename, that
+ * applies only to the former name.
+ */
 export function isFinalClaim({ action, keepsStopped }: Claim): boolean {
   return action === 'Delete' || action === 'Transfer' || (action === 'Rename' && keepsStopped === true);
 }
@@ -61,7 +67,7 @@ export function describeClaim(claim: Claim): string {
 
 /** Returns the claim that keeps the member from replacing the disk for a request in the spec. */
 export function findDiskRival(instance: Claimable): Claim | undefined {
-  // After the handover the disk is the target's, and a replacement may be what lets the instance start there.
+  // After the handover the disk belongs to the target, and replacing it may be what lets the instance start there.
   return findOverwrite(instance) ?? findMove(instance, (move) => !isQueued(move) && !isHandedOver(move));
 }
 
@@ -78,7 +84,7 @@ export function findActiveMove({ metadata, status }: Claimable): Move | undefine
   return isStuck ? undefined : move;
 }
 
-/** A controller has requested the move, which gets the claim in the write that ends the current one. */
+/** Whether a controller's move is waiting for the claim. The write that ends the current claim gives it to the move. */
 export function isQueued({ phase = 'Pending' }: Move): boolean {
   return phase === 'Pending';
 }
@@ -114,7 +120,10 @@ function findTransfer({ spec: { hold }, status }: Claimable): Claim | undefined 
   return { action: 'Transfer', holder, keepsStopped: true };
 }
 
-/** Work that the member begins by itself. A request that the member reports as blocked holds nothing up. */
+/**
+ * Returns the claim for disk work that the member begins without an Operation. A request that the member reports as
+ * blocked has no claim.
+ */
 function findDiskWork(instance: Claimable): Claim | undefined {
   const { metadata, status } = instance;
   if (status?.imageDigest === undefined) return undefined;

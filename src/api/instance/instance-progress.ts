@@ -19,8 +19,8 @@ export interface Waiting {
 export type Progress =
   | Waiting
   /**
-   * `lacks` describes another part of the spec that is not applied, although the requested action is done. With `isTransient`,
-   * that is expected to resolve without user action.
+   * `lacks` describes a part of the spec that is not applied, although the requested action is done. With
+   * `isTransient`, that is expected to resolve without user action.
    */
   | { readonly kind: 'done'; readonly lacks?: string; readonly isTransient?: boolean };
 

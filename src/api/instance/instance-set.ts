@@ -104,9 +104,9 @@ export function findOwningSet({ metadata }: Instance): OwnerReference | undefine
 }
 
 /**
- * Returns the instance as a replica if the set adopts it: it has the name of one, the set's label and no controller. That is
- * what an orphaning deletion and a restore leave. Unlike a StatefulSet, a set adopts nothing that it would delete at once, because
- * no write by a user precedes an adoption, and so no warning.
+ * Returns the instance as a replica if the set adopts it: it has a replica's name, the set's label and no controller.
+ * An orphaning deletion and a restore leave such instances. Unlike a StatefulSet, a set does not adopt an instance that
+ * it would delete at once, because an adoption follows no write by a user, who would therefore get no Warning.
  */
 export function asAdopted(set: InstanceSet, orphan: Instance): Instance | undefined {
   const { name, labels, ownerReferences = [], deletionTimestamp } = orphan.metadata;

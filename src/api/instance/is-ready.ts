@@ -16,7 +16,7 @@ export function isServing({ metadata, status }: Instance): boolean {
   return metadata.deletionTimestamp === undefined && status?.state === 'Running' && said?.status === 'True';
 }
 
-/** Whether the instance serves and will go on doing so, so that budgets and rollouts can count on it. */
+/** Whether the instance is serving and no disruption is about to stop it, so that budgets and rollouts can count on it. */
 export function keepsServing(instance: Instance): boolean {
   return findCondition(instance.status, servingCondition) === undefined
     ? isReady(instance)

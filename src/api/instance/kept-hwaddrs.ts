@@ -1,6 +1,9 @@
 import type { ObjectMeta } from '../meta.ts';
 
-/** The default MAC addresses of an instance that continues one with another uid, as JSON: an address for each NIC's name. */
+/**
+ * The default MAC addresses of an instance that replaces one with another UID, as a JSON object with an address for
+ * each NIC's name.
+ */
 export const hwaddrsAnnotation = 'muster.dev/hwaddrs';
 
 const defaultHwaddr = /^00:16:3e(?::[0-9a-f]{2}){3}$/;

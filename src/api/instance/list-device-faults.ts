@@ -11,7 +11,7 @@ export interface DeviceFault {
 
 type Devices = Readonly<Record<string, InstanceDevice>>;
 
-/** What /dev has besides device nodes: file systems and sockets. */
+/** The entries of /dev that are not device nodes: file systems and sockets. */
 const ordinaryInDev = ['/dev/shm', '/dev/hugepages', '/dev/mqueue', '/dev/log', '/dev/lxd', '/dev/incus'];
 /** Directories that hold only symbolic links. */
 const linkDirectories = /^\/dev\/(disk|serial)(\/by-[^/]+)?$/;

@@ -37,7 +37,7 @@ export function findUnservedForMachine(asked: Asked): readonly string[] {
   const countOf = (type: InstanceDevice['type']): number =>
     [...devices.values()].filter((device) => device.type === type).length;
   return [
-    // In its own spec, nesting asks for nested virtualization. A profile's is still meant for containers.
+    // In a VM's own spec, `nesting` requests nested virtualization. In a profile, it applies only to containers.
     ...listContainerSettings(asked).filter((path) => path !== 'security.nesting'),
     // A VM has no exit code.
     ...(asked.boot?.restartPolicy === 'OnFailure' ? ['boot.restartPolicy OnFailure'] : []),

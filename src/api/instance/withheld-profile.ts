@@ -15,8 +15,8 @@ export function formatReadable({ kind, name }: Pick<Reference, 'kind' | 'name'>)
 }
 
 /**
- * Returns a reference of the profile that its user must not get. Admission could not check a profile that was created after it
- * was named, and has recorded instead what the user who named it may read.
+ * Returns a reference in the profile that the instance or set must not use. Admission cannot check a profile that is
+ * created after it is named, so it records what the user who named it may read.
  */
 export function findWithheld({ status }: ProfileUser, { metadata, spec }: Profile): Reference | undefined {
   const limit = status?.profileLimits?.find(({ name }) => name === metadata.name);

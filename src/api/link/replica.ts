@@ -49,7 +49,7 @@ export function readReplicaState(namespace: Pick<KubernetesObject, 'metadata'> |
   };
 }
 
-/** Whether the object has been unable to run since it was replicated, and so has no data of its own. */
+/** Whether the object has never been able to run since it was replicated, and so has no data that the original lacks. */
 export function isMereReplica({ metadata }: KubernetesObject, since: string | undefined): boolean {
   return since !== undefined && metadata.annotations?.[standbySinceAnnotation] === since;
 }

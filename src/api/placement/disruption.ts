@@ -25,9 +25,10 @@ export function countMargin(budget: DisruptionBudget, instances: readonly Instan
 }
 
 /**
- * Returns what interrupting the instance takes from the margin, or undefined if the budget does not protect it. One that
- * serves under a claim is not in the margin, but its holder may never stop it, so an overdrawn budget still protects it.
- * The same holds for one that is being restarted, because it serves again by the time that its move begins.
+ * Returns how much interrupting the instance reduces the budget's margin, or undefined if the budget does not protect
+ * it. An instance that is serving under a claim does not count towards the margin, but the claim's holder may never
+ * stop it, so an overdrawn budget still protects it. The same holds for an instance that is being restarted, because it
+ * serves again by the time that its move begins.
  */
 export function findCost(budget: DisruptionBudget, instance: Instance): 0 | 1 | undefined {
   if (!isCounted(budget, instance)) return undefined;

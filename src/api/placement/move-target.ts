@@ -8,7 +8,7 @@ export function isAtTarget({ status }: Instance, target: string): boolean {
   return target.startsWith('@') ? status?.clusterGroup === target.slice(1) : status?.member === target;
 }
 
-/** Describes a requested move that has no hindrance. */
+/** Describes the progress of a requested move that is not blocked. */
 export function describeMoveProgress(instance: Instance): string | undefined {
   const { move } = instance.status ?? {};
   const claim = findClaim(instance);

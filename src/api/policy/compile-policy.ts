@@ -29,7 +29,7 @@ const defaultPriority = 100;
 /** Per tier and direction. A member must load all matches, and evaluate them for each packet. */
 export const maxMatches = 1_000;
 
-/** The sources that come from the Network itself. */
+/** The policy sources that are defined in the Network itself. */
 export function sourcesOfNetwork({
   spec,
   status,

@@ -16,7 +16,7 @@ export interface Packet {
   readonly port?: number;
 }
 
-/** A port that Linux and Windows may both choose for a client. */
+/** An ephemeral client port that is in the range of both Linux and Windows. */
 const clientPort = 50_000;
 
 /** The rule that decides in each tier, up to the first that stops the packet. */

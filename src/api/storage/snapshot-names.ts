@@ -43,7 +43,7 @@ export function shortNameOf({ metadata, spec: { of } }: Snapshot): string {
   return metadata.name.startsWith(prefix) ? metadata.name.slice(prefix.length) : metadata.name;
 }
 
-/** As LXD: `snap0`, `snap1`, and so on. */
+/** Chooses the next name as LXD does: `snap0`, `snap1`, and so on. */
 export function chooseName(known: readonly Snapshot[]): string {
   const numbers = known.map((one) => Number(/^snap(\d{1,9})$/.exec(shortNameOf(one))?.[1] ?? -1));
   return `snap${Math.max(-1, ...numbers) + 1}`;

@@ -3,7 +3,7 @@ import type { Instance, InstanceSpec } from '../generated/instance.ts';
 import type { Snapshot } from '../generated/snapshot.ts';
 import { spellingsAnnotation } from '../names.ts';
 
-/** What a snapshot keeps of the spec. The rest describes the disk, the place, the power state or a request. */
+/** The spec fields that a snapshot keeps. The others describe the disk, the placement, the power state or a one-shot request. */
 const fields = [
   'application',
   'backup',

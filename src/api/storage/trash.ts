@@ -4,12 +4,12 @@ import { musterGroup } from '../meta.ts';
 
 /** Holds a TrashItem until its disk is erased, or belongs to an instance or volume again. */
 export const trashFinalizer = `${musterGroup}/trash`;
-/** On a namespace or an InstanceSet that is being deleted: the user who deleted it. */
+/** An annotation on a namespace or an InstanceSet that is being deleted, with the user who deleted it. */
 export const deletedByAnnotation = `${musterGroup}/deleted-by`;
 /** The reason of an item's Ready condition while its member erases the disk. */
 export const erasingReason = 'Erasing';
 export const defaultRetentionHours = 24;
-/** A member of an earlier release would take a disk in the trash for a stray. */
+/** The feature level of the trash. A member of an earlier release would treat a disk in the trash as a stray. */
 export const trashLevel = 5;
 
 /** Returns 0 if the trash is off. */
@@ -26,7 +26,7 @@ export function sortTrashOldestFirst(items: readonly TrashItem[]): readonly Tras
   return items.toSorted((a, b) => Date.parse(a.spec.erasedAt) - Date.parse(b.spec.erasedAt));
 }
 
-/** The item of a deleted namespace, in the namespace that only administrators can read. */
+/** Returns the name that the item of a deleted namespace gets in the namespace that only administrators can read. */
 export function nameOrphanedItem(namespace: string, name: string): string {
   return `${namespace}.${name}`;
 }

@@ -52,7 +52,7 @@ export function buildAuditEvent(exchange: Exchange, answer: AuditedAnswer): obje
   };
 }
 
-/** The deletion of an object that the garbage collector deletes because of the request in `event`. */
+/** Builds the audit event for an object that the garbage collector deletes because of the request in `event`. */
 export function buildDependentEvent(event: object, { url }: Exchange, dependent: Dependent): object {
   const { group, version, ...named } = dependent;
   return {

@@ -8,7 +8,7 @@ import { instancePrefix } from '../quota/prefixes.ts';
 import { storedKinds } from '../registry/kind-registry.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 
-/** There are many of these, and they hold nothing of a user's. */
+/** These kinds are left out, because they are numerous and hold no user data. */
 const unlisted = new Set(['events', networkPorts.plural]);
 
 /**

@@ -26,7 +26,7 @@ export function impersonate(user: User, request: AnyRequest, authorizer: Authori
   return { name, groups: [...groups, authenticatedGroup] };
 }
 
-/** Returns the user for whom a controller acts, as `actor`. No other sender can put a request under another name. */
+/** Returns the user for whom a controller acts, as `actor`. No other sender can attribute a request to another user. */
 export function findRequester(sender: User, actor: User, request: AnyRequest): User | undefined {
   const header = headerOf(request, requesterHeader);
   if (header === undefined || !sender.groups.includes(controllersGroup)) return undefined;

@@ -34,7 +34,10 @@ export function parseAccount(
   return namespace === undefined || name === undefined ? undefined : { namespace, name };
 }
 
-/** Returns whose share of a limit the user draws on. A tenant can create any number of ServiceAccounts, so they have one together. */
+/**
+ * Returns the name under which the user's requests count against a limit. The ServiceAccounts of a namespace share one,
+ * because a tenant can create any number of them.
+ */
 export function findShareholder(user: string): string {
   const account = parseAccount(user);
   return account === undefined ? user : `system:serviceaccounts:${account.namespace}`;

@@ -4,7 +4,7 @@ import { pathCovers, type PolicyRule } from './policy-rule.ts';
 
 type List = keyof PolicyRule;
 
-/** The lists of a rule multiply: four of a hundred words each are a hundred million permissions. */
+/** The limit on comparisons. A rule's lists multiply: four lists of a hundred words each make a hundred million permissions. */
 const maxComparisons = 1_000_000;
 const maxReported = 100;
 const nothing: PolicyRule = {
@@ -43,7 +43,7 @@ interface Budget {
   comparisons: number;
 }
 
-/** Splits the rule by one list after the other, and only as far as no single held rule covers the part. */
+/** Splits the rule along one list after another, and stops splitting a part as soon as a single held rule covers it. */
 function* narrow(
   wanted: PolicyRule,
   lists: readonly List[],

@@ -49,7 +49,7 @@ export interface BodyHold extends Disposable {
   readonly capacity: BodyQuota;
   /** Throws if the budget does not allow this many more bytes. */
   take(bytes: number): void;
-  /** Sets the sender's class, once that is known. A user's bodies count together, from whichever address. */
+  /** Sets the sender's class, once that is known. All bodies of one user count together, regardless of their source address. */
   countAs(sender: BodySender, user?: string): void;
 }
 

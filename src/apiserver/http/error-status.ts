@@ -52,8 +52,8 @@ export function internalError(auditId: string): Status {
 }
 
 /**
- * Hides the host's paths in the answer to a request in a namespace, from any sender: a member or a controller passes it on to a
- * tenant. An invalid object's answer only quotes that object.
+ * Hides the host's paths in the response to a namespaced request, whatever the sender, because a member or a controller
+ * passes the message on to a tenant. The response to an invalid object only quotes that object.
  */
 export function hideInStatus(
   status: Status,

@@ -25,7 +25,7 @@ export interface RequestLog {
   /** The authenticated user, and the one impersonated with `--as`. */
   sender?: User;
   actsAs?: User;
-  /** The user for whom the sender, a controller, acts. The audit log has the request under that user. */
+  /** The user for whom the sender, a controller, acts. The audit log attributes the request to that user. */
   requester?: User | undefined;
   /** The name of the sender's Session. */
   session?: string;
@@ -36,7 +36,7 @@ export interface RequestLog {
   isDryRun?: boolean;
   /** Set by an update that succeeded. A function, so that only an audited request pays for the comparison. */
   listChangedFields?: () => readonly string[];
-  /** Present if the request is audited. Its deletions add what the garbage collector deletes after them. */
+  /** Present if the request is audited. A deletion adds the objects that the garbage collector will delete because of it. */
   dependents?: Dependent[];
   /** Set if the audit policy logs bodies. */
   keepsBody?: boolean;
@@ -62,7 +62,7 @@ export interface Exchange {
   /** Texts for `Warning:` headers; kubectl prints them. */
   readonly warnings: Set<string>;
   readonly clock: Clock;
-  /** Await it between the stages of a write, so that a large object does not block the member for all of them at once. */
+  /** Await this between the stages of a write, so that a large object does not block the event loop for the whole write. */
   readonly pace: () => Promise<void>;
   /** The memory budget of the request's body. */
   readonly body: BodyHold;

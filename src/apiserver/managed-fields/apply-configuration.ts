@@ -82,7 +82,7 @@ function withFirstOwner({ live, managers, self, time, findType }: ApplyRequest):
 }
 
 interface Abandonment {
-  /** What the applier owned until now. */
+  /** The fields that the applier has owned until now. */
   readonly abandoned: Manager['fields'];
   /** The fields that any manager owns from now on, including the applier. */
   readonly owned: Manager['fields'];

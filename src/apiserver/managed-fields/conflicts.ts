@@ -40,7 +40,10 @@ function describeConflicts(found: readonly OwnedFields[], causes: readonly Statu
   return `Apply failed with ${causes.length} conflicts: ${lines.join('\n')}`;
 }
 
-/** A client may write longer names into managedFields, and each conflict repeats them. */
+/**
+ * The limit for a manager's name in a conflict. A client may write longer names into managedFields, and each conflict
+ * repeats them.
+ */
 const maxNameChars = 128;
 
 function describeManager({ name, operation, apiVersion, subresource }: Manager): string {

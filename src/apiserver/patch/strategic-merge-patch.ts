@@ -20,7 +20,7 @@ export function applyStrategicMergePatch(target: JsonObject, patch: unknown): Js
   return mergeMap(target, patch, { entries: maxCopiedEntries });
 }
 
-/** A patch may name one item of a list again and again, and each time the item is copied. */
+/** The limit on copying. A patch may name the same list item many times, and the item is copied each time. */
 const maxCopiedEntries = 200_000;
 
 interface Budget {

@@ -3,9 +3,12 @@ import { maxJsonValues } from '../../base/json-limits.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { ResourceKind } from './resource-kind.ts';
 
-/** A write visits each field many times. The largest CRDs have half as many fields. */
+/** The limit on an object's fields, because a write visits each field many times. The largest CRDs have half as many. */
 const maxFields = 50_000;
-/** Errors and conflicts name each field by its path, which repeats a long key, or deep nesting, for all fields below it. */
+/**
+ * The limit on the total length of field paths. Errors and conflicts name each field by its path, which repeats a long
+ * key or deep nesting for every field below it.
+ */
 const maxPathChars = 32_000_000;
 
 /** Rejects an object that is within the size limit but has too many fields and items. */

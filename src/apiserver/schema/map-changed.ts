@@ -21,7 +21,7 @@ export function mapItems(
 /** Like `mapItems`, for the values of an object. Returning `removed` deletes the key. */
 export function mapValues(object: JsonObject, change: (value: unknown, key: string) => unknown): JsonObject {
   let copy: JsonObject | undefined;
-  // Not `Object.entries`, which is slow for many keys.
+  // Avoids `Object.entries`, which is slow for many keys.
   for (const key of Object.keys(object)) {
     const value = object[key];
     const next = change(value, key);

@@ -65,7 +65,7 @@ function limitsOf(schema: OpenApiSchema): JsonObject {
 
 const alwaysMatchedChars = 4_096;
 
-/** A text that is far too long is not also matched against the pattern, which is slow. */
+/** A string that is far too long is not matched against the pattern as well, because that would be slow. */
 function patternOf({ pattern, maxLength }: OpenApiSchema): JsonObject {
   if (pattern === undefined || maxLength === undefined) return knownOf({ pattern });
   return { if: { minLength: Math.max(maxLength, alwaysMatchedChars) + 1 }, else: { pattern } };

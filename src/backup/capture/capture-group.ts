@@ -32,7 +32,7 @@ const maxSnapshots = 256;
 const memberCheckMs = 2_000;
 // How long a member may take to begin a snapshot, for example after a move.
 const patienceMs = 60_000;
-// A pool that has no snapshots of its own copies the disk.
+// The timeout for taking a snapshot. It is long because a pool without native snapshots copies the disk.
 const longestTakingMs = 6 * 3_600_000;
 // The snapshots expire after this time, in case the member that writes the backup dies before it deletes them.
 const snapshotLifeMs = 48 * 3_600_000;

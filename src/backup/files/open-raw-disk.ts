@@ -11,7 +11,7 @@ import { writeContent } from './write-file.ts';
 export interface RawDiskOptions {
   /** An empty file, which receives the disk: a backup can only be read in order. */
   readonly spool: FileHandle;
-  /** Default: the largest one that can be read. */
+  /** The partition's number. The default is the largest partition that can be read. */
   readonly partition: number | undefined;
   readonly report: (line: string) => void;
   readonly onRead: () => void;

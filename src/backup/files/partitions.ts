@@ -2,7 +2,7 @@
 export type ReadAt = (at: number, lengthBytes: number) => Promise<Buffer>;
 
 export interface Partition {
-  /** As Linux numbers it. 0 is the whole disk. */
+  /** The partition's number, as Linux assigns it. 0 is the whole disk. */
   readonly number: number;
   readonly start: number;
   readonly sizeBytes: number;

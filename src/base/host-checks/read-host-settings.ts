@@ -38,7 +38,8 @@ export async function readHostSettings(
 
 async function canLoad(run: RunProgram, name: string, isLocked: boolean): Promise<boolean> {
   try {
-    // Prints nothing for a module that is built in, and the command for one that modprobe.d replaces by a command.
+    // modprobe prints nothing for a built-in module, and prints the command for a module that modprobe.d replaces by
+    // one.
     const steps = await run('modprobe', ['--dry-run', '--verbose', name], modprobeTimeoutMs);
     return isLocked ? steps.trim() === '' : !/^install \S*\b(true|false)\s*$/m.test(steps);
   } catch {

@@ -83,7 +83,7 @@ async function bring(adoption: Adoption, disk: Disk, wanted: readonly FittedSnap
         waitForSnapshot(bounded, created),
       );
     } finally {
-      // If this fails, the Image expires.
+      // Errors are ignored, because the Image expires anyway.
       for (const image of await listTouched(job, images).catch(() => [])) await releaseImage(job, image);
     }
   }

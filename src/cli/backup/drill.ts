@@ -10,7 +10,7 @@ import { getSchedule, createOnlineCheck } from './schedules.ts';
 
 type LastDrill = NonNullable<NonNullable<NonNullable<BackupSchedule['status']>['drill']>['lastRun']>;
 
-/** Only watches: the drill continues when this program ends. */
+/** Requests a drill and follows it. The drill runs in the cluster, and continues if this program ends. */
 export async function runDrill(
   connection: ClusterConnection,
   name: string,

@@ -94,7 +94,8 @@ async function uploadItem(
       directory.read(item, signal),
     ),
   ).catch(async (error: unknown) => {
-    // With a Conflict, the content is there or on its way: from an attempt whose answer was lost, or from a second command.
+    // A Conflict means that the content has been or is being uploaded: by an attempt whose response was lost, or by a
+    // second command.
     if (signal.aborted || isApiError(error, 'Conflict')) return;
     console.error(`${nameSubject(item)}: the upload failed: ${describeError(error)}`);
     // If this fails too, the restore times out.

@@ -116,7 +116,7 @@ async function approve(
   throw new UsageError('nothing was changed');
 }
 
-/** Only watches: the cluster continues if this program exits. */
+/** Follows the progress. The cluster does the work, and continues if this program exits. */
 async function follow(connection: ClusterConnection, { metadata: { name }, spec }: Member): Promise<void> {
   using line = openProgressLine();
   let total = 1;

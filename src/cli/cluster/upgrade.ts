@@ -114,7 +114,10 @@ async function cancel(
     console.error(`"muster cluster restore ${told.member}" puts that member back into service.`);
 }
 
-/** Only watches, reconnecting to a reachable member for each poll. The cluster continues if this program or its host stops. */
+/**
+ * Follows the upgrade, and reconnects to a reachable member for each poll. The cluster continues if this program or its
+ * host stops.
+ */
 async function follow(request: string, { kubeconfig }: GlobalFlags): Promise<void> {
   let [shown, heardMs, isTakenUp] = ['', performance.now(), false];
   await pollUntil({}, lookEveryMs, async () => {

@@ -36,7 +36,7 @@ export function describeHostNeeds(
     lines.push(
       'The mounted paths must exist on the member that runs the instances; pass --target to choose it.',
     );
-  // A directory in the place of a socket would keep its server from starting.
+  // Socket paths are left out, because a directory in the place of a socket would keep its server from starting.
   const directories = missingPaths.filter((path) => !/\.sock(et)?$/.test(path));
   if (directories.length > 0)
     lines.push(

@@ -134,7 +134,7 @@ function readLongMount(mount: Fields): Mount {
   return { type, source, target: mount.requireText('target'), options };
 }
 
-/** Here the mode is a number of YAML, which is octal only with a leading zero. */
+/** In the long syntax the mode is a YAML number, which is octal only with a leading zero. */
 export function readMode(tmpfs: Fields): string {
   const mode = readAsKubectl(tmpfs.requireText('mode'));
   return typeof mode === 'number' ? mode.toString(8).padStart(3, '0') : tmpfs.requireText('mode');

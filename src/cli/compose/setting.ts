@@ -10,7 +10,7 @@ export interface Project {
   readonly fields: Fields;
   /** Absolute. Relative paths start here. */
   readonly directory: string;
-  /** What `~` stands for. */
+  /** The directory that `~` expands to. */
   readonly home: string;
   /** The services that are not restarted after they succeed. */
   readonly oneShots: ReadonlySet<string>;

@@ -48,7 +48,10 @@ function evaluateDrill({ metadata: { name }, status }: BackupSchedule): readonly
   return [last.state === 'Passed' ? good(subject, message) : warning(subject, message, command)];
 }
 
-/** An upgraded cluster has no setting. That is no warning, which would change the exit code for existing scripts. */
+/**
+ * Reports that the trash is off, as it is in an upgraded cluster. This is not a warning, because that would change the
+ * exit code for existing scripts.
+ */
 export function evaluateTrash(cluster: Cluster | undefined): readonly Finding[] {
   if ((cluster?.status?.featureLevel ?? 0) < trashLevel || cluster?.spec?.trash !== undefined) return [];
   const help = `kubectl patch cluster cluster --type=merge -p '{"spec":{"trash":{"retentionHours":${defaultRetentionHours}}}}'`;

@@ -1,7 +1,7 @@
 import { statfs, type FileHandle } from 'node:fs/promises';
 import { openNamelessFile, readRange, type Range } from '../../base/nameless-file.ts';
 
-/** Not /tmp, which is memory on many systems. */
+/** Avoids /tmp, which is a tmpfs on many systems. */
 export function findScratchDirectory(): string {
   return process.env['TMPDIR'] || '/var/tmp';
 }

@@ -46,7 +46,7 @@ export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void
     }
     report(`${dataDir} already contains a member; continuing with it.`);
   } else {
-    // Otherwise the member would be created, and then fail to start.
+    // Checked first, because the member would otherwise be created and then fail to start.
     const problem = await findListeningProblem(plan.address);
     if (problem !== undefined)
       throw new UsageError(`this host cannot be a member at ${plan.address}: ${problem}`);

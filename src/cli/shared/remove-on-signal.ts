@@ -5,7 +5,8 @@ const drafts = new Set<readonly string[]>();
 
 /** Removes incomplete files if a signal ends the program before the result is disposed of. No `catch` or `finally` runs then. */
 export function removeOnSignal(...files: readonly string[]): Disposable {
-  // One listener serves all drafts, and comes first so that it can count the listeners that run only once.
+  // One listener serves all incomplete files. It is registered first, so that it can still count the listeners that run
+  // only once.
   if (drafts.size === 0) for (const name of signals) process.prependListener(name, end);
   drafts.add(files);
   return {

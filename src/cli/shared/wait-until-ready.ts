@@ -4,7 +4,10 @@ import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 import { isWorthShowing, openProgressLine } from './progress-line.ts';
 
-/** Most objects are ready within this time, and the states that they pass through are not worth a line. */
+/**
+ * Progress is printed only after this delay. Most objects are ready by then, and their intermediate states are not
+ * worth printing.
+ */
 const quietMs = 300;
 
 /** Waits until the object is ready and `isDone`. Throws the cause if it stalls and needs user action. */

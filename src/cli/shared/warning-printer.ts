@@ -1,7 +1,7 @@
 import { restatesRequest, type WarnedRequest } from '../../api/warnings.ts';
 import { plainLine } from '../../base/plain-line.ts';
 
-/** The effects that a command asks for, by its last word. The texts are those of `src/plan/effects/`. */
+/** Maps the last word of a command to the effects that it explicitly requests. The texts are those of `src/plan/effects/`. */
 const requestedEffects = new Map([
   ['copy', /: the disks of an existing copy are overwritten/],
   ['evacuate', /: (restarted for|stopped:) /],
@@ -26,7 +26,7 @@ export class WarningPrinter {
 
   readonly print = (text: string, request: WarnedRequest): void => {
     const isRequested = restatesRequest(text, request) || requestedEffects.get(this.command)?.test(text);
-    // Of an erasure that the user asked for, only the way to undo it is news.
+    // If the user asked for the erasure, print only the part of the Warning that explains how to undo it.
     const [, subject, undo] = /^([^:]+): .*; ("muster trash restore" can undo .*)$/.exec(text) ?? [];
     const line = isRequested === true ? undo && `Note: ${subject ?? ''}: ${undo}` : `Warning: ${text}`;
     if (line === undefined || this.#printed.has(text)) return;
@@ -35,5 +35,5 @@ export class WarningPrinter {
   };
 }
 
-/** One for the process, because some commands connect several times. */
+/** A single printer for the process, because some commands connect several times. */
 export const warningPrinter = new WarningPrinter((line) => console.error(line));

@@ -64,7 +64,7 @@ async function passTo({ connection, left }: Way, asked: Asked): Promise<void> {
   const outgoing = connection.begin({ method: request.method ?? 'GET', path, headers }, signal);
   outgoing.on('error', () => undefined); // handled by the code that awaits or reads the response
   try {
-    // Not `pipeline`: a refusal can arrive before the end of the body, and has to reach the browser.
+    // Avoids `pipeline`, because an error response can arrive before the end of the body, and has to reach the browser.
     if (hasBody(asked)) request.pipe(outgoing);
     else outgoing.end();
     const [answer, socket, early] = await Promise.race([

@@ -16,7 +16,10 @@ export async function switchOffGroup(
   });
 }
 
-/** One after the other, because a power strip may allow only one session. Stops at the first failure, and names its device. */
+/**
+ * Runs on each device in turn, because a power strip may allow only one session. Stops at the first failure, and names
+ * its device.
+ */
 export async function runOnEach(
   devices: readonly FenceDevice[],
   act: (device: FenceDevice) => Promise<unknown>,

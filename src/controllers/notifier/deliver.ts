@@ -29,7 +29,10 @@ export interface DeliveryDeps {
   readonly random: Random;
 }
 
-/** What this leader remembers of one generation of a Notifier. The position in the Events is in its status. */
+/**
+ * The leader's in-memory state for one generation of a Notifier. The last Event that was sent is recorded in the
+ * Notifier's status.
+ */
 export interface Pace {
   readonly generation: string;
   notBeforeMs: number;

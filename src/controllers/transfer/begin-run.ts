@@ -76,7 +76,7 @@ async function renewTransfers(
       await clusterApi.mergePatch(
         transfers,
         transfer.metadata,
-        // The owner is set again, for a Transfer that an orphaning deletion has left.
+        // The owner reference is set again, because a deletion that orphans its dependents may have removed it.
         {
           metadata: { ownerReferences: transfer.metadata.ownerReferences },
           spec: { request, pool, withoutVolumes },

@@ -85,7 +85,7 @@ async function ensureSnapshot(
   const name = namePassSnapshot(passage, { kind, name: of });
   const found = await side.get(snapshots, name);
   if (found !== undefined) {
-    // A user can create a snapshot with this name, but not with the label.
+    // Checks the label, because a user can create a snapshot with this name but cannot set the label.
     const isOwn =
       found.metadata.labels?.[transferLabel] === passage.run &&
       found.spec.of.kind === kind &&

@@ -144,7 +144,7 @@ export const tidy: Phase = async (passage) => {
   return hasFailed ? 'Failed' : 'Completed';
 };
 
-/** A user can put any disk on hold, but cannot change what it was created from. */
+/** Checks the disk's source too, because a user can put any disk on hold, but cannot change what it was created from. */
 function isHeldCopy({ run, stored }: Passage, { spec: { from, hold } }: Disk): boolean {
   return hold === run && from?.kind === 'Transfer' && from.name === stored.metadata.name;
 }

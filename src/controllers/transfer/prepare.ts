@@ -79,7 +79,10 @@ export async function carryAlong(passage: Passage, original: Instance): Promise<
   await carryProfiles(passage, original, origin);
 }
 
-/** Never changes a profile that is the target's own, because it has that cluster's names for pools and networks. */
+/**
+ * Never changes a profile that the target cluster created itself, because that profile has the target's names for pools
+ * and networks.
+ */
 async function carryProfiles(
   passage: Passage,
   original: Instance,

@@ -42,7 +42,10 @@ function findUnplacedUser(sources: Sources, volume: StorageVolume): Instance | u
   return user.status?.member === undefined ? user : undefined;
 }
 
-/** The replica that a set is about to create. Without it, an evacuation would end between a replica and its successor. */
+/**
+ * Returns the replica that a set is about to create. An evacuation would otherwise end in the gap between a replica and
+ * its successor.
+ */
 function findComingReplica({ informers }: Sources, volume: StorageVolume): Instance | undefined {
   const set = informers.instanceSets.get(keyBeside(volume, volume.metadata.labels?.[instanceSetLabel] ?? ''));
   if (set === undefined || isDeleting(set.metadata)) return undefined;

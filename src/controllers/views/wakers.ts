@@ -11,7 +11,8 @@ import { isOtherSpec } from '../../runtime/what-changed.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { World } from './world.ts';
 
-// Long enough to merge the changes of one `kubectl apply` or one lost member, and too short to be noticed.
+// The debounce delay: long enough to merge the changes of one `kubectl apply` or one lost member, and too short to be
+// noticed.
 export const quietMs = 50;
 const manyUsers = 4;
 const recountMs = 2_000;

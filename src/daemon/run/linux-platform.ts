@@ -11,7 +11,8 @@ import { openConsensus } from './start-consensus.ts';
 export const linuxPlatform: Platform = {
   openBroker: (logger) =>
     createCommandBroker(logger, (pid) => {
-      // Only as a service's main process: under another program, such as a test runner, the cgroup is not musterd's.
+      // This applies only to a service's main process. Under another program, such as a test runner, the cgroup is not
+      // musterd's.
       if (process.env['SYSTEMD_EXEC_PID'] === String(process.pid)) evacuateServiceCgroup(pid, logger);
     }),
   openConsensus,

@@ -81,7 +81,10 @@ function findDenied(instance: Instance, nic: InstanceDeviceNic, network: Network
   return undefined;
 }
 
-/** The NetworkPorts do the same for a network that spans members. */
+/**
+ * Returns a problem while the NIC may not use an address that it reserves. On a network that spans members, the
+ * NetworkPorts enforce that instead.
+ */
 function findAwaited(
   instance: Instance,
   nic: InstanceDeviceNic,
@@ -114,7 +117,7 @@ export function buildNetworkHost(
   const { metadata, spec, status } = instance;
   const { name, namespace = defaultNamespace, uid = '', labels = {} } = metadata;
   const { hwaddr, ingressLimit, egressLimit } = nic;
-  // The NIC keeps its present addresses meanwhile.
+  // Until it may use the addresses that it reserves, the NIC keeps its present ones.
   const { ipv4Address, ipv6Address } = findAwaited(instance, nic, network) === undefined ? nic : {};
   const { granted, denied } = validateNicRequests({ namespace, name }, nic, network);
   const aliases = listDnsAliases({ metadata: { name }, spec });

@@ -63,7 +63,8 @@ export function summarizeStderr(stderrTail: string): string {
   if (cause !== undefined && stderrTail.includes('/'))
     return `${cause}; free some space, or enlarge the pool or disk`;
   const said = stderrTail.trim();
-  // The rest of a path that was cut would not be recognized as the host's.
+  // Drop a path that the truncation has cut, because the rest would not be recognized as a host path and hidden from
+  // tenants.
   return (said.length > lastLinesChars ? said.slice(-lastLinesChars).replace(/^\S*\/\S*/, '') : said)
     .split('\n')
     .map((line) => line.trim())

@@ -148,7 +148,7 @@ function toProperties(properties: unknown): Readonly<Record<string, string>> {
       ? [[key, value.slice(0, longestProperty)] as const]
       : [],
   );
-  // The limit must not drop a requirement.
+  // Requirements come first, so that the limit on the number of properties never drops one.
   const { true: required = [], false: others = [] } = Object.groupBy(texts, ([key]) =>
     String(key.startsWith(requirementPrefix)),
   );

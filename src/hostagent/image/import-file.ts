@@ -12,8 +12,8 @@ export interface ImportFile {
   readonly file: string;
 }
 
-// A user who may put files there need not be allowed to read the host's files. A symlink would be followed as
-// root, and a named pipe would block.
+// A user who may put files into the import directory need not be allowed to read the host's files. A symlink would be
+// followed as root, and a named pipe would block.
 const flags = constants.O_RDONLY | constants.O_NONBLOCK;
 
 /** Opens a file in the namespace's own directory, or one that an earlier release shared with all namespaces. */

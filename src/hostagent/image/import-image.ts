@@ -75,7 +75,8 @@ interface Failure {
 
 // A missing file is checked again soon, because the user may be about to copy it there.
 const missingFileRecheckMs = 5_000;
-// An import always uploads its disks. Any other file may really be missing, which the user should learn soon.
+// How long a missing file is awaited. `muster import` always uploads its disks, but any other file may really be
+// missing, which the user should learn soon.
 const uploadGraceMs = { ofImport: 60_000, other: 3_000 };
 // An import that finishes within this time reports no progress.
 const firstLookMs = 1_000;

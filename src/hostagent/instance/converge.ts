@@ -120,7 +120,7 @@ async function observeInstance(deps: StrayDeps, pass: Pass, signal: AbortSignal)
     return isFree;
   };
   const isFree = await look();
-  // Also detects a deleted instance whose disk could not be reached at the time.
+  // This also detects the disk of a deleted instance whose pool could not be reached during the deletion.
   const hasOthers = strays.has(hostName) || (await records.listOf(hostName)).some((other) => other !== id);
   if (isFree && !hasOthers) return;
   await lookAfterStrays(deps, hostName, stored, signal);

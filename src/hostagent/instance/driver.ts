@@ -381,7 +381,7 @@ export interface InstanceUsage {
   /** Absent if the instance has no limit of its own. */
   readonly memoryLimitBytes?: number;
   readonly processCount: number;
-  /** For a VM: its agent has reported the memory and the processes. */
+  /** For a VM: the memory and process figures come from its guest agent. */
   readonly isFromGuest?: boolean | undefined;
   readonly disk: { readonly readBytes: number; readonly writtenBytes: number };
   /** By their names in the instance, excluding loopback. */

@@ -108,7 +108,7 @@ export function isWantedUp({
   return shouldRun(withLifecycle({ stored, lifecycle })) && !isHeld(stored) && hold === undefined;
 }
 
-/** Only a stop that the owner requested may be refused. An evacuation would wait forever. */
+/** Only a stop that the owner requested may be refused, because an evacuation would otherwise wait forever. */
 function mayRefuseStop(stored: Instance): boolean {
   return !shouldRun(stored) && !isHeld(stored) && !isStopForced(stored);
 }

@@ -6,8 +6,8 @@ import type { AgentInformers } from '../informers.ts';
 import { queueOf } from './loop.ts';
 
 /**
- * Records every granted directory, also one that no instance of this member mounts: another member may reach the same files.
- * The keys are the paths, so a grant that is revoked at once is recorded too.
+ * Records every granted directory, even if no instance of this member mounts it, because another member may reach the
+ * same files. The queue's keys are the paths, so a grant that is revoked at once is recorded too.
  */
 export function createGrantLoop(deps: HostAgentDeps, { clusters }: AgentInformers) {
   const recorded = new Set<string>();

@@ -25,7 +25,8 @@ export function queueOf(
   return createWorkQueue({
     name,
     workers,
-    // A tenant can prolong some passes, for example with a guest that does not release a device.
+    // Spare workers serve the other namespaces, because a tenant can prolong some passes, for example with a guest that
+    // does not release a device.
     spareWorkers: workers,
     namespaceOf,
     handle,

@@ -10,7 +10,7 @@ import { queueOf, type LoopDeps } from './loop.ts';
 
 const measureEveryMs = 10_000;
 
-/** One loop keeps, renames and erases the disks in the trash. The other drops items from pools that run short. */
+/** One loop keeps, renames and erases the disks in the trash. The other drops items from pools that are low on space. */
 export function createTrashLoops(
   deps: LoopDeps,
   { pools, trash: items }: AgentInformers,

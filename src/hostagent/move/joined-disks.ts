@@ -11,8 +11,8 @@ const releaseMs = 30_000;
 export const awaitingRelease = 'waiting until the source of its live move has released its disks';
 
 /**
- * Whether the VM that is paused here is the one that was handed over. A VM from another attempt would
- * corrupt the disks if it ran.
+ * Whether the VM that is paused here is the one that was handed over. A VM from another attempt would corrupt the disks
+ * if it ran.
  */
 export function isJoinedArrival({ disk, move, object }: InstanceRecord, { status }: Instance): boolean {
   return (

@@ -194,7 +194,7 @@ async function report(
   for (const type of status.state === 'Stopped' ? ['Running', 'Ready'] : ['Ready']) {
     say(draft, status, type, { status: 'False', ...why }, deps.clock.now());
   }
-  // A VM that moves live goes on serving.
+  // A VM keeps serving during a live move.
   if (status.state === 'Stopping' && findCondition(status, servingCondition) !== undefined)
     say(draft, status, servingCondition, { status: 'False', ...why }, deps.clock.now());
   await commitReport(deps, stored, draft, signal);

@@ -89,7 +89,8 @@ async function requireSnapshot(
       'Unavailable',
       `snapshot ${name} does not belong to ${disk.kind} ${disk.name}; delete it`,
     );
-  // A user cannot set the label. The user's snapshot may have older content, which a healing would bring back as the newest.
+  // A snapshot without the label was created by a user, who cannot set it. Its content may be older, and a healing
+  // would restore it as the newest.
   if (snapshot !== undefined && snapshot.metadata.labels?.[standbyLabel] === undefined)
     throw new HostError('Unavailable', `snapshot ${name} was not taken for the standby copy; delete it`);
   if (snapshot?.status?.takenAt !== undefined && snapshot.metadata.deletionTimestamp === undefined)

@@ -133,7 +133,10 @@ export type StorageStep =
   /** Removes the leftovers of interrupted steps. */
   | { readonly action: 'removeLeftovers' };
 
-/** The former content becomes a volume of this name, without snapshots, unless an earlier attempt has created that. */
+/**
+ * If set, the former content is kept as a volume of this name, without snapshots, unless an earlier attempt has already
+ * created that volume.
+ */
 type KeepAs = string | undefined;
 
 export interface SnapshotRef {
@@ -203,7 +206,7 @@ export interface PoolObservation {
 export interface PoolUsage {
   readonly totalBytes: number;
   readonly usedBytes: number;
-  /** Set if it can be less than what is not used, as when btrfs has reserved space for metadata. */
+  /** Set if the available space can be less than the unused space, as when btrfs has reserved space for metadata. */
   readonly availableBytes?: number;
   readonly health?: PoolHealth;
 }

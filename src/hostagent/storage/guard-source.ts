@@ -4,7 +4,7 @@ import type { LocatedPool } from './locate-pool.ts';
 import { volumesOf } from './pool-files.ts';
 import { lieOn } from './pool-ground.ts';
 
-/** Throws if an instance may have put a link on the way to the pool, or could put one on the way to a new pool. */
+/** Throws if an instance may have put a symlink into the pool's path, or could put one into the path of a new pool. */
 export async function guardSource(
   paths: HostPaths | undefined,
   { driver, pool }: LocatedPool,
@@ -13,7 +13,8 @@ export async function guardSource(
 ): Promise<void> {
   if (paths === undefined || !pool.source.startsWith('/')) return;
   const isFolder = lieOn(pool.source) === 'folder';
-  // The driver looks first, because it must be the one to notice a disk that hangs. It reports any other error later.
+  // The driver accesses the pool first, because it must be the one to detect a hung disk. It reports any other error
+  // later.
   if (isFolder)
     await driver.observe(pool, signal).catch((error: unknown) => {
       if (isHostError(error, 'Timeout')) throw error;

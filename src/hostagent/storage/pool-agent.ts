@@ -217,7 +217,7 @@ async function giveUpPlace(
 }
 
 interface WantedPool {
-  /** This member has created its part. */
+  /** Whether this member has created its part of the pool. */
   readonly isKnown: boolean;
   readonly pool: PoolRef;
   readonly isMade: boolean;

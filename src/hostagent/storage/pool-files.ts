@@ -34,7 +34,7 @@ export function volumesOf({ source }: PoolRef): string {
 
 const answerMs = 10_000;
 
-/** With the ledger of `host-paths.ts`, `look` fails for a pool behind a link that an instance may have made. */
+/** With the ledger of `host-paths.ts`, `look` fails for a pool behind a link that an instance may have created. */
 export function createPoolFiles(commands: CommandRunner, ledger?: string): PoolFiles {
   const run: PoolFiles['run'] = (program, args, signal, timeoutMs = answerMs) =>
     commands.run({ program, args, timeoutMs }, signal);

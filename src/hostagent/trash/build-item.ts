@@ -25,14 +25,14 @@ export interface Erasure extends Pick<
 const maxSnapshots = 1_000;
 const maxSettingsChars = 256 * 1_024;
 
-/** The name follows from the disk, so that a repeated attempt finds the item of the first. */
+/** Builds the TrashItem for a disk. Its name derives from the disk, so that a retry finds the item of the first attempt. */
 export function buildItem(
   owner: DiskOwner,
   { snapshots, nowMs, retentionHours, ...erasure }: Erasure,
 ): TrashItem {
   const { name, namespace = 'default' } = owner.metadata;
   const { apiVersion, kind } = trashItems;
-  // With milliseconds, because the order of two items decides which one is the newest.
+  // The timestamp has milliseconds, because it decides which of two items is the newest.
   const erasedAt = new Date(nowMs).toISOString();
   return {
     apiVersion,
@@ -57,7 +57,7 @@ export function buildItem(
   };
 }
 
-/** Keeps what a restore reads. */
+/** Returns the fields of the disk's owner that a restore reads. */
 function describeOwner({ apiVersion, kind, metadata, spec, status = {} }: DiskOwner): object {
   const { name, namespace, uid, labels, annotations, creationTimestamp } = metadata;
   const kept = Object.entries(status).filter(([field]) =>

@@ -3,12 +3,21 @@ import { sortTrashOldestFirst } from '../../api/storage/trash.ts';
 import type { PoolUsage } from '../storage/driver.ts';
 
 const minFreeShare = 0.1;
-/** Measuring a disk can take minutes, so its size limit stands for it, or else this. */
+/**
+ * The size assumed for a disk without a size limit. The limit is used instead of the actual size, because measuring a
+ * disk can take minutes.
+ */
 const usualBytes = 10 * 1024 ** 3;
-/** Items count against no quota, so this keeps a namespace from filling the database with them. */
+/**
+ * The limit on the encoded size of a namespace's items. Items count against no quota, so a namespace could otherwise
+ * fill the database with them.
+ */
 const maxObjectBytes = 4 * 1024 ** 2;
 
-/** Returns what to drop from the items of one pool, and why. In a pool that runs short, that is the oldest item of the namespace that has most. */
+/**
+ * Returns the items to drop from one pool, and the cause. If the pool is low on space, that is the oldest item of the
+ * namespace with the most data in the trash.
+ */
 export function chooseDrops(
   items: readonly TrashItem[],
   { totalBytes, usedBytes, availableBytes = totalBytes - usedBytes, health }: PoolUsage,

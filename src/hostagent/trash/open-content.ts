@@ -11,7 +11,10 @@ import { locatePool } from '../storage/locate-pool.ts';
 import type { PoolRecord } from '../storage/pool-agent.ts';
 import { readOffer } from '../transfer/volume-transfer.ts';
 
-/** Drivers pack only snapshots. The name has no hash, so no Snapshot object can have it. */
+/**
+ * The temporary snapshot through which the disk is read, because drivers pack only snapshots. The name has no hash, so
+ * it cannot collide with that of a Snapshot object.
+ */
 export const contentSnapshot = 'content';
 
 /** Opens the disk of an item as an image: its metadata, then its files. The bytes are the same each time. */

@@ -26,7 +26,7 @@ export interface TrashAgentDeps extends AgentTools {
 const soon: WorkResult = { recheckMs: 500 };
 const later: WorkResult = { recheckMs: 5_000 };
 const dropPause: WorkResult = { recheckMs: 2_000 };
-/** How long the erasure of one item holds up the next drop. */
+/** How long the next drop waits for the erasure of the previous item. */
 const erasureMs = 60_000;
 const resyncMs = 10 * 60_000;
 
@@ -62,7 +62,7 @@ async function reportReady(
   await commitDraft(deps, resource, stored, draft, signal);
 }
 
-/** Drops an item if the pool runs short. The next one waits until the pool has had time to free the space. */
+/** Drops an item if the pool is low on space. The next drop waits until the pool has had time to free the space. */
 export async function makeSpace(
   deps: TrashAgentDeps,
   pool: string,
@@ -126,7 +126,8 @@ async function erase(
     findOwner(deps, volume, signal),
     clusterApi.get(namespaces, { name: namespace }, signal),
   ]);
-  // The controller passes the item of a deleted namespace on to the administrators. Its own removal may have reached this cache late.
+  // The controller hands the items of a deleted namespace to the administrators. This cache may not show yet that it
+  // has released this item, so the item is read again.
   if (home?.metadata.deletionTimestamp !== undefined) return later;
   if (
     (await clusterApi.get(resource, stored.metadata, signal))?.metadata.resourceVersion !==

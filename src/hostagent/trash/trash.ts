@@ -27,7 +27,7 @@ interface Place {
   readonly sizeBytes: number | undefined;
 }
 
-/** The part of a storage step and its job that keeps the content which the step replaces. */
+/** The arguments with which a storage step and its job put the content that they replace into the trash. */
 export interface Keeping {
   readonly keepAs: string | undefined;
   /** Call this after the step, and before it is recorded as done. */
@@ -39,8 +39,9 @@ const cacheLagMs = 60_000;
 const recordMs = 60_000;
 
 /**
- * Decides what becomes of each disk that is erased. A disk in the trash is an ordinary volume of its pool that a TrashItem names.
- * If the object is lost, as in a restore of the database, the disk is therefore a stray, and is not erased.
+ * Decides whether an erased disk goes to the trash. A disk in the trash is an ordinary volume of its pool that a
+ * TrashItem names. If the item is lost, as in a restore of the database, the disk therefore becomes a stray, and is not
+ * erased.
  */
 export class Trash {
   readonly #deps: TrashDeps;
@@ -101,12 +102,13 @@ export class Trash {
     await this.#create(owner, place, { ...cause, snapshots: own }, signal);
   }
 
-  /** For a rebuild or the restore of a snapshot. `target` identifies the new content. */
+  /** Keeps the disk that a rebuild or the restore of a snapshot replaces. `target` identifies the new content. */
   keepReplaced(owner: DiskOwner, place: Place, reason: 'Rebuilt' | 'Restored', target: string): Keeping {
     const { clusterApi, disks } = this.#deps;
     if (!this.takes(owner)) return { keepAs: undefined, record: () => Promise.resolve() };
     const { metadata, status } = owner;
-    // The same for each attempt of one request, so that a retry does not keep what the first attempt has put there.
+    // The name is the same for each attempt of one request, so that a retry does not put the first attempt's new
+    // content into the trash.
     const request = [
       metadata.uid,
       metadata.generation,
@@ -117,7 +119,7 @@ export class Trash {
     const volume = volumeName(ownerOfVolume(place.volume), request);
     this.#expect(volume);
     const record = async (): Promise<void> => {
-      // Not the job's signal: a cancellation would leave the disk without its item.
+      // Ignores the job's signal, because a cancellation would leave the disk without its TrashItem.
       const signal = AbortSignal.timeout(recordMs);
       if (!(await disks.has(place.pool, volume, signal))) return;
       const name = status?.operation?.name;

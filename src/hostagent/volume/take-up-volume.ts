@@ -60,7 +60,7 @@ export async function takeUpVolume(
   return describeArrived(stored);
 }
 
-/** False for a volume that is on its way from another member, which still has time to flush and release it. */
+/** False for a volume that is moving here from another member, while that member still has time to flush and release it. */
 async function isRecoverable({ clock, disks, records }: TakeUpDeps, stored: StorageVolume): Promise<boolean> {
   const { spec, status } = stored;
   if (status?.scope === 'Cluster' || !(await disks.isShared(spec.pool))) return false;

@@ -142,7 +142,8 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   const path = isMereCopy(record, stored) ? undefined : await disks.find(pool, id, signal);
   if (path !== undefined && movesAlone(stored)) return releaseVolume(deps, stored, path, signal);
   const restore = findRestore(stored, record);
-  // A crash during a restore can leave the volume renamed for the trash, and not replaced yet.
+  // After a crash during a restore, the volume may have been renamed for the trash without a replacement. The path then
+  // comes from the status.
   const restoredPath = path ?? (isMereCopy(record, stored) ? undefined : stored.status?.path);
   if (restoredPath !== undefined && restore !== undefined && record !== undefined) {
     const wake = (): void => {

@@ -30,8 +30,8 @@ const maxListed = 50;
 const maxWithheld = 10;
 
 /**
- * The `Drifted` condition from a suspension until the first fetch after the resume has ended. Any leader learns of the resume
- * from it. `Ready` cannot show that, because a change of the spec resets it.
+ * The `Drifted` condition from a suspension until the first fetch after the resume has ended. A new leader detects the
+ * resume from this condition. `Ready` cannot serve for that, because a change of the spec resets it.
  */
 export const uncheckedDrift: ConditionText = {
   status: 'Unknown',
@@ -53,7 +53,7 @@ export function describeStatus(state: RepositoryState, pass: Pass): Report {
   const drift = (kept?.plan.objects ?? []).flatMap(({ key }) => findings.get(key)?.drift ?? []);
   const withheld = [...state.withheld.values()];
   const drifted = withheld.length > 0 ? describeErasures(withheld) : describeDrifted(drift);
-  // A sync is not answered before the fetch that decides on its erasures has ended.
+  // A sync request is acknowledged only after the fetch that decides on its withheld erasures has ended.
   const isAwaiting = withheld.some(({ cause }) => cause === 'awaitsFetch');
   const ofKept = kept?.isApplied === true && {
     applied: { ...kept.stored.content.commit, path: kept.stored.path },

@@ -16,11 +16,14 @@ import { withholdErasure } from './withhold-erasures.ts';
 interface Forecast {
   /** What the changes would erase. */
   readonly loss: Loss | undefined;
-  /** The plan omits the effects of a refused change, which may still be accepted once the earlier ones are stored. */
+  /** The plan omits the effects of a rejected change, which may still be accepted once the earlier changes are stored. */
   readonly isIncomplete: boolean;
 }
 
-/** Plans the writes of one pass just before they are sent, and withholds those that may not erase data now. */
+/**
+ * Plans the writes of one pass just before they are sent, and withholds those that would erase data without being
+ * allowed to yet.
+ */
 export class ErasureGuard {
   /** The writes that this pass has withheld, by object key. */
   readonly withheld = new Map<string, Withheld>();
@@ -58,7 +61,10 @@ export class ErasureGuard {
     );
   }
 
-  /** One plan usually clears all objects. Otherwise they are bisected, so that a withheld object holds up no other. */
+  /**
+   * Applies some of the objects. A single plan usually shows that none erases data. Otherwise they are bisected, so
+   * that a withheld object does not block the others.
+   */
   async #applyPart(
     objects: readonly PlannedObject[],
     manner: Manner,
@@ -117,5 +123,5 @@ function findLoss(plan: Plan): Loss | undefined {
 }
 
 function ignore(): void {
-  // Drift that stays is reported with the withheld writes.
+  // The remaining drift is reported with the withheld writes.
 }

@@ -3,7 +3,10 @@ import type { KubernetesObject } from '../../api/meta.ts';
 /** What a write would erase. */
 export interface Loss {
   readonly text: string;
-  /** It deletes an unplaced instance, which may get its disk at any moment. Such a write waits only until the fetch has ended. */
+  /**
+   * The write deletes an unplaced instance, which may get its disk at any moment. Such a write waits only until the
+   * fetch has ended.
+   */
   readonly hasNoDiskYet?: true;
 }
 

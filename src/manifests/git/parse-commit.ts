@@ -124,7 +124,7 @@ async function parsePieces(
   };
 }
 
-/** With its aliases expanded. */
+/** Counts the values of a document, with its aliases expanded. */
 function countValues(node: YamlNode): number {
   if (node.kind === 'scalar') return 1;
   if (node.kind === 'sequence') return node.items.reduce((sum, item) => sum + countValues(item), 1);

@@ -15,7 +15,10 @@ import { gitFieldManager } from './find-drift.ts';
 
 const maxLines = 50;
 export const longestLine = 400;
-/** A status with this time would change on every sync, and the retention begins only when the change is applied. */
+/**
+ * Matches the deadline for an undo, which is left out of the status: it would change on every sync, and the retention
+ * begins only when the change is applied.
+ */
 const undoDeadline = /, until [\d:T-]+Z/;
 
 /** Asks the API what these changes would do if a repository sent them. */

@@ -85,7 +85,7 @@ async function work(
     findOwner: createOwnerFinder(clusterApi, nameSource(repository)),
   };
   const fetched = state.fetched?.generation === metadata.generation ? state.fetched : undefined;
-  // Changes by hand are expected during a suspension, and the commits that match them are not known before a fetch.
+  // Manual changes are expected during a suspension, and the commits that match them are unknown until the next fetch.
   if (fetched === undefined && wasSuspended(repository))
     return { ready: describeFetching(spec), isTroubled: false };
   state.refusal = fetched && (await takeCommit(acting, state, fetched, signal));

@@ -3,8 +3,8 @@ import type { Kept, RepositoryState } from './repository-state.ts';
 import { isAsBefore } from './watch-objects.ts';
 
 /**
- * Returns the erasure if it has to wait. A change by hand may match a commit that is not fetched yet, so only a fetch that
- * began after the change was seen can confirm that the enforced commit is still the desired state.
+ * Returns the erasure if it has to wait. A manual change may match a commit that has not been fetched yet, so only a
+ * fetch that began after the change was seen can confirm that the enforced commit is still the desired state.
  */
 export function withholdErasure(
   state: Pick<RepositoryState, 'fetched' | 'fetchesBegun' | 'repository'>,

@@ -17,7 +17,7 @@ export interface TrustRequest {
 }
 
 export interface TrustAnswer {
-  /** As "muster cluster add" prints it. */
+  /** The token, as "muster cluster add" prints it. */
   readonly token: string;
 }
 

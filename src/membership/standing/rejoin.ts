@@ -8,7 +8,8 @@ import { credentialsOf, type AskDeps } from './ask-standing.ts';
 import { rejoinPath, type RejoinAnswer, type StandingRequest } from './standing-protocol.ts';
 
 const limits = { connectMs: 2_000, replyMs: 30_000 };
-// Long enough for hosts that start together after a power failure. After that, the service manager restarts musterd.
+// The timeout is long enough for hosts that start together after a power failure. After that, the service manager
+// restarts musterd.
 const patienceMs = 600_000;
 const retryMs = 1_000;
 const reportEveryTries = 15;

@@ -15,7 +15,7 @@ export function assumeSubnets(scenario: Scenario): void {
         ? []
         : after,
     );
-  // A network may wait for the subnet that a later one gives up.
+  // A network may be waiting for a subnet that a later network in the plan releases.
   const waiting = written.filter((network) => allocate(scenario, network) !== undefined);
   for (const network of waiting) {
     const message = allocate(scenario, network);

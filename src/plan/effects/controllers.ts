@@ -159,7 +159,7 @@ export class ControllerForecast implements Disposable {
     return this.#scenario.isWritten(instances, metadata) || this.#scenario.isRequested(instances, metadata);
   }
 
-  /** Any change of the spec retries a move that has failed, whether or not it removes the cause. */
+  /** Any change of the spec retries a failed move, whether or not the change removes the cause of the failure. */
   #noteFailedMove(instance: Instance, { to }: Move): void {
     const earlier = this.#scenario.before.get(instances, instance.metadata);
     const { lastMove } = instance.status ?? {};

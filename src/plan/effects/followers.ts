@@ -13,7 +13,7 @@ import type { Scenario } from '../scenario.ts';
 
 const prefix = prefixOf(kinds.instances);
 
-/** Returns the instances that a write of another object can erase, restart or cut off. Decodes no others. */
+/** Returns the instances that a write of another object can erase, restart or disconnect. No other instances are decoded. */
 export function listFollowers(scenario: Scenario): readonly Instance[] {
   const entries = [
     ...listRebuilt(scenario),
@@ -54,7 +54,7 @@ function listWithOtherDevices(scenario: Scenario): readonly StoredEntry[] {
 function listOnNetworks(scenario: Scenario): readonly StoredEntry[] {
   return scenario.listTransitions(kinds.networks).flatMap(({ before, after }) => {
     const irrelevant = { description: undefined, config: undefined, dns: undefined };
-    // A deletion cuts nothing off, and admission warns of it.
+    // A deletion disconnects no instance, and admission already returns a Warning for it.
     if (before === undefined || after === undefined) return [];
     if (isDeepStrictEqual({ ...before.spec, ...irrelevant }, { ...after.spec, ...irrelevant })) return [];
     const isUser = (entry: StoredEntry): boolean => mentions(entry, `"network":"${before.metadata.name}"`);

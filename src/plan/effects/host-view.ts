@@ -64,7 +64,10 @@ export function readOnHost(instance: Instance, view: StoreView): HostView {
   };
 }
 
-/** A host waits for the controller's verdict on a new reserved address. The plan reports a taken one itself, with `findProblem`. */
+/**
+ * A host waits until the controller has accepted a new reserved address. The plan skips that wait, and reports a taken
+ * address itself, with `findProblem`.
+ */
 function withoutStaleVerdict(instance: Instance): Instance {
   const { metadata, status } = instance;
   const conditions = status?.conditions?.filter(

@@ -61,7 +61,8 @@ function followHost(
       isDeepStrictEqual(one, effect),
     );
   for (const effect of listEffects(inputs)) {
-    // The cause is the source that has this effect on its own. There is none if the spec alone has it.
+    // The cause is the changed object that alone would have this effect. There is none if the instance's own spec has
+    // the effect.
     const source = leadsTo(effect) ? undefined : (sources.find((one) => leadsTo(effect, one)) ?? sources[0]);
     noteEffect(scenario, instance, effect, source);
   }

@@ -13,7 +13,7 @@ export type Family = 'inet' | 'inet6';
 export interface NicOutage {
   readonly network: string;
   readonly message: string;
-  /** The families in which the NIC answers at none of its former addresses, until a user acts. */
+  /** The address families in which the NIC is unreachable at all its former addresses, until a user acts. */
   readonly lostFamilies: readonly Family[];
 }
 
@@ -40,7 +40,7 @@ export function findNicOutage(change: NicChange): NicOutage | undefined {
     text === undefined
       ? undefined
       : { network, message: `${device} ${text}`, lostFamilies: lost.map(({ family }) => family) };
-  // A NIC that does not work loses nothing, but a fix of its address still needs a restart.
+  // A NIC that did not work before loses no connectivity, but a fix of its address still needs a restart.
   const works = before.problem === undefined;
   const cutOff = works ? describeCutOff(change) : undefined;
   if (cutOff !== undefined || after === undefined || after.problem !== undefined)
@@ -89,7 +89,7 @@ function describeLostAddress(
   if (!isBack && (hasOtherGateway || !containsSubnet(to, own)))
     return `is cut off until a restart, because network ${network} changes from ${from} to ${to}; ${remedy}`;
   if (gets === undefined || gets === had || seen.includes(gets)) return undefined;
-  // A port that is new after a change of the mode takes over the address that the guest has.
+  // A port that is created by a change of the network's mode takes over the guest's current address.
   if (had === undefined && after.nic[field] === undefined && seen.length === 0) return undefined;
   return `is cut off until a restart, because its address changes to ${gets}; ${remedy}`;
 }

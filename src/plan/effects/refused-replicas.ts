@@ -28,7 +28,7 @@ export function listSetsWithOtherQuota(scenario: Scenario): readonly InstanceSet
     .filter(({ metadata }) => !isDeleting(metadata));
 }
 
-/** Creates the replicas that a set lacks. Returns whether it lacked some and now has all, so that its rollout continues. */
+/** Creates the replicas that a set lacks. Returns true if it lacked some and now has all, so that its rollout continues. */
 export async function createRefusedReplicas(
   scenario: Scenario,
   set: InstanceSet,

@@ -35,7 +35,7 @@ export async function followSets(
 ): Promise<InPlaceUpdates> {
   const inPlace = new Map<string, InstanceSet>();
   const sets = [...listConcernedSets(scenario)];
-  // A rollout that waits for a replica that the quota has refused continues once that fits.
+  // A rollout that waits for a replica which the quota has rejected continues once that replica fits.
   for (const set of listSetsWithOtherQuota(scenario)) {
     if (send === undefined || sets.some((one) => keyOf(one) === keyOf(set))) continue;
     const plan = planReplicas(set, listOwned(scenario, set));

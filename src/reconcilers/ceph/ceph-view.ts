@@ -12,7 +12,7 @@ export interface CephDeps {
   readonly now: () => number;
 }
 
-/** Returns the Ceph report, or undefined unless it is the current keeper's and its last query succeeded. */
+/** Returns the Ceph report, or undefined unless the current keeper member wrote it and its last query of Ceph succeeded. */
 export function findReport(cluster: CephCluster | undefined): CephClusterStatusReport | undefined {
   const { keeper, report } = cluster?.status ?? {};
   return report?.by === keeper && report?.problem === undefined ? report : undefined;

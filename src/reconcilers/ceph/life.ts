@@ -16,7 +16,7 @@ export interface EndingDeps extends InUseDeps {
   readonly resetPools: (signal: AbortSignal) => Promise<void>;
 }
 
-/** Creates keys only until the Ceph cluster is founded: one that has run would not accept new keys. */
+/** Creates keys only until the Ceph cluster is founded, because a Ceph cluster that has run would not accept new keys. */
 export const keys: Step<Draft<CephCluster>, KeysDeps> = {
   async run({ status }, { makeKeys, deleteKeys }, signal) {
     if (status.ending === true) await deleteKeys(signal);
@@ -29,7 +29,7 @@ export const keys: Step<Draft<CephCluster>, KeysDeps> = {
 export const ending: Step<Draft<CephCluster>, EndingDeps> = {
   async run(draft, { listUsers, resetPools }, signal) {
     if (draft.status.ending === true || listUsers(draft).length > 0) return settled;
-    // Only a forced deletion leaves pools, and the next Ceph cluster must create them again.
+    // Pools remain only after a forced deletion. The next Ceph cluster must create them again.
     await resetPools(signal);
     draft.status.ending = true;
     return settled;

@@ -12,10 +12,13 @@ import { findReport, type CephDeps } from './ceph-view.ts';
 type Seat = CephClusterStatusMonitor;
 
 const maxSeats = 3;
-/** The time that Ceph itself waits for an OSD that is down. A reboot takes less. */
+/** How long a monitor may be down. Ceph itself waits this long for an OSD, and a reboot takes less. */
 const patienceMs = 10 * 60_000;
 
-/** Chooses the members that run monitors, and the keeper. Makes one change at a time, and none that loses the quorum. */
+/**
+ * Chooses the members that run monitors, and the keeper, which sends Ceph's commands. Makes one change at a time, and
+ * none that loses the quorum.
+ */
 export const monitors: Step<Draft<CephCluster>, CephDeps> = {
   run(draft, { listMembers, now }) {
     const { status } = draft;

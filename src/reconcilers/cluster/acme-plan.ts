@@ -30,7 +30,7 @@ export interface AcmeReport {
 
 export type AcmePlan =
   | { readonly kind: 'off' }
-  /** The report is stored before the CA is contacted, so that if the leader crashes, the next one does not retry at once. */
+  /** The report is stored before the CA is contacted, so that after a leader crash the next leader does not retry at once. */
   | (AcmeReport & { readonly kind: 'order' })
   | (AcmeReport & { readonly kind: 'rest'; readonly untilMs: number });
 

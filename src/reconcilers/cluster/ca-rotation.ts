@@ -10,7 +10,7 @@ import type { Draft } from '../draft.ts';
 import { isOnline } from '../member/availability.ts';
 import type { Outcome, Step } from '../step.ts';
 
-/** What comes after a step; `finish` means that every member has carried out the last one. */
+/** The next step of a CA rotation. `finish` means that every member has applied the last step. */
 export type RotationMove = 'finish' | Extract<RotationStep, 'Canceled' | 'Ended' | 'Signing'>;
 
 export interface RotationVerdict {

@@ -14,7 +14,7 @@ export interface FailoverFacts {
   readonly instancesIn: (namespace: string) => readonly Instance[];
   readonly volumesOf: (instance: Instance) => readonly StorageVolume[];
   readonly devices: readonly FenceDevice[];
-  /** How long this leader has seen the same result from `findSilence`. */
+  /** How long `findSilence` has returned the same result on this leader. */
   readonly silentMs: number;
   readonly nowMs: number;
 }

@@ -70,7 +70,10 @@ function findMisconfigured(device: FenceDevice, deps: ConfirmedDeps): Outcome | 
   return findMissing(device, deps) ?? (problem === undefined ? undefined : wait('GroupIncomplete', problem));
 }
 
-/** A device that is alone in its group switches only part of the host's power: the others are missing or misspelt. */
+/**
+ * A device that is alone in its group switches only part of the host's power, because the group's other devices are
+ * missing or misspelled.
+ */
 export function findGroupProblem(
   { metadata, spec }: FenceDevice,
   devices: readonly FenceDevice[],

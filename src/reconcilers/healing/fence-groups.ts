@@ -2,7 +2,7 @@ import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { findGroupProblem, isConfirmed } from './fence-device.ts';
 
-/** Devices that all have to succeed: those of one `spec.group`, or a single device that has none. */
+/** Fence devices that must all succeed: those of one `spec.group`, or a single device without a group. */
 export type FenceGroup = readonly [FenceDevice, ...FenceDevice[]];
 
 /** Splits the devices of one member into alternatives, in the order of the first name in each. */

@@ -57,7 +57,8 @@ function evaluateDisk(instance: Instance, facts: HealableFacts): ConditionText {
   if (facts.isPoolShared && status.imageDigest === undefined)
     return no('NoDisk', 'its disk has not been created yet');
   if (spec.standby !== undefined) return evaluateStandby(instance, facts);
-  // A new disk would have the same name as the spare disk, which another member is about to delete.
+  // A recreated root disk would have the same name as the spare copy that a move has left, and that another member is
+  // about to delete.
   if (facts.isPoolShared && status.spareDisk !== undefined)
     return no('SpareDisk', `a move has a copy of its disk in pool ${status.spareDisk.pool}`);
   if (spec.from !== undefined)

@@ -14,13 +14,14 @@ export interface MemberFacts {
   readonly areLeasesOver: boolean;
   /** Returns how long this leader has seen another member in the state `Fencing`. */
   readonly fencingMsOf: (member: string) => number;
-  /** Called only for a failed member. */
+  /** Lists the other members. Called only for a member that has failed. */
   readonly listOthers: () => readonly Member[];
 }
 
 // Allows for an election, in case the leader is the member that fails, and for a start from a locally stored image.
 const allowanceMs = 20_000;
-// Well above the longest lease wait. A tenant could otherwise extend that wait indefinitely by toggling healing.
+// The timeout of one member's turn at fencing, well above the longest lease wait. A tenant could otherwise extend that
+// wait indefinitely by toggling healing.
 const turnMs = 120_000;
 
 /** Returns the maximum time from the member's last heartbeat until the first of its instances runs elsewhere. */

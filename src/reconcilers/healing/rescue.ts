@@ -56,7 +56,7 @@ export function healOn(
   }
   status.state = 'Pending';
   for (const field of ['pid', 'runsWith', 'startedAt', 'addresses'] as const) status[field] = undefined;
-  // A member creates a new disk if the status has no image digest.
+  // Clearing the image digest makes the new member create a disk from the image.
   if (disk === 'Image') status.imageDigest = undefined;
   const message = `member ${from} failed; on ${member} it is ${describeHealed(status.healed)}`;
   for (const type of ['Prepared', 'Running', 'Ready']) {

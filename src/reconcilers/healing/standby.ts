@@ -33,7 +33,7 @@ export interface StandbyFacts {
 
 export interface StandbyPlan {
   readonly standby: Standby | undefined;
-  /** Why no copy is started. */
+  /** Why no standby copy is started. */
   readonly problem?: string;
 }
 
@@ -44,7 +44,7 @@ export function planStandby(instance: Instance, facts: StandbyFacts): StandbyPla
   const resting = { standby: standby && { ...standby, next: undefined } };
   if (isBeingPromoted(instance)) return resting;
   if (spec.standby === undefined) return { standby: undefined };
-  // The copy stays where it is, because healing may need it there.
+  // The standby copy stays on its member, because healing may need it there.
   if (isUnheard(facts.getMember(status.member ?? '')) || (move !== undefined && move.phase !== 'Pending'))
     return resting;
   if (status.imageDigest === undefined) return { standby: undefined, problem: 'it has no disk yet' };
@@ -91,7 +91,7 @@ function chooseMember(instance: Instance, desired: InstanceStandby, facts: Stand
   // The instance would not be healed on a member that its namespace may not use.
   if ((named ?? name) === name && isInGroups(keeper, facts.allowedGroups)) {
     if (away === undefined) return { standby };
-    // The member may only be restarting, which does not justify a full copy to another one.
+    // The copy's member may only be restarting, which does not justify a full copy to another member.
     if (facts.nowMs <= (findFreshUntilMs(instance) ?? 0))
       return { standby, problem: `member ${name} ${away}` };
   }

@@ -23,7 +23,7 @@ export const expiry: Step<Draft<Image>, ExpiryDeps> = {
   },
 };
 
-/** An image never expires while an instance refers to it. */
+/** Whether the image has expired. An image never expires while an instance refers to it. */
 export function hasExpired({ spec, status }: Image, nowMs: number, cacheExpiryDays: number): boolean {
   const inUse = findCondition(status, 'InUse');
   if (inUse?.status !== 'False') return false;

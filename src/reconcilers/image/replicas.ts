@@ -11,7 +11,7 @@ export interface ReplicasDeps {
   readonly hasMember: (name: string) => boolean;
   /** Members that run instances of this image. */
   readonly listUsingMembers: (image: Image) => readonly string[];
-  /** -1 means on every member. */
+  /** The minimum number of copies. -1 means a copy on every member. */
   readonly minimalReplica: () => number;
 }
 

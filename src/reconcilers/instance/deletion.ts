@@ -14,7 +14,8 @@ export interface DeletionDeps {
 const quietMs = 1_500;
 
 /**
- * Returns how much longer to defer a deletion's status. Most end by then, and it would conflict with the member's last write.
+ * Returns how much longer to defer the status of a deletion. Most deletions end by then, and the write would conflict
+ * with the member's last one.
  */
 export function findQuietMs(
   { deletionTimestamp }: Pick<Instance['metadata'], 'deletionTimestamp'>,
@@ -29,7 +30,7 @@ export function findQuietMs(
 export const deletion: Step<Draft<Instance>, DeletionDeps> = {
   condition: 'Deleted',
   run({ status }, { getMember }) {
-    // The condition is never True, because the object is gone by then.
+    // The condition never becomes True, because the object is gone once the deletion is done.
     const { member: name, move } = status;
     const member = name === undefined ? undefined : getMember(name);
     if (member === undefined) {

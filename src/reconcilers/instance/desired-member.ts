@@ -27,7 +27,7 @@ export function isRequested({ spec }: Instance, name: string, getMember: GetMemb
   return found !== undefined && memberSettings(found.spec).groups.includes(clusterGroup);
 }
 
-/** Records that the requested group was reached, so that regrouping members later does not restart instances. */
+/** Records that the instance has reached its requested member group, so that regrouping members later does not restart it. */
 export function noteGroup(draft: Draft<Instance>, getMember: GetMember): void {
   const { spec, status } = draft;
   const { member, clusterGroup } = spec.placement ?? {};

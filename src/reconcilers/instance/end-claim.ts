@@ -8,12 +8,15 @@ import { end } from '../move/end.ts';
 
 export interface HolderDeps {
   readonly listRestores: () => readonly BackupRestore[];
-  /** Looks in the instance's namespace. */
+  /** Looks up an Operation in the instance's namespace. */
   readonly getOperation: (name: string) => Operation | undefined;
   readonly nowMs: () => number;
 }
 
-/** An evacuation tries three times, and then stops the instance where it is. A tenant could otherwise block it with one claim. */
+/**
+ * How long a controller's move may wait for a claim. An evacuation tries three times, and then stops the instance where
+ * it is. A tenant could otherwise block the evacuation with one claim.
+ */
 const maxQueuedMs = 10 * 60_000;
 
 /** Whether the instance has a claim that can outlive its holder or reach a deadline. */
@@ -32,7 +35,7 @@ export function endLapsedClaims(instance: Instance, deps: HolderDeps): InstanceS
     const isUnsafe = shown?.keepsStopped === true && holder?.status?.committed !== true;
     if (holder === undefined || (!isUnsafe && (isRestoreFinished(holder) || isOverdue))) delete status.claim;
   }
-  // An Operation times out by itself, but its finalizer can be removed by force.
+  // An Operation enforces its own timeout, but it can vanish earlier if a user removes its finalizer.
   if (operation !== undefined && deps.getOperation(operation.name)?.metadata.uid !== operation.uid)
     delete status.operation;
   if (move === undefined || isHandedOver(move)) return status;

@@ -35,7 +35,7 @@ export const placement: Step<Draft<Instance>, PlacementDeps> = {
     delete status.placement;
     const holder = deps.findStray(keyOf(draft));
     if (holder !== undefined) return describeLost(holder);
-    // An instance that has been placed before is fenced by its epoch.
+    // Only a new instance has to wait for reports of strays. One that has been placed before is fenced by its epoch.
     const unreported = status.epoch === undefined ? deps.listUnreported() : [];
     if (unreported.length > 0) return describeUnreported(unreported);
     // Waits until all members have created a new pool or network. Otherwise the member that finishes first would get all
@@ -73,7 +73,8 @@ function choose(draft: Instance, { findPlace, memberOfSnapshot }: PlacementDeps)
 }
 
 /**
- * After a recovery, manifests may recreate an instance that still runs as a stray. A second one would start without its data.
+ * After a recovery, manifests may recreate an instance that still runs as a stray. The new instance would start without
+ * that data.
  */
 function describeLost(member: string): Outcome {
   const message =

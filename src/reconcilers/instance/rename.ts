@@ -11,7 +11,7 @@ import { isDeleting } from '../finalizers.ts';
 import { blocked, settled, type Step } from '../step.ts';
 
 export interface TakeOverDeps {
-  /** Looks in the instance's namespace. */
+  /** Looks up an instance in the same namespace. */
   readonly getInstance: (name: string) => Instance | undefined;
 }
 
@@ -44,7 +44,10 @@ export const takeOver: Step<Draft<Instance>, TakeOverDeps> = {
   },
 };
 
-/** What the cluster has recorded about the instance, and not about its name or its object. */
+/**
+ * Returns the status fields that a renamed instance inherits: those about the instance itself, and not about its name
+ * or its object.
+ */
 function inheritRecords(former: Instance, epoch: number): InstanceStatus {
   const { autostart, clusterGroup, evacuation, exit, pastRequests } = former.status ?? {};
   const { from = '', evictedFrom } = evacuation ?? {};
@@ -106,7 +109,8 @@ export function renameSnapshot(
       namespace,
       name: free,
       ...(labels === undefined ? {} : { labels }),
-      // Its data exists already, and must be removed even if it is deleted before its first reconcile.
+      // The snapshot's data exists already, and must be removed even if the object is deleted before its first
+      // reconcile.
       ownerReferences: [{ apiVersion, kind: 'Instance', name: heir, uid: heirUid }],
       finalizers: [snapshotFinalizer],
     },

@@ -253,7 +253,7 @@ function given(name: string | undefined): readonly string[] {
   return name === undefined ? [] : [name];
 }
 
-/** Always stalled: a user has to create the missing object or fix the spec. */
+/** The outcome is always stalled, because a user has to create the missing object or fix the spec. */
 function blocked(reason: string, message: string): Blocked {
   return { kind: 'blocked', reason, message, isStalled: true };
 }

@@ -50,8 +50,9 @@ function isTaken(
 }
 
 /**
- * A reservation that was granted stays: each member of a standard bridge leases addresses without knowing the others'. For the
- * same reason two instances can have one lease, and the first may reserve it.
+ * A reservation that was granted is never revoked, because each member of a standard bridge leases addresses without
+ * knowing the other members' leases. For the same reason two instances can lease one address, and the first of them may
+ * reserve it.
  */
 function wasAssignedFirst(other: Instance, instance: Instance, { network, address }: Reservation): boolean {
   if (instance.status?.member !== undefined && holdsAddress(instance, network, address)) return false;

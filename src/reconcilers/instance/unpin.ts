@@ -11,7 +11,7 @@ export const unpin: Step<Instance, Pick<FinalizerDeps, 'hasMember'>> = {
     // The member existed when this spec was resolved. A name that never existed is a mistake, which `Resolved` reports.
     const verdict = findCondition(status, 'Resolved');
     const wasResolved = verdict?.observedGeneration === metadata.generation && verdict?.status === 'True';
-    // An earlier release kept the pin of a member that it had evacuated and removed.
+    // An earlier release kept `spec.placement.member` after it had evacuated and removed that member.
     if (wasResolved || status.lastMove?.from === placement.member) delete placement.member;
     return settled;
   },

@@ -29,9 +29,9 @@ import { timedRecheckMs, waiting, type RolloutStep, type Situation, type Write }
 interface ReplicaStep {
   readonly replica: Instance;
   readonly record: ReplicaRecord | undefined;
-  /** The replica needs the change, and its turn has not come. */
+  /** The replica needs the change, and is waiting for its turn. */
   readonly isQueued?: true;
-  /** What is being done to the replica, or awaited from it. */
+  /** The action in progress on the replica, or what the rollout waits for. */
   readonly activity?: string;
   readonly write?: Write | undefined;
 }
@@ -128,7 +128,7 @@ function planReplica(
   return isChanged ? change : (planSnapshot(situation, rollout, replica, record) ?? change);
 }
 
-/** A replica that was created during the rollout has no former disk, so a rollback gives it only the stable spec. */
+/** Records a replica that was created during the rollout. It has no former disk, so a rollback gives it only the stable spec. */
 function recordCreated({ set }: Situation, replica: Instance): ReplicaStep {
   const { name, uid = '' } = replica.metadata;
   return { replica, record: { name, uid, hash: set.status?.stableHash ?? '' }, activity: `creating ${name}` };
@@ -186,7 +186,8 @@ function followChange(situation: Situation, replica: Instance, record: ReplicaRe
   const { readySince: _readySince, ...unready } = record;
   return {
     replica,
-    // A new replica that no member can take has not run, which is no reason to discard the data of the others.
+    // A new replica that cannot be placed has never run, so it does not justify a rollback that discards the other
+    // replicas' data.
     record: trackDeadline(situation, unready, !isInterrupted(replica) && findUnplaced(replica) === undefined),
     activity: `${record.name} is not ready: ${obstacle}`,
     write: planNeededRestart(situation, replica),

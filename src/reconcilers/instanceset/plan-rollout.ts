@@ -58,7 +58,7 @@ function planInterruptions(situation: Situation): RolloutStep {
     };
   }
   if (outdated.size === 0) return planRestarts(situation);
-  // Unready new replicas use up the budget, so a template that does not work costs no more than that.
+  // Unready new replicas count against `maxUnavailable`, so a broken template takes down no more replicas than that.
   const next = chooseNext(situation, [...outdated], busy.length);
   return {
     writes: next.map((object) => ({ verb: 'delete', object, isConditional: true })),
@@ -78,7 +78,7 @@ function listOwnSnapshots({ set, kept, listSnapshots }: Situation): readonly Sna
     );
 }
 
-/** Leaves the snapshot to the user: it may be the only good copy of the disk. */
+/** Removes the rollout's label so that the snapshot is kept for the user. It may be the only good copy of the disk. */
 function release(before: Snapshot): Write {
   const { [rolloutSnapshotLabel]: _set, ...labels } = before.metadata.labels ?? {};
   return { verb: 'update', before, object: { ...before, metadata: { ...before.metadata, labels } } };

@@ -21,7 +21,7 @@ import { waiting, type RolloutStep, type Situation, type Surroundings, type Writ
 
 export interface SetStep {
   readonly status: InstanceSetStatus;
-  /** The writes of a batch are sent in order, and a refusal ends only its own batch. */
+  /** The writes of a batch are sent in order. If the API rejects one, only the rest of its batch is skipped. */
   readonly batches: readonly (readonly Write[])[];
   readonly outcome: Outcome;
 }
@@ -69,7 +69,7 @@ export function planStep(set: InstanceSet, surroundings: Surroundings, nowMs: nu
   };
 }
 
-/** A set that was recreated with another claim has replicas without its volume. */
+/** Creates the volumes that existing replicas lack, as after the set was recreated with a different volume claim. */
 function planMissingVolumes({ set, kept, hasVolume }: Situation): readonly Write[] {
   return kept
     .flatMap(({ metadata }) => buildVolumes(set, metadata.name))
@@ -88,8 +88,8 @@ function planScaling(
   const remove = plan.remove.filter((one) => !surge.includes(one));
   if (missing.length === 0 && remove.length === 0) return { writes: [] };
   const { rollout } = set.status ?? {};
-  // Scaling waits until the rollout is stored. A replica that is created earlier could not be marked, and
-  // a rollback would miss it.
+  // Scaling waits until the rollout is stored. A replica that was created earlier could not be marked as part of the
+  // rollout, and a rollback would miss it.
   if (step.rollout !== undefined && step.rollout.id !== rollout?.id) return { writes: [] };
   const isJoining = rollout?.phase === 'Updating' && set.spec.paused !== true;
   const create = missing
@@ -119,7 +119,10 @@ function describeTaken(set: InstanceSet, name: string): string {
   return `instance ${name} does not belong to this set, or has another template: rename or delete it, or let the set adopt it, without applying the template, with "kubectl label -n ${set.metadata.namespace ?? defaultNamespace} --overwrite instance ${name} ${labels}"`;
 }
 
-/** Never hides a failure, and settles only when the rollout, scaling and the other replicas have nothing left to wait for. */
+/**
+ * Combines the outcomes of one pass. A failure always wins, and the result is settled only when the rollout, scaling
+ * and the other replicas have nothing left to wait for.
+ */
 function chooseOutcome(
   { outcome, rollout }: RolloutStep,
   scaling: Outcome | undefined,

@@ -25,7 +25,7 @@ export function isServing(replica: Instance): boolean {
   return keepsServing(replica) && isMeantToServe(replica);
 }
 
-/** Whether the replica is serving, or is stopped as the template says. */
+/** Whether the replica is serving, or is stopped because its template requests that. */
 export function isAvailable({ spec: { template } }: InstanceSet, replica: Instance): boolean {
   const isWantedUp = wantsRunning(template.spec) && !wantsFrozen(template.spec);
   return isWantedUp ? isServing(replica) : isReady(replica);
@@ -43,7 +43,7 @@ export function findObstacle(replica: Instance): string | undefined {
   const { status } = replica;
   const progress = classifyProgress(replica);
   const prepared = findCondition(status, 'Prepared');
-  // A move that is refused is no fault of the template.
+  // A replica that keeps serving while its move is refused does not indicate a broken template.
   const isMisplaced =
     findCondition(status, readyCondition)?.reason === cannotMoveReason && isServing(replica);
   if (progress.kind === 'waiting' && !isMisplaced) return findUnresolved(replica) ?? progress.message;
@@ -56,7 +56,7 @@ export function findObstacle(replica: Instance): string | undefined {
   return claim === undefined ? 'it is being evacuated' : describeClaim(claim);
 }
 
-/** Whether the replica is down for a reason that no template causes, so that no deadline applies. */
+/** Whether the replica is down for a reason that is unrelated to its template, so that no progress deadline applies. */
 export function isInterrupted(replica: Instance): boolean {
   const { status } = replica;
   const isOffline = findCondition(status, readyCondition)?.reason === 'MemberOffline';

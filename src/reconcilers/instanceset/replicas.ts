@@ -17,14 +17,16 @@ export interface ReplicasDeps extends Surroundings {
   readonly write: (write: Write, signal: AbortSignal) => Promise<unknown>;
 }
 
-// One large set must not hold a worker for long. The writes requeue the set, so the rest follows in later passes.
+// The limit of writes per pass, so that a large set does not hold a worker for long. The writes requeue the set, so the
+// rest follows in later passes.
 const writesMax = 50;
 
 export const replicas: Step<Draft<InstanceSet>, ReplicasDeps> = {
   condition: readyCondition,
   async run(draft, deps, signal) {
     const { status, batches, outcome } = planAdoption(draft, deps) ?? planStep(draft, deps, deps.nowMs());
-    // A stale cache must not erase a replica for a size or a template that has been taken back, or adopt for a deleted set.
+    // With a stale cache, this could erase a replica for a size or template that has since been reverted, or adopt an
+    // instance for a deleted set.
     const isRisky = batches
       .flat()
       .some(({ verb, object }) => verb !== 'create' && object.kind === 'Instance');

@@ -11,10 +11,13 @@ import { isRestartDue } from './plan-replicas.ts';
 import { isMeantToServe, needsRestart, withAnnotations } from './replica-state.ts';
 import { waiting, type RolloutStep, type Situation, type Write } from './rollout-step.ts';
 
-/** A restart that has failed is tried again when its Operation expires. */
+/** A failed restart is retried when its Operation expires. */
 const ttlSecondsAfterFinished = 600;
 
-/** The same cause gives the same name, so a new leader does not restart the replica again. */
+/**
+ * Builds the Operation that restarts a replica. Its name derives from the cause, so a new leader does not restart the
+ * replica again.
+ */
 function buildRestart({ set }: Situation, { metadata }: Instance, cause: string): Operation {
   const { name, namespace = '', uid = '' } = metadata;
   return {
@@ -29,7 +32,7 @@ function buildRestart({ set }: Situation, { metadata }: Instance, cause: string)
   };
 }
 
-/** Restarts a replica whose member reports that a change of its spec needs it. */
+/** Restarts a replica whose member reports that a spec change needs a restart. */
 export function planNeededRestart(situation: Situation, replica: Instance): Write | undefined {
   if (!needsRestart(replica) || findUnresolved(replica) !== undefined) return undefined;
   const object = buildRestart(
@@ -48,7 +51,7 @@ export function planRestarts(situation: Situation): RolloutStep {
   const find = (replica: Instance): Operation | undefined => getOperation(build(replica).metadata.name);
   const candidates = new Set(plan.restart.filter((one) => find(one) === undefined));
   const underway = new Set(plan.restart.filter((one) => !candidates.has(one)));
-  // A stopped replica is marked too, or it would be restarted after its next start.
+  // A stopped replica is marked as restarted too. Otherwise it would be restarted after its next start.
   const done = kept.filter(
     (one) =>
       isRestartDue(set.spec.restartedAt, one) &&

@@ -24,7 +24,7 @@ interface Recorded {
 }
 
 interface ReplicaStep extends Recorded {
-  /** What the rollback awaits from the replica. Absent when the replica is done, or its turn has not come. */
+  /** What the rollback waits for on this replica. Absent when the replica is done, or is waiting for its turn. */
   readonly activity?: string;
   readonly write?: Write | undefined;
   /** Why the replica's disk cannot be restored. */
@@ -34,8 +34,8 @@ interface ReplicaStep extends Recorded {
 const longestMessage = 2_000;
 
 /**
- * One write puts back a replica's spec and requests the restore in `spec.restore`, so no crash can separate the two.
- * Replicas that are down go at once, and the others within `maxUnavailable`.
+ * Plans the rollback of an in-place rollout. A single write reverts a replica's spec and sets `spec.restore`, so a
+ * crash cannot separate the two. Replicas that are down are reverted at once, and the others within `maxUnavailable`.
  */
 export function planRollback(situation: Situation, rollout: Rollout): RolloutStep {
   const { kept, settings } = situation;

@@ -134,7 +134,7 @@ export function findSnapshot(
   instance: string,
 ): Snapshot | undefined {
   const { name } = buildSnapshot(set, rollout, instance).metadata;
-  // A user can create a snapshot with this name, but not with the label.
+  // Checks the label, because a user can create a snapshot with this name but cannot set the label.
   return listSnapshots(instance).find(
     ({ metadata }) => metadata.name === name && metadata.labels?.[rolloutSnapshotLabel] === set.metadata.name,
   );

@@ -28,7 +28,7 @@ export interface Situation extends Surroundings {
   readonly set: InstanceSet;
   readonly settings: RolloutSettings;
   readonly plan: ReplicasPlan;
-  /** The replicas that stay, from the highest ordinal down. */
+  /** The replicas that the set keeps, from the highest ordinal down. */
   readonly kept: readonly Instance[];
   /** The number of available temporary replicas. */
   readonly surgeCount: number;
@@ -42,7 +42,7 @@ export interface RolloutStep {
   readonly rollout?: InstanceSetStatusRollout | undefined;
 }
 
-/** No event announces that a quota has capacity again, or that a name is free. */
+/** The polling interval while idle, because no event announces that a quota has capacity again, or that a name is free. */
 const idleRecheckMs = 10_000;
 /** The polling interval for `minReadySeconds` and the deadlines of an in-place rollout. */
 export const timedRecheckMs = 1_000;

@@ -8,7 +8,7 @@ import { isHeld } from '../../api/placement/evacuation.ts';
 import { choosesInstance } from '../../api/policy/forwards.ts';
 import type { MaintenanceDeps } from './plan.ts';
 
-// This long after its move, a forward's target that has not become ready no longer holds up an evacuation.
+// How long after its move a forward's target may stay unready before the evacuation stops waiting for it.
 const readyMs = 120_000;
 
 /**
@@ -42,7 +42,10 @@ function isPeer(forward: NetworkForward, { metadata: { name, labels = {} } }: In
   return hasTarget(forward, name) || choosesInstance(forward, name, labels);
 }
 
-/** A requested move does not count: a tenant could otherwise block an evacuation by repeating it. */
+/**
+ * Whether a controller is moving the instance. A user's move does not count, because a tenant could block an evacuation
+ * by repeating it.
+ */
 function isInTransit(instance: Instance, nowMs: number): boolean {
   if (!shouldRun(instance) || isHeld(instance)) return false;
   const move = findActiveMove(instance);

@@ -13,9 +13,12 @@ export function isStopMode(mode: EvacuationMode | undefined): boolean {
   return mode === 'stop' || mode === 'force-stop' || mode === 'stateful-stop';
 }
 
-/** A directory, port or host NIC of the same name on another member is a different one. Placement checks the volumes. */
+/**
+ * Whether a device works on another member. A directory, port or host NIC there is a different one, even with the same
+ * name. Volumes are checked by placement.
+ */
 function isPortable({ type, disk }: InstanceDevice, spec: InstanceSpec): boolean {
-  // Its state is in the VM's volume.
+  // A VM's TPM state is in its volume, and moves with it.
   if (type === 'tpm') return spec.type === 'virtual-machine';
   return type === 'nic' || disk?.path === '/' || disk?.source === 'tmpfs:' || disk?.volume !== undefined;
 }

@@ -47,7 +47,10 @@ export function planLeave(
   });
 }
 
-/** Chooses a target. One to which a move has just failed is used only as a last resort; placement alone would repeat it. */
+/**
+ * Chooses the target member. A member to which a move has just failed is the last resort, because placement alone would
+ * choose it again.
+ */
 function findRefuge(
   instance: Instance,
   planned: Turn['planned'],
@@ -78,8 +81,8 @@ export function beginMove(instance: Instance, home: string, move: Move): Entry {
 }
 
 /**
- * Returns the limit of move attempts. It doubles away from the instance's original member, because attempts may have been spent
- * on returning there, which does not rule out other members.
+ * Returns the limit of move attempts. It doubles while the instance is away from its original member, because some
+ * attempts may have been spent on returning there, and other members may still work.
  */
 function attemptsToLeave({ status }: Instance): number {
   return status?.evacuation?.from === status?.member ? attemptsMax : 2 * attemptsMax;

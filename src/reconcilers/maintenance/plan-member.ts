@@ -65,7 +65,10 @@ export function planMember(
   return [...decided, ...stranded.map((one) => planStranded(one, member, deps))];
 }
 
-/** Whether the limit of concurrent moves keeps this instance waiting. A guest can prolong its move, so there are spare workers. */
+/**
+ * Whether the limit of concurrent moves keeps this instance waiting. Other namespaces get spare workers, because a
+ * guest can prolong its move.
+ */
 function isFullFor({ metadata }: Instance, moving: readonly Instance[], movesMax: number): boolean {
   const running = new Counts();
   for (const one of moving) running.change(one.metadata.namespace ?? '', 1);
@@ -88,14 +91,17 @@ function planInstance(
   return isHere ? { instance, action: 'Start', stage: 'underWay' } : planReturn(instance, member, deps, turn);
 }
 
-/** Whether a stop mode overrides a move away from the member. It does so for every move, whatever its reason. */
+/**
+ * Whether the member is evacuated by stopping its instances, which overrides every move away from it, whatever the
+ * move's reason.
+ */
 function isOverruled({ from }: Move, instance: Instance, member: Member): boolean {
   return (
     from === member.metadata.name && mustKeepOff(instance, member) && isStopMode(member.spec.evacuation?.mode)
   );
 }
 
-/** Whether a requested move takes away an instance that the evacuation has stopped and no longer handles. */
+/** Whether a user's move is taking away an instance that the evacuation has stopped and no longer handles. */
 function leavesByItself(instance: Instance): boolean {
   return isParked(instance) && findActiveMove(instance)?.reason === 'Requested';
 }

@@ -179,7 +179,8 @@ function findTarget(
     const before = source.percent - target.percent;
     const gain =
       before - Math.abs(before - weigh(reserved, source.allocatable) - weigh(reserved, target.allocatable));
-    // The lower bound keeps a move that only swaps two loads from passing on a rounding error.
+    // The lower bound rejects a move that only swaps the loads of two members, which a rounding error could otherwise
+    // let through.
     return before >= thresholdPercent && gain >= Math.max(minimumGainPercent, 1e-6);
   });
   if (worthwhile.length === 0) return undefined;

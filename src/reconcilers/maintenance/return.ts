@@ -79,8 +79,8 @@ function isOver(instance: Instance, home: Member | undefined): boolean {
 }
 
 /**
- * Clears what no longer applies in `status.evacuation`: the order to stay stopped, and finished evictions, which the next cordon
- * would otherwise reactivate.
+ * Clears what no longer applies in `status.evacuation`: the order to stay stopped, and finished evictions, which the
+ * next cordon would otherwise reactivate.
  */
 function trimNote(
   instance: Instance,

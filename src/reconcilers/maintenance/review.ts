@@ -83,7 +83,7 @@ function reviewMember(
   };
 }
 
-/** An instance that is stopped because its evacuation mode says so is no obstacle. */
+/** Lists the instances that would stay down. One that is stopped because its evacuation mode requests that is not an obstacle. */
 function listLeftDown(member: Member, entries: readonly Entry[], deps: ReviewDeps): string[] {
   const { name } = member.metadata;
   const staying = entries

@@ -6,8 +6,9 @@ import { findTie } from './find-tie.ts';
 import type { Entry, MaintenanceDeps, Stranded } from './plan.ts';
 
 /**
- * Plans the move of a volume whose user cannot be placed on an evacuated member. The volume's controller carries it out.
- * Volumes move one after the other: the first ties the user, and so the rest, to its target.
+ * Plans the move of a volume off an evacuated member, when the instance that uses it is unplaced and cannot be placed
+ * there. The volume's controller carries the move out. Volumes move one at a time: the first one ties the instance, and
+ * so its other volumes, to the target.
  */
 export function planStranded(
   { volume, user: instance }: Stranded,

@@ -34,7 +34,7 @@ export const decommission: Step<Draft<Member>, DecommissionDeps> = {
   },
 };
 
-/** Decommissions a Member without a host, as after a restore. The other steps of such a Member stop at `joined`. */
+/** Decommissions a Member that has no host, as after a restore. For such a Member, the regular steps end at `joined`. */
 export const decommissionUnjoined: Step<Draft<Member>, DecommissionDeps> = {
   run: (draft, deps, signal) =>
     deps.isInDatabase(draft.metadata.name) === false ? decommission.run(draft, deps, signal) : settled,

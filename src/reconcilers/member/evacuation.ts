@@ -7,7 +7,7 @@ export interface EvacuationDeps {
   readonly planOf: (member: Member) => readonly Entry[];
 }
 
-// Keeps the object small, because every member watches every Member.
+// The limit of listed instances. It keeps the object small, because every member watches every Member.
 const shownMax = 50;
 
 /** Reports what is left of an evacuation or a restore. The maintenance controller does the work. */

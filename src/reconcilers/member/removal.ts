@@ -57,7 +57,7 @@ export interface RemovalManner {
 }
 
 const namedAtMost = 5;
-// The voters and their online state can change without any change to this Member.
+// Votes are polled, because the voters and their online state can change without any change to this Member.
 const votesRecheckMs = 1_000;
 // Well below the API's concurrency limit for members and controllers, which would reject the same requests in every pass.
 const deletedAtOnce = 50;
@@ -112,7 +112,10 @@ export function evaluateVotes(name: string, deps: RemovalFacts): Outcome | undef
   return { kind: 'waiting', reason: 'VoteNeeded', message, recheckMs: votesRecheckMs };
 }
 
-/** Returns why its Ceph disks must not be drained yet. That cannot be undone, so all else must have left first. */
+/**
+ * Returns why the member's Ceph disks must not be drained yet. Draining cannot be undone, so all other data must have
+ * left the member first.
+ */
 export function findDrainObstacle(name: string, deps: RemovalDeps): Outcome | undefined {
   const [obstacle] = listObstacles(name, { ...deps, cephPartsOn: () => [] });
   const lack = deps.findCephLack(name);

@@ -11,7 +11,10 @@ export interface RoleHolder {
   readonly isLeader: boolean;
   readonly isOnline: boolean;
   readonly isEvacuated: boolean;
-  /** The member has announced a stop. Its vote is transferred if possible, and its other role waits for its return. */
+  /**
+   * The member has announced that it is stopping. Its vote is transferred if possible, and any other role is kept until
+   * it returns.
+   */
   readonly isLeaving: boolean;
   /** A role change for it just failed, so it keeps its role and other candidates are tried first. */
   readonly isPassedOver: boolean;

@@ -15,7 +15,7 @@ export type RoleChange =
       readonly kind: 'assign';
       readonly member: string;
       readonly role: DatabaseRole;
-      /** Completes "because …". */
+      /** The reason for the change. The text completes "because …". */
       readonly because: string;
     }
   | { readonly kind: 'transfer'; readonly to: string; readonly because: string };

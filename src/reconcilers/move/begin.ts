@@ -36,7 +36,8 @@ export function begin(draft: Draft<Instance>, asked: Move, deps: MoveDeps): void
     ...(sharedVolumes.length > 0 ? { sharedVolumes } : {}),
     from: status.member,
     pool,
-    // Each attempt gets a new ID, because a copy that was complete before the instance ran again is outdated now.
+    // Each attempt gets a new ID, because the disk copy of an earlier attempt is outdated once the instance has run
+    // again.
     attempt: metadata.resourceVersion,
     startedAt: asked.startedAt ?? formatTimestamp(nowMs()),
   };
@@ -68,7 +69,10 @@ function namesOf(volumes: readonly StorageVolume[]): string[] {
   return volumes.map(({ metadata }) => metadata.name);
 }
 
-/** An evacuation or a restore falls back to a cold move: it would otherwise stop the instance, which is the longer outage. */
+/**
+ * Whether a move must restart the instance. An evacuation or a restore falls back to a cold move, because the
+ * alternative is to stop the instance, which is a longer outage.
+ */
 function needsRestart({ cold, reason }: Move, burden: string | undefined): boolean {
   return cold === true || (burden !== undefined && (reason === 'Evacuation' || reason === 'Restore'));
 }

@@ -25,10 +25,13 @@ export function findEnding(draft: Draft<Instance>, current: Move, deps: MoveDeps
     : undefined;
 }
 
-/** The source set `Running` and `Ready` to false when it stopped the instance, so a true value comes from the target. */
+/**
+ * Detects that the instance runs on the target. The source set `Running` and `Ready` to false when it stopped the
+ * instance, so a true value comes from the target.
+ */
 function findArrival(draft: Draft<Instance>, deps: MoveDeps): Ending | undefined {
   const { status } = draft;
-  // The move must stay until its volumes have followed, because only `status.move` reassigns them.
+  // `status.move` must stay until the volumes have been reassigned to the target, because nothing else reassigns them.
   if (status.move?.volumes?.some(({ name }) => carries(status.move, deps.getVolume(name))) === true)
     return undefined;
   // An evacuated source must not be switched off before it has released the disks.
@@ -36,13 +39,16 @@ function findArrival(draft: Draft<Instance>, deps: MoveDeps): Ending | undefined
   if (isTrue(status, 'Running') || isTrue(status, 'Ready'))
     return isArriving ? undefined : { result: 'Moved' };
   if (findGraceMs(draft, deps) > 0) return undefined;
-  // An instance that cannot start on the target must be able to move on, or back.
+  // An instance that cannot start on the target must be able to move to another member, or back to the source.
   const next = isRequested(draft, status.member ?? '', deps.getMember) ? undefined : findTarget(draft, deps);
   if (typeof next !== 'string') return undefined;
   return { result: 'Failed', message: `it was redirected to ${next} before it had started` };
 }
 
-/** Returns how much longer the target has to start the instance. Moving it on before a start leaves a stray on the source. */
+/**
+ * Returns how much longer the target has to start the instance. Another move before that start would leave a stray on
+ * the source.
+ */
 export function findGraceMs({ status }: Draft<Instance>, { nowMs }: MoveDeps): number {
   const { handedOverAt } = status.move ?? {};
   if (handedOverAt === undefined) return 0;

@@ -2,7 +2,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 
 export interface MovingDisks {
-  /** The names of the volumes that are copied. */
+  /** The names of the volumes that are copied to the target. */
   readonly carried: readonly string[];
   /** The instance's volumes that stay in shared pools. */
   readonly shared: readonly StorageVolume[];
@@ -10,7 +10,10 @@ export interface MovingDisks {
   readonly newPool?: string | undefined;
 }
 
-/** What keeps a VM from moving live. Two members can open a raw volume, but only one can mount a file system. */
+/**
+ * Returns why the VM's disks prevent a live move, or undefined. Two members can open a raw volume, but only one can
+ * mount a file system.
+ */
 export function findBurden({ status = {} }: Instance, disks: MovingDisks): string | undefined {
   const { carried, shared, newPool } = disks;
   const { rawDisk, sharedPool } = status;

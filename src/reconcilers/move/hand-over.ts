@@ -22,7 +22,8 @@ export function handOver({ status }: Draft<Instance>, current: Move, deps: MoveD
           }
         : known,
     );
-  // Healing has consumed that standby copy. After the move it would look like a valid copy on another member.
+  // Healing has turned that standby copy into the instance's disk. After the move, its record would look like a valid
+  // copy on another member.
   if (locateCopy(status.standby)?.member === status.member) delete status.standby;
   if (current.pool !== undefined) exchangeDisks(status, to, current.pool);
   status.member = to;

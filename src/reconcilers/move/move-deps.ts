@@ -16,9 +16,9 @@ export interface MoveDeps extends Pick<PlacementDeps, 'assume' | 'findPlace'> {
   /** See `findPoolChange`. */
   readonly findNewPool: (instance: Instance) => string | undefined;
   readonly getVolume: (name: string) => StorageVolume | undefined;
-  /** Looks in the instance's namespace. */
+  /** Looks up an instance in the same namespace. */
   readonly getInstance: (name: string) => Instance | undefined;
   readonly nowMs: () => number;
-  /** A plan reports a move that only has to wait for its turn. */
+  /** Set by `muster plan`, which reports a move even if the move has to wait for its turn. */
   readonly isForecast?: boolean;
 }

@@ -13,12 +13,15 @@ import { findDesiredMember, isRequested } from '../instance/desired-member.ts';
 import type { MoveDeps } from './move-deps.ts';
 
 interface Obstacle {
-  /** A `claim` and an `outage` of a member end by themselves, `unavailable` needs an operator, and `unfit` the instance's owner. */
+  /**
+   * A `claim` and a member's `outage` end without intervention. `unavailable` needs an operator, and `unfit` needs the
+   * instance's owner.
+   */
   readonly kind: 'claim' | 'outage' | 'unavailable' | 'unfit';
   readonly message: string;
 }
 
-// Long, because each attempt may stop the instance.
+// The delay before a failed move is retried. It is long because each attempt may stop the instance.
 export const retryMs = 5 * 60_000;
 
 /** Returns the time until a failed move may be retried. A spec change ends the wait, because it may have removed the cause. */
@@ -56,7 +59,8 @@ export function findObstacle(draft: Draft<Instance>, to: string, deps: MoveDeps)
   const claimed = findClaimObstacle(draft, deps);
   if (claimed !== undefined) return claimed;
   if (imageDigest === undefined) {
-    // Otherwise an evacuation would spend all its attempts on a new instance at once, and leave it behind.
+    // A disk that is still being created is waited for. An evacuation would otherwise spend all its attempts on a new
+    // instance at once, and leave it behind.
     const isComing = state !== 'Error' && deps.isResolvable(draft);
     return { kind: isComing ? 'claim' : 'unfit', message: 'it has no disk yet' };
   }
@@ -73,7 +77,7 @@ export function findObstacle(draft: Draft<Instance>, to: string, deps: MoveDeps)
 function findClaimObstacle(instance: Instance, deps: MoveDeps): Obstacle | undefined {
   const { isForecast = false, getInstance } = deps;
   const { renamedFrom } = instance.status ?? {};
-  // A rename ends when the former instance has passed on its snapshots, and is deleted.
+  // A rename ends when the instance with the former name has handed over its snapshots, and is being deleted.
   const former = renamedFrom === undefined ? undefined : getInstance(renamedFrom);
   if (former !== undefined && isOtherName(instance, former) && !isDeleting(former.metadata))
     return { kind: 'claim', message: `waiting for its rename from ${former.metadata.name}` };
@@ -83,8 +87,8 @@ function findClaimObstacle(instance: Instance, deps: MoveDeps): Obstacle | undef
 }
 
 /**
- * Whether a live move would delay an evacuation in a stop mode. A guest can drag one out for hours, and its owner can repeat
- * it.
+ * Whether a live move would delay an evacuation that stops instances. A guest can prolong a live move for hours, and
+ * its owner can repeat it.
  */
 function holdsUpStop(draft: Draft<Instance>, { getMember, movesLive }: MoveDeps): boolean {
   const { member = '', move: current, state } = draft.status;

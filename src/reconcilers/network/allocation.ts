@@ -44,8 +44,8 @@ export function allocateSubnets(draft: Draft<Network>, deps: AllocationDeps): Ou
 }
 
 /**
- * Releases a subnet that another network has won. Two can get the same one if both are reconciled before either write is
- * seen.
+ * Releases a subnet that another network has won. Two networks can get the same subnet if both are reconciled before
+ * either write is seen.
  */
 function giveUpLost(draft: Draft<Network>, others: readonly SubnetClaim[], deps: AllocationDeps): void {
   for (const field of ['ipv4Address', 'ipv6Address'] as const) {

@@ -8,7 +8,7 @@ export interface Claim {
   readonly value: string;
 }
 
-/** Neither scope is a valid network name. */
+/** These scopes cannot collide with a network's, because neither is a valid network name. */
 export const tunnelScope = '#tunnels';
 export const routeScope = '#routes';
 

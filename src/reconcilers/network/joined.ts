@@ -71,7 +71,7 @@ function listNodes(network: Draft<Network>, deps: JoinedDeps): NetworkStatusNode
     claims.isFreeFor(scope, { scope, value });
   const used = new Set([...nodes.map((node) => node.ipv4Address), ...listInstanceAddresses()]);
   const isNew = (value: string | undefined): boolean => fits(value) && !used.has(value);
-  // Allocated from the top of the range, which users rarely choose for an instance.
+  // Node addresses are allocated from the top of the range, which users rarely choose for an instance.
   const free = walkRangesDown(ranges).filter(isNew);
   return listMembers()
     .toSorted((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1))

@@ -59,7 +59,7 @@ export function allocatePort(port: Draft<NetworkPort>, deps: PortAllocationDeps)
   claims.add(keyOf(port), claimsOfPort(port));
   const trouble = refusal ?? findLostRoute(port);
   if (trouble === undefined) return { kind: 'settled', message: addressesOfPort(port).join(', ') };
-  // The message names the NIC, because the instance repeats it and may have several NICs.
+  // The message names the NIC, because it is copied to the status of the instance, which may have several NICs.
   return { ...trouble, message: `NIC ${spec.device}: ${trouble.message ?? ''}` };
 }
 

@@ -12,14 +12,15 @@ export interface PublishedDeps {
 }
 
 /**
- * Gives each content one serial, so that a secondary may query any member. A missing network does not block the other
- * records.
+ * Gives each version of the zone's content one serial, so that a secondary server may query any member. A missing
+ * network does not block the other records.
  */
 export const published: Step<Draft<NetworkZone>, PublishedDeps> = {
   condition: 'Published',
   run({ spec, status }, { buildContent, getNetwork, nowMs }) {
     const { digest, lines } = buildContent();
-    // At least the current time, so that a recreated zone is newer than the secondaries' copies of the old one.
+    // The serial is at least the current time, so that a recreated zone is newer than the secondaries' copies of the
+    // old one.
     if (status.digest !== digest)
       status.serial = Math.max((status.serial ?? 0) + 1, Math.floor(nowMs() / 1_000));
     Object.assign(status, { digest, recordCount: lines.length });

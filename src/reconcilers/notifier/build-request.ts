@@ -120,7 +120,10 @@ function describeEvent({
 
 type Described = ReturnType<typeof describeEvent>;
 
-/** Only Muster's own words about the cluster are unquoted. A message about a tenant's object may repeat what the tenant wrote. */
+/**
+ * Formats an Event as one line. Only Muster's own messages about the cluster are unquoted, because a message about a
+ * tenant's object may repeat what the tenant wrote.
+ */
 function formatLine({
   object: { kind = '', namespace, name = '' },
   reason,

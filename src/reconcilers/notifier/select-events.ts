@@ -59,7 +59,7 @@ export function findSentVersion(notifier: Notifier): number {
   return sent <= own ? sent : own;
 }
 
-/** All kinds share the store's one counter. */
+/** Resource versions are comparable across kinds, because all kinds share the store's revision counter. */
 export function versionOf({ metadata }: Event | Notifier): number {
   return Number(metadata.resourceVersion);
 }

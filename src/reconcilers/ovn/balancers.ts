@@ -4,7 +4,7 @@ import { parseKey } from '../../api/resource.ts';
 import { gatewaysOf, proberOf, type LogicalNetwork } from './logical-network.ts';
 import { familyOf, pairs, row, type Row } from './rows.ts';
 
-/** OVN has no port ranges: each port is an entry with all targets. */
+/** The limit of load balancer entries. OVN has no port ranges, so each port is an entry with all targets. */
 const maxEntries = 10_000;
 /** The limit per namespace. Forwards that share an address could otherwise add 100,000 entries for each address. */
 const maxPerNamespace = 50_000;

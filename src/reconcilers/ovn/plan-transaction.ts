@@ -52,7 +52,7 @@ export function planTransaction(
       ? []
       : [{ op: 'update', table, where: whereIs(there), row: Object.fromEntries(changed) }];
   });
-  // This includes a second row with the same key, which an abandoned write can leave behind.
+  // The stale rows include a second row with the same key, which an abandoned write can leave behind.
   const stale = found.filter((one) => !wanted.has(idOf(one)) || known.get(idOf(one)) !== one);
   return [...stale.map((one) => ({ op: 'delete', table: one.table, where: whereIs(one) })), ...writes];
 }

@@ -40,7 +40,8 @@ export function renderRouter(logical: LogicalNetwork, balancers: readonly Row[])
       // Without these two options, each router on an uplink has flows for every other router on it.
       always_learn_from_arp_request: 'false',
       dynamic_neigh_routers: 'true',
-      // In seconds. OVN would otherwise keep the MAC address of the uplink's router even after that is replaced.
+      // The maximum age of a learned MAC address, in seconds. OVN would otherwise keep the address of the uplink's
+      // router even after that router is replaced.
       mac_binding_age_threshold: 60,
     }),
   });

@@ -22,7 +22,7 @@ export interface Way {
 
 export type WayVerdict = Way | { readonly problem: string };
 
-// Limited because each chassis monitors every gateway of its networks.
+// The number of gateways is limited because each chassis monitors every gateway of its networks.
 const maxGateways = 5;
 
 export function routerHwaddr(network: Network): string {

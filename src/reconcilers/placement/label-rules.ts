@@ -13,7 +13,7 @@ interface Term {
 
 interface Scene {
   readonly ledger: Ledger;
-  /** Members that could have the instance if they were empty. */
+  /** The members that could run the instance if they had no other instances. */
   readonly fit: readonly Host[];
   /** A member whose instances are all leaving, so that they do not count for affinity. */
   readonly abandoned: string | undefined;
@@ -81,7 +81,7 @@ function attract(
     ledger.cohorts.selectedBy(own.namespace, labelSelector),
     abandoned,
   );
-  // The first of a group of instances with affinity to one another has none to join, so it may go anywhere.
+  // The first of several instances with affinity to one another has no peer to join, so it may go anywhere.
   const isFirst = counts.size === 0 && selects(labelSelector, own.labels);
   return {
     weight,

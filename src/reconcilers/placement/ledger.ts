@@ -17,7 +17,7 @@ export interface Host extends Readonly<Load> {
   readonly member: Member;
   /** The member's own labels, and Kubernetes' standard node labels. */
   readonly labels: Labels;
-  /** Used to break ties. */
+  /** A hash that breaks ties between members. */
   readonly hash: number;
   /** The CPUs available to instances, or 0 until the member reports them. */
   readonly cpus: number;

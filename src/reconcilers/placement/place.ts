@@ -174,7 +174,10 @@ function keepPreferences({ status }: Instance, rules: readonly Rules[], ledger: 
   return present === undefined ? [] : [buildNoWorseFilter(present, scores)];
 }
 
-/** A new instance waits for the stray of its name, and a standby copy reports it, so only moves avoid its member. */
+/**
+ * Only a move avoids a member that has a stray with the instance's name. A new instance waits for that stray instead,
+ * and a standby copy reports it.
+ */
 function listDiskFilters(
   instance: Instance,
   desired: PlacementRequest,

@@ -30,7 +30,7 @@ export interface Sifted {
   readonly verdicts: readonly Verdict[];
 }
 
-// Limited because verdicts are stored in the instance's status.
+// The number of names is limited because verdicts are stored in the instance's status.
 const maxNames = 32;
 const maxReasons = 16;
 

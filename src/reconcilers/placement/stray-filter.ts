@@ -18,7 +18,10 @@ export function buildStrayFilter(instance: Instance, attached: readonly Attached
   };
 }
 
-/** A move after which the instance never started leaves its copy on the source, and a move back may overwrite that. */
+/**
+ * Whether the stray may be the copy that the source kept after a move whose target never started the instance. A move
+ * back may overwrite that copy.
+ */
 function mayBeSpare({ reason }: MemberStatusStray, member: string, { status = {} }: Instance): boolean {
   const { healed, lastMove } = status;
   return (

@@ -10,7 +10,7 @@ import { enumerate } from '../in-use.ts';
 import { blocked, settled, type Step } from '../step.ts';
 
 export interface AclDeps {
-  /** Looks in the ACL's namespace. */
+  /** Looks up an address set in the ACL's namespace. */
   readonly getAddressSet: (name: string) => NetworkAddressSet | undefined;
 }
 
@@ -21,7 +21,10 @@ export interface GuardedDeps {
 
 const directions = ['ingress', 'egress'] as const;
 
-/** Members fail closed on their own. This step only reports the cause to users. */
+/**
+ * Reports why an ACL cannot be enforced. This is only informational, because members drop the traffic of such an ACL on
+ * their own.
+ */
 export const aclReady: Step<Draft<NetworkACL>, AclDeps> = {
   condition: 'Ready',
   run(draft, { getAddressSet }) {

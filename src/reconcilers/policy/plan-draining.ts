@@ -2,9 +2,12 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { NetworkForwardStatus } from '../../api/generated/network-forward.ts';
 
 export interface DrainingDeps {
-  /** Lists the forward's namespace. */
+  /** Lists the instances in the forward's namespace. */
   readonly listInstances: () => readonly Instance[];
-  /** The online members that have the forward's network. Undefined while some member's release cannot acknowledge. */
+  /**
+   * Lists the online members that have the forward's network. Undefined while some member runs a release that cannot
+   * acknowledge a change of the targets.
+   */
   readonly listForwardingMembers: () => readonly string[] | undefined;
 }
 

@@ -3,7 +3,7 @@ import type { Replicator, ReplicatorStatus } from '../../api/generated/replicato
 import type { Transfer } from '../../api/generated/transfer.ts';
 
 const minuteMs = 60_000;
-// The time allowed for the copying itself.
+// The time allowed for the copy itself, before a replicator counts as lagging.
 const allowanceMs = 5 * minuteMs;
 
 export interface RunReport {

@@ -14,7 +14,7 @@ import { enumerate } from '../in-use.ts';
 import type { Step } from '../step.ts';
 
 export interface ComplianceDeps extends Omit<RestrictionContext, 'allowed'> {
-  /** Returns the namespace's objects that still request something. A completed snapshot does not. */
+  /** Returns the namespace's objects whose spec is still acted on. A completed snapshot is not among them. */
   readonly listObjects: () => readonly KubernetesObject[];
 }
 

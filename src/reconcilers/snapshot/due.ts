@@ -50,7 +50,7 @@ function isWorthKeeping(source: Scheduled): boolean {
   // A held copy has no complete disk yet. During a live move, a snapshot would abort the move or be copied while the VM is
   // paused.
   if (source.spec.hold !== undefined) return false;
-  // A volume on another member than its spec names still has its files.
+  // A volume that cannot move to the member in its spec is not Ready, but still has its files.
   if (isVolume(source))
     return (
       isTrue(source.status, 'Ready') || findCondition(source.status, 'Ready')?.reason === cannotMoveReason

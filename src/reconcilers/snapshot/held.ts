@@ -6,7 +6,7 @@ import { addFinalizer, isDeleting, removeFinalizer } from '../finalizers.ts';
 import { settled, type Step } from '../step.ts';
 
 export interface HeldDeps {
-  /** Looks in the snapshot's namespace. */
+  /** Looks up the instance or volume in the snapshot's namespace. */
   readonly getSource: (of: SnapshotOf) => KubernetesObject | undefined;
   readonly hasMember: (name: string) => boolean;
 }
@@ -18,7 +18,7 @@ export const held: Step<Snapshot, HeldDeps> = {
     const source = getSource(spec.of);
     if (isDeleting(metadata)) {
       const member = status?.member;
-      // The snapshot of a renamed instance has data before it has a member.
+      // The snapshot of a renamed instance already has data on disk before its status names a member.
       const isFollowing =
         spec.renamedFrom !== undefined &&
         source !== undefined &&

@@ -5,7 +5,7 @@ import { blocked, settled, type Step } from '../step.ts';
 import { placedOn } from '../storagevolume/moving.ts';
 
 export interface PlacementDeps {
-  /** Looks in the snapshot's namespace. */
+  /** Looks up the instance or volume in the snapshot's namespace. */
   readonly getSource: (of: SnapshotOf) =>
     | {
         readonly metadata: { readonly uid?: string | undefined };
@@ -16,7 +16,7 @@ export interface PlacementDeps {
 
 const heldRecheckMs = 100;
 
-/** An instance that moves takes its snapshots along, also those that are being deleted. */
+/** Reassigns a snapshot to the member to which its source has moved, even if the snapshot is being deleted. */
 export const following: Step<Draft<Snapshot>, PlacementDeps> = {
   run(draft, { getSource }) {
     const { spec, status } = draft;

@@ -7,7 +7,10 @@ interface Parted {
   readonly status: { readonly members?: readonly StoragePoolStatusMember[] | undefined };
 }
 
-/** Always settles, because a pool with a warning is still used. The members record the Events. */
+/**
+ * Reports the pool's health. The step always settles, because a pool with a warning is still used. The members record
+ * the Events.
+ */
 export const healthy: Step<Parted, ReadyDeps> = {
   condition: 'Healthy',
   isBookkeeping: true,

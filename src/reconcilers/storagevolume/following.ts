@@ -8,7 +8,7 @@ import { settled, type Step } from '../step.ts';
 export interface FollowingDeps {
   /** Returns the instances that use the volume. */
   readonly listInstances: () => readonly Instance[];
-  /** Looks in the volume's namespace. */
+  /** Looks up an instance in the volume's namespace. */
   readonly getInstance: (name: string) => Instance | undefined;
   readonly nowMs: () => number;
 }

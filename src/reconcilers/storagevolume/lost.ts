@@ -11,7 +11,10 @@ export function isLost({ status }: StorageVolume, { hasMember, sharedPool }: Los
   return status?.member !== undefined && !hasMember(status.member) && sharedPool === undefined;
 }
 
-/** The volume keeps its member, so that it is not created again empty, and so that a restore finds it. */
+/**
+ * Reports a volume whose member was removed. The volume keeps `status.member`, so that it is not recreated empty, and
+ * so that a restore finds it.
+ */
 export const lost: Step<Draft<StorageVolume>, LostDeps> = {
   run(draft, deps) {
     if (!isLost(draft, deps)) return settled;

@@ -19,11 +19,11 @@ export interface MovingDeps extends Pick<FollowingDeps, 'listInstances' | 'nowMs
   readonly sharedPool: StoragePool | undefined;
   /** The object that has the volume's name in its pool on that member. */
   readonly findNamesake: (member: string) => string | undefined;
-  /** Where the evacuation of its member sends the volume, if its user has no member. */
+  /** Returns the member to which an evacuation sends the volume, if the instance that uses it is unplaced. */
   readonly findRefuge: () => string | undefined;
 }
 
-/** A member of an earlier release would ignore its part of the move. */
+/** The feature level for volume moves. A member of an earlier release would ignore its part of the move. */
 const movingLevel = 4;
 
 /**

@@ -71,7 +71,7 @@ function chooseMember(
   const user = listInstances().find((instance) => instance.status?.member !== undefined);
   // A transferred volume needs a member to store its files even before any instance uses it.
   const keeper = from?.kind === 'Transfer' && listInstances().length === 0 ? findAnyMember() : undefined;
-  // Written by a restore in a namespace whose Restriction forbids spec.member.
+  // A restore sets `status.requestedMember` in a namespace whose Restriction forbids `spec.member`.
   const restored = status?.requestedMember === '' ? undefined : status?.requestedMember;
   return (
     user?.status?.member ??

@@ -4,7 +4,10 @@ import type { Draft } from '../draft.ts';
 import { settled, type Step } from '../step.ts';
 import { handVolumeTo, type FollowingDeps } from './following.ts';
 
-/** Reassigns a volume when its instance is healed from a standby copy that includes it. The instance's write decides. */
+/**
+ * Reassigns a volume when its instance is healed from a standby copy that includes it. The write to the instance
+ * commits the healing.
+ */
 export const rescued: Step<Draft<StorageVolume>, FollowingDeps> = {
   run(draft, { listInstances, nowMs }) {
     const { status } = draft;

@@ -15,7 +15,10 @@ export interface SharingDeps extends Pick<FollowingDeps, 'listInstances' | 'nowM
   readonly getMember: (name: string) => Member | undefined;
 }
 
-/** Assigns a volume in a shared pool to its users' member. The volume's lock makes the new member wait for the old one. */
+/**
+ * Assigns a volume in a shared pool to the member of the instances that use it. The volume's lock makes the new member
+ * wait for the old one.
+ */
 export const sharing: Step<Draft<StorageVolume>, SharingDeps> = {
   run(draft, { sharedPool, getMember, listInstances, nowMs }) {
     const { status } = draft;
@@ -23,7 +26,7 @@ export const sharing: Step<Draft<StorageVolume>, SharingDeps> = {
     if (sharedPool === undefined || member === undefined || path === undefined) return settled;
     if (isTrue(status, readyCondition)) delete status.formerMembers;
     const users = listInstances();
-    // A user that has moved live is already writing to the volume.
+    // An instance that has moved live is already writing to the volume on its new member.
     const arrived = users.filter((user) =>
       isJoinedBy(user.status?.move, draft.metadata.name, user.status?.member),
     );

@@ -2,8 +2,8 @@
 const refusedLink = /User "(system:link:([a-z0-9][a-z0-9.-]{0,62}))" cannot /;
 
 /**
- * Returns advice on granting access. A new link has no rights, and the refusal names a resource that the user never asked
- * for.
+ * Returns advice on granting access. A new link has no permissions, and the API's error names a resource that the user
+ * never asked for.
  */
 export function adviseOnRights(message: string, namespace: string): string | undefined {
   const [, user, link] = refusedLink.exec(message) ?? [];

@@ -109,7 +109,10 @@ export function isMade(disk: Disk): boolean {
   return (isInstance(disk) ? disk.status?.imageDigest : disk.status?.path) !== undefined;
 }
 
-/** Whether its member has reported it as stopped for the current spec. An offline member reports nothing, and may run it. */
+/**
+ * Whether the instance's member has reported it as stopped for the current spec. An offline member reports nothing, and
+ * may still run it.
+ */
 export function isAtRest({ metadata, status }: Instance): boolean {
   if (status?.member === undefined) return true;
   const running = findCondition(status, 'Running');

@@ -20,7 +20,7 @@ export function evaluateLive(original: Instance, getProfile: GetProfile): string
   return burden && `${what} cannot move live: ${burden} cannot be transferred with its memory; ${restart}`;
 }
 
-/** Another cluster can reach neither the instance's shared pool nor its volumes. */
+/** Returns why the disks prevent a live move. Another cluster can reach neither the instance's shared pool nor its volumes. */
 function findBurden({ status = {} }: Instance, volumes: readonly string[]): string | undefined {
   if (status.sharedPool !== undefined) return `its disk in the shared pool ${status.sharedPool}`;
   return volumes.length > 0 ? `its volumes (${volumes.join(', ')})` : undefined;

@@ -83,7 +83,7 @@ async function createDependency(job: Job, object: KubernetesObject): Promise<voi
   const resource = findResource(object);
   const created = await createMarked(job, resource, object).catch(ignoreReasons('AlreadyExists'));
   if (created !== undefined || !comesWithNamespace(object)) return;
-  // There the profile is a copy, which only its controller writes.
+  // In a namespace that shares profiles, the default profile is a copy, which only the sharing controller writes.
   if (isSharing(await read(job.own, namespaces, object.metadata.namespace ?? ''), 'profiles')) return;
   const specOf = (one: KubernetesObject | undefined): unknown => (one && 'spec' in one ? one.spec : {});
   const spec = mergeDiff(specOf(await read(job.own, resource, object.metadata.name)), specOf(object));
@@ -95,7 +95,7 @@ async function release(job: Job, { metadata, spec }: Instance, original: Instanc
   const current = await read(job.own, instances, metadata.name);
   if (current === undefined) throw new Error(`instance ${metadata.name} was deleted meanwhile`);
   if (wantsRunning(spec)) {
-    // `spec.running` gets the backup's own value, which is usually none.
+    // `spec.running` is set to its value in the backup, where it is usually absent.
     const start: { readonly spec?: object } = buildRunPatch(current, true);
     await patch(job.user, instances, current, {
       ...start,

@@ -27,7 +27,7 @@ import {
   type Job,
 } from '../restore-job.ts';
 
-/** The limit of one attempt at a restore, and so of its claims. */
+/** The maximum duration of one attempt at a restore, and so of its claims. */
 export const longestRunMs = 7 * 24 * 3_600_000;
 /** How long a restore waits for another disruption to end, and for a shutdown. */
 const patienceMs = 15 * 60_000;
@@ -70,14 +70,15 @@ export async function claimInstance(job: Job, instance: Instance): Promise<void>
     };
     await patchIfUnchanged(own, instances, free, { status: { claim } });
   });
-  // A rename that is already waiting would give the restored disk the spec from before. Later ones are refused.
+  // A pending rename would combine the restored disk with the spec from before the restore. The claim makes later
+  // renames fail.
   const heir = (await listPresent(job, instances)).find((one) => isHeirOf(one, instance));
   if (heir !== undefined) throw new Error(`instance ${name} is being renamed to ${heir.metadata.name}`);
 }
 
 /**
- * Stops the instance, and returns it as it is then. Below feature level 5 it has no claim, and is stopped through its spec,
- * which another client can change back.
+ * Stops the instance, and returns the stopped object. Below feature level 5 there are no claims, so the instance is
+ * stopped through its spec, which another client can revert.
  */
 export async function keepStopped(job: Job, instance: Instance): Promise<Instance> {
   const { own, user } = job;
@@ -90,7 +91,7 @@ export async function keepStopped(job: Job, instance: Instance): Promise<Instanc
   const hasStopped = (seen: Instance): boolean => {
     requireKeptStopped(job, stopping, seen);
     if (!isClaimedBy(job, seen)) return evaluateRunning(seen, false).kind === 'done';
-    // Only this reason shows that the member has seen the claim, and has no start under way.
+    // Only this reason proves that the member has seen the claim, and is not starting the instance.
     return seen.status?.member === undefined || findCondition(seen.status, 'Running')?.reason === heldReason;
   };
   // The worker is kept through an ordinary shutdown, because waiting for another would prolong the downtime.
@@ -117,7 +118,10 @@ export async function listClaimed(job: Job): Promise<readonly Instance[]> {
   return (await listTouched(job, instances)).filter((one) => isClaimedBy(job, one));
 }
 
-/** Lifts the stop first, and waits for the members: the next holder would take their old report for a lasting hold. */
+/**
+ * Releases the restore's claims. It first lets the instances run and waits for their members, because the next holder
+ * would mistake a stale report for a permanent hold.
+ */
 export async function releaseClaims(job: Job): Promise<void> {
   const setAll = async (claim: Partial<Claim> | null): Promise<void> => {
     for (const instance of await listClaimed(job))

@@ -41,7 +41,8 @@ export async function createDisk(job: Job, source: Source, planned: PlannedDisk)
   };
   if (!isInstance(object))
     return createFromImages(job, source, planned, { image: await stage(member), snapshots: [] });
-  // The instance is created as one that has lost its disk. So it keeps its own Image, and needs no copy of the backup afterwards.
+  // The instance is created as if it had lost its disk, which its member then recovers. So it keeps its own Image, and
+  // needs no copy of the backup afterwards.
   const instance = await createUnplaced(job, object);
   await job.report(`placing instance ${object.metadata.name}`);
   await place(job, planned, instance, { recovery: { backup: job.restore.spec.backup, digest: item.digest } });
@@ -49,7 +50,10 @@ export async function createDisk(job: Job, source: Source, planned: PlannedDisk)
   if (image !== undefined) await releaseImage(job, image);
 }
 
-/** Creates the instance or volume last, so that this one write commits it. Without it, the snapshots are deleted as abandoned. */
+/**
+ * Creates the snapshots first and the instance or volume last, so that this last write commits the restore. If it never
+ * happens, the snapshots are deleted as abandoned.
+ */
 async function createFromImages(
   job: Job,
   source: Source,
@@ -82,14 +86,15 @@ async function createFromImages(
   await releaseImage(job, staged.image, isInstance(subject));
 }
 
-/** Returns false if a snapshot of a deleted namesake still has the name. */
+/** Returns false if a snapshot of a deleted object with the same name still has this name. */
 export function awaitFreeName(own: Client, { metadata }: Snapshot): Promise<boolean> {
   return poll(own, namesakeMs, async () => (await read(own, snapshots, metadata.name)) === undefined);
 }
 
 /**
- * Creates an object whose disk comes from the Image. A volume gets a requested member, because the controller would otherwise
- * wait for its first user. If it already has a user, the controller places it on that user's member.
+ * Creates an object whose disk comes from the Image. A volume gets a requested member, because the controller would
+ * otherwise wait for an instance to use it. If an instance already uses it, the controller places it on that instance's
+ * member.
  */
 export async function createFrom(job: Job, { object, member }: PlannedDisk, image: string): Promise<Subject> {
   const subject = await createMarked(job, findResource(object), withImage(object, image));
@@ -100,13 +105,16 @@ export async function createFrom(job: Job, { object, member }: PlannedDisk, imag
   );
 }
 
-/** The instance refers to a nonexistent profile until `place`, so that it is not placed and gets no empty disk. */
+/**
+ * Creates the instance with a reference to a nonexistent profile, so that it is not placed and gets no empty disk.
+ * `place` removes that reference.
+ */
 export function createUnplaced(job: Job, object: Instance): Promise<Instance> {
   const profiles = [...instanceProfiles(object.spec), `restore-${job.restore.metadata.uid ?? ''}`];
   return createMarked(job, instances, { ...object, spec: { ...object.spec, running: false, profiles } });
 }
 
-/** Gives the instance the status of one that has had a disk, and lets the scheduler see it. */
+/** Sets the status of an instance that has had a disk before, and releases the instance to the scheduler. */
 export async function place(
   { own, user }: Job,
   planned: PlannedDisk,

@@ -13,7 +13,7 @@ import { isReady, read, waitFor, waitUntil, type Client } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import type { Subject } from '../plan/restore-plan.ts';
 
-/** Gets each state, and throws once the disk has been in one for too long, or has failed too often. */
+/** Is called with each state of the disk. Throws once the disk has been in one state for too long, or has failed too often. */
 export type Track = (next: Omit<Progress, 'since'>) => Promise<void>;
 
 export const uploadPatienceMs = 5 * 60_000;
@@ -24,7 +24,8 @@ const longestMs: Partial<Record<Progress['state'], number>> = {
   Uploading: Infinity,
   Unpacking: Infinity,
 };
-// A member retries indefinitely, which would block the disks that are queued behind this one.
+// The limit of failures per disk. The member itself retries indefinitely, which would block the disks that are queued
+// behind this one.
 const maxFailures = 3;
 export const noUploadMessage = 'no client uploaded it within 5 minutes';
 
@@ -42,7 +43,7 @@ export function trackProgress(first?: Progress, save?: (progress: Progress) => P
   };
 }
 
-/** Only the member knows whether it has the disk. If it asks for the content, `stage` sends that to it. */
+/** Waits until the member has the disk. If the member reports that it needs the content, `stage` sends the content to it. */
 export async function deliverDisk(
   own: Client,
   subject: Subject,
@@ -76,7 +77,7 @@ export async function awaitUpload(own: Client, image: Image, name: string, track
   await waitFor(own, images, image, async (seen) => {
     if (isReady(seen)) return true;
     const member = importerOf(seen) ?? '';
-    // A member that has died still seems to be fetching.
+    // The status of a member that has died still shows it as fetching.
     const isDown = member !== '' && isUnheard(await read(own, members, member));
     const isUploading = seen.status?.members?.some(({ state }) => state === 'Fetching') === true;
     const message = `${isUploading ? 'uploading' : 'waiting for an upload'} to ${member || 'a member'}`;

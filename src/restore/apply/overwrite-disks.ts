@@ -29,7 +29,10 @@ const formerSpecAnnotation = 'muster.dev/former-spec';
 
 type Entry = BackupRestoreStatusRestored;
 
-/** Returns the instances that must not run while the disks are overwritten: their owners, and the users of the volumes. */
+/**
+ * Returns the instances that must not run while the disks are overwritten: the owners of the root disks, and the
+ * instances that use the volumes.
+ */
 export function listAffected(
   present: readonly KubernetesObject[],
   plan: Pick<RestorePlan, 'instances' | 'volumes'>,
@@ -94,7 +97,10 @@ async function readAffected(job: Job, plan: RestorePlan): Promise<readonly Insta
   return listAffected([...(await listPresent(job, instances)), ...(await listPresent(job, profiles))], plan);
 }
 
-/** The last check before a disk is erased: the safety snapshots have everything only if nothing has run since. */
+/**
+ * The last check before a disk is erased. The safety snapshots are complete only if no instance has run since they were
+ * taken.
+ */
 async function requireUnchanged(job: Job, plan: RestorePlan, stopped: readonly Instance[]): Promise<void> {
   for (const now of await readAffected(job, plan)) {
     const before = stopped.find(({ metadata }) => metadata.uid === now.metadata.uid);
@@ -104,7 +110,7 @@ async function requireUnchanged(job: Job, plan: RestorePlan, stopped: readonly I
   }
 }
 
-/** A claim keeps an instance stopped by itself. */
+/** Returns the spec change that stops the instance. None is needed if the restore's claim already keeps it stopped. */
 function stopUnlessClaimed(job: Job, instance: Instance): { readonly running?: false } {
   return isClaimedBy(job, instance) ? {} : { running: false };
 }

@@ -35,7 +35,7 @@ const atOnce = 2;
 /** Keeps a status with 1,000 failed items well below the size limit of an object. */
 const maxMessageLength = 400;
 
-/** Restores `spec.items`, and continues where `status.items` ends. One that fails does not stop the others. */
+/** Restores `spec.items`, resuming from `status.items`. An item that fails does not stop the others. */
 export async function refillDisks(job: Job): Promise<string> {
   const { items = [] } = job.restore.spec;
   const entries = [...(job.restore.status?.items ?? [])];
@@ -45,7 +45,7 @@ export async function refillDisks(job: Job): Promise<string> {
     if (isDeepStrictEqual(entries[index], next)) return;
     entries[index] = next;
     const message = `${items[index]?.name ?? ''}: ${next.message ?? next.state}`;
-    // Not cancellable, because an undo finds an offer by its entry.
+    // This write is not cancellable, because an undo finds the disks that were offered through these entries.
     await inTurn(() => job.report(message, describeItems(job, entries), job.own.lasting));
   };
   const active = new Set<Promise<void>>();
@@ -98,8 +98,9 @@ export function finishItem(before: Entry | undefined, state: Entry['state'], mes
 }
 
 /**
- * Offers the backup, unless an earlier attempt has. Returns undefined if the item is absent. Each write is conditional: if
- * healing has reassigned the object meanwhile, two members would otherwise hold the same epoch.
+ * Offers the backup to the disk's member, unless an earlier attempt has done so. Returns undefined if the item's object
+ * is absent. Each write is conditional, because two members would otherwise hold the same epoch if healing has
+ * reassigned the object meanwhile.
  */
 function begin(
   { own, restore }: Job,
@@ -113,7 +114,8 @@ function begin(
     const found = await read(own, resource, item.name);
     if (found?.metadata.uid !== item.uid) {
       if (first !== undefined) throw new Error('it was deleted during the restore');
-      // An object that only has the name of the one in the backup, such as a replica that its set recreated, keeps its data.
+      // An object that only shares its name with the one in the backup, such as a replica that its set recreated, keeps
+      // its data.
       return skip(found && 'it was recreated after the backup, and keeps its present data');
     }
     if (isImage(found) && found.status?.digest !== item.digest)
@@ -121,7 +123,8 @@ function begin(
     if (first !== undefined) return found;
     if (!isImage(found)) {
       const { spec, status } = planOffer(restore.spec, item.digest, found, await listAll(own, members));
-      // The spec goes first: after an interruption, the status still names the lost member, so the next attempt continues.
+      // The spec is written first. After an interruption the status then still names the lost member, so the next
+      // attempt continues.
       const pinned = spec === undefined ? found : await patchIfUnchanged(own, resource, found, { spec });
       await patchIfUnchanged(own, resource, pinned, { status });
     }
@@ -176,7 +179,8 @@ async function receiveUpload(job: Job, index: number, member: string, track: Tra
     metadata,
     spec: { source: { file: name, member }, digest, type },
   };
-  // An upload of an earlier attempt continues. If its client has given up, it would not send a new Image of that name.
+  // Reuse the Image of an earlier attempt, whose upload continues. If it is gone, its client has given up, and would
+  // not upload to a new Image of that name.
   const found = await read(own, images, name);
   if (found === undefined && job.restore.status?.items?.[index]?.image !== undefined)
     throw uploadFailed(itemName);

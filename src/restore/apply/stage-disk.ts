@@ -14,14 +14,14 @@ import { sendContent } from '../../runtime/send-content.ts';
 import { isReady, temporaryMs, waitFor, type Client } from '../client.ts';
 import { createMarked, patch, remove, type Job } from '../restore-job.ts';
 
-/** Sends the content of an Image that is ready for it, or has a client send it. */
+/** Sends the content of an Image that is awaiting its upload, or has a client send it. */
 export type Fill = (image: Image) => Promise<void>;
 
 /** Stores a disk as a temporary Image, whose member verifies the digest, the quota and its free space. */
 export function stageDisk(
   job: Job,
   { digest, type }: Pick<Image['spec'], 'digest' | 'type'>,
-  /** The cluster chooses a member only if the digest is given. */
+  /** The member that receives the content. It may be omitted only if the digest is given, and the cluster then chooses one. */
   member: string | undefined,
   fill: Fill,
 ): Promise<Image> {
@@ -65,6 +65,6 @@ export async function uploadDisk(
   const path = withQuery(`${resourcePath(images, metadata)}/content`, query);
   const body = Readable.from(content, { objectMode: false });
   const sending = sendContent(endpoint, { method: 'PUT', path, body }, signal);
-  // A damaged source would otherwise look like a lost connection.
+  // Report the error of the source, because a damaged source would otherwise look like a lost connection.
   (await sending.catch((error: unknown) => Promise.reject(body.errored ?? (error as Error)))).resume();
 }

@@ -46,7 +46,7 @@ const maxNamesBytes = 235;
 const snapshotsMs = 10_000;
 const snapshotCount = 'count/snapshots.muster.dev';
 
-/** The controller recreates the snapshots, so this checks beforehand that the requester could. */
+/** Checks that the requester may create the snapshots, because the controller recreates them with its own permissions. */
 export async function checkSnapshots(
   job: Job,
   { spec }: TrashItem,
@@ -69,8 +69,8 @@ export async function checkSnapshots(
 }
 
 /**
- * Creates the object, which waits for its disk, and has the disk renamed for it. The item names the disk until the restore is
- * committed, so an undo loses nothing.
+ * Creates the object, which waits for its disk, and asks the member to rename the item's disk for it. The item refers
+ * to the disk until the restore is committed, so an undo loses nothing.
  */
 export async function handOverDisk(job: Job, item: TrashItem, planned: PlannedDisk): Promise<void> {
   const { object } = planned;
@@ -97,7 +97,7 @@ async function isTaken({ own }: Job, { spec, status }: TrashItem): Promise<boole
   return all.some((one) => nameDiskOf(one) === status.disk);
 }
 
-/** Its member waits for an Image that never comes, and meanwhile finds the disk. */
+/** Creates a volume from an Image that never arrives. While its member waits for that Image, it finds the renamed disk. */
 async function createWaitingVolume(job: Job, item: TrashItem, planned: PlannedDisk): Promise<Subject> {
   const volume = await createFrom(job, planned, `restore-${job.restore.metadata.uid ?? ''}`);
   const isPlaced = ({ status }: Subject): boolean => status?.member !== undefined;
@@ -162,9 +162,9 @@ export function canHandOver(
   const { size } = isInstance(object)
     ? (devices?.values().find(({ disk }) => disk?.path === '/')?.disk ?? {})
     : object.spec;
-  // A quota counts the size in the spec, so a disk must not be larger.
+  // A quota counts the size in the spec, so the disk must not be larger than that.
   if (size !== undefined && parseBytes(size) < (spec.sizeBytes ?? Infinity)) return false;
-  // In a pool, a disk and a snapshot share one file name.
+  // In a pool, the names of a disk and of its snapshot must fit into one file name together.
   const diskBytes = Math.max(
     spec.disk.length,
     nameDiskOf({ ...object, metadata: { ...object.metadata, namespace } }).length,

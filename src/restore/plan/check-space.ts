@@ -2,7 +2,7 @@ import { humanizeBytes } from '../../api/formats/quantity.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { isOnline, listFreeBytes, type Facts, type PlannedDisk, type RestorePlan } from './restore-plan.ts';
 
-/** What a member's image store keeps free for the database. */
+/** The space that a member's image store keeps free for the database. */
 const keptFreeBytes = 512 * 1024 ** 2;
 
 const sum = (numbers: Iterable<number>): number => [...numbers].reduce((a, b) => a + b, 0);

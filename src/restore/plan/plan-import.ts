@@ -26,7 +26,10 @@ export interface ImportOrder {
   readonly target?: string | undefined;
   /** The pool of an imported volume. The default is the pool in the file. */
   readonly pool?: string | undefined;
-  /** The sender has adapted the spec in the index to this cluster. Only its requests about another disk are dropped. */
+  /**
+   * Whether the sender has already adapted the spec in the export's index to this cluster. If so, only the fields that
+   * refer to another disk are dropped.
+   */
   readonly isPrepared?: boolean | undefined;
   /** Deletes everything if a member cannot create a disk. By default the objects stay, and continue once that is fixed. */
   readonly isAtomic?: boolean | undefined;
@@ -38,7 +41,7 @@ export interface ImportPlan {
   readonly subject: Subject;
   /** The member that the instance or volume must be on, if one is named. */
   readonly member: string | undefined;
-  /** By the name of its entry in the file. They do not refer to their Images yet. */
+  /** The snapshots, by the name of their entry in the export. They do not refer to their Images yet. */
   readonly snapshots: ReadonlyMap<string, Snapshot>;
   /** Messages for the user about what differs from the file. */
   readonly notes: readonly string[];
@@ -99,7 +102,10 @@ async function draftInstance(client: Client, order: ImportOrder, { instance }: E
   return { subject, member: placement?.member, notes };
 }
 
-/** A request in a file, such as `renamedFrom`, would act on an object that merely has the same name here. */
+/**
+ * Drops one-shot requests such as `renamedFrom`, which would act on an unrelated object that has the same name in this
+ * cluster.
+ */
 function withoutRequests(wanted: InstanceSpec): Adapted {
   const spec = withoutHistory(wanted);
   const dropped = Object.keys(wanted).filter((field) => !(field in spec));

@@ -40,7 +40,7 @@ import { findItem, type Facts, type PlannedDisk } from './restore-plan.ts';
 
 interface Setting {
   readonly facts: Facts;
-  /** What the target namespace has, and what the restore creates before its instances. */
+  /** The objects in the target namespace, and those that the restore creates before its instances. */
   readonly available: readonly KubernetesObject[];
   readonly volumes: VolumePlanner;
 }
@@ -53,7 +53,8 @@ export function planInstance(
   const { to = {} } = facts.request;
   const name = to.name ?? original.metadata.name;
   const existing = findObject(facts.present, instances, name);
-  // Its new name would otherwise be reported as another user of its volumes.
+  // Reject an instance that is being renamed. Its new name would otherwise be reported as a second instance that uses
+  // its volumes.
   if (existing?.status?.renamedTo !== undefined)
     throw new Error(`instance ${name} is claimed by ${findClaim(existing)?.holder ?? ''}`);
   const getProfile: GetProfile = (profile) => findObject(available, profiles, profile);

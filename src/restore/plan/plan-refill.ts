@@ -1,4 +1,5 @@
-// A refill gives their disks back to objects that exist, as after the restore of a whole cluster. It never overwrites a disk.
+// A refill restores the disks of objects that already exist, as after the restore of a whole cluster. It never
+// overwrites a disk.
 import { isRestoreFinished } from '../../api/cluster/backup.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { BackupRestore, BackupRestoreSpec } from '../../api/generated/backup-restore.ts';
@@ -36,7 +37,10 @@ export function planRefill({ spec, status }: BackupRestore, facts: RefillFacts):
   });
 }
 
-/** A removed member stays known after an accepted restore has reassigned its disks, so that the command can be repeated. */
+/**
+ * Whether the request may name this member. A removed member still counts after an accepted restore has reassigned its
+ * disks, so that the command can be repeated.
+ */
 function isKnown(member: string, facts: RefillFacts): boolean {
   return (
     facts.members.some(({ metadata }) => metadata.name === member) ||

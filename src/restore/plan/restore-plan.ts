@@ -44,9 +44,9 @@ export interface PlannedDisk<T extends Subject = Subject> {
   readonly original: T;
   /** Absent for a volume that had no content yet. */
   readonly item?: Item | undefined;
-  /** Instead of `item`, for a source that can be read only once. The object is then created in its final form. */
+  /** Set instead of `item` for a source that can be read only once. The object is then created in its final form. */
   readonly staged?: StagedDisk;
-  /** What is overwritten. */
+  /** The existing object that the restore overwrites. */
   readonly existing?: T | undefined;
   readonly pool: string;
   /** Absent if the scheduler chooses. */
@@ -67,7 +67,7 @@ export interface RestorePlan {
   readonly volumes: readonly PlannedDisk<StorageVolume>[];
   readonly instances: readonly PlannedDisk<Instance>[];
   readonly last: readonly KubernetesObject[];
-  /** What differs from the backup. */
+  /** Notes for the user on how the result differs from the backup. */
   readonly notes: readonly string[];
 }
 

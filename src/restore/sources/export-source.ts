@@ -51,7 +51,7 @@ export async function receiveExport(job: Job, order: ImportOrder, upload: Upload
   const disk = { pool: '', member: plan.member, staged: { image, snapshots } };
   const empty = { first: [], images: [], volumes: [], instances: [], last: [], notes };
   if (isInstance(subject)) return { ...empty, instances: [{ ...disk, object: subject, original: subject }] };
-  // A volume without a member would wait for an instance that uses it, so it goes to the member that has the Image.
+  // A volume without a member would wait for an instance to use it, so it is pinned to the member that has the Image.
   const object = { ...subject, spec: { ...subject.spec, member: subject.spec.member ?? importerOf(image) } };
   return { ...empty, volumes: [{ ...disk, object, original: subject }] };
 }

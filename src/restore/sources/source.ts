@@ -10,7 +10,10 @@ export interface Source {
   readonly fill: (image: Image, item: Item) => Promise<void>;
   /** Creates a new instance or volume on the source's own disk. Returns false if the disk has to be copied instead. */
   readonly handOver?: (planned: PlannedDisk) => Promise<boolean>;
-  /** Gets each state of what is created from staged Images. From the first call on, the members can finish alone. */
+  /**
+   * Is called with each state of an object that is created from staged Images. From the first call on, the members can
+   * finish without this job.
+   */
   readonly follow?: (seen: Snapshot | Subject) => void;
   /** Called once every disk is in place. */
   readonly finish?: (job: Job) => Promise<void>;

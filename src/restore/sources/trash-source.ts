@@ -24,13 +24,13 @@ import { remove, type Job } from '../restore-job.ts';
 import type { Item } from './read-contents.ts';
 import type { PlanningSource } from './source.ts';
 
-/** Stands for the digest until a plan needs the content, because computing it reads the whole disk. */
+/** A placeholder for the digest until a plan needs the content, because computing the digest reads the whole disk. */
 const unknownDigest = `sha256:${'0'.repeat(64)}`;
 const reportEveryBytes = 256 * 1024 ** 2;
 
 /** A TrashItem as the source of a restore. A new object gets the item's own disk if it can; all others get a copy. */
 export async function openTrashSource(job: Job, wanted: BackupRestoreTrashItem): Promise<PlanningSource> {
-  // The requester needs the permission to read it.
+  // Read as the requester, who must have permission to read the item.
   const item = await read(
     { ...job.user, namespace: wanted.namespace ?? job.user.namespace },
     trashItems,

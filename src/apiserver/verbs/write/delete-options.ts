@@ -9,7 +9,7 @@ export type PropagationPolicy = 'Background' | 'Foreground' | 'Orphan';
 
 export interface DeleteOptions {
   readonly isDryRun: boolean;
-  /** The disk skips the trash. */
+  /** If set, the disk is erased at once instead of going to the trash. */
   readonly purge?: true;
   readonly uid?: string;
   readonly resourceVersion?: string;

@@ -24,7 +24,7 @@ interface Deletion extends Pick<AdmissionRequest, 'kind' | 'place' | 'user'> {
   readonly purge: true | undefined;
 }
 
-/** Notes who deletes an object with a disk, a namespace or a set, and whether the disk skips the trash. */
+/** Records who deletes an object with a disk, a namespace or a set, and whether the disk skips the trash. */
 export function recordDeletion(
   { authorizer, store }: WriteDeps,
   deletion: Deletion,

@@ -6,7 +6,7 @@ export interface Layout {
   readonly directories: ReadonlyMap<string, string>;
   /** Each disk is the file `DIRECTORY.img`. */
   readonly isBlock: boolean;
-  /** Otherwise, the path of the files within the directory. */
+  /** Unless `isBlock`, the path of the files within the directory. */
   readonly root: '' | 'rootfs';
 }
 

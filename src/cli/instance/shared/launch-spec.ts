@@ -26,7 +26,7 @@ export interface LaunchOptions {
   readonly env?: readonly string[];
   readonly publish?: readonly string[];
   readonly volume?: readonly string[];
-  /** What follows `--`. */
+  /** The arguments after `--`. */
   readonly args?: readonly string[];
   readonly rebuildOnImageUpdate?: boolean;
 }

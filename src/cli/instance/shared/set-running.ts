@@ -47,7 +47,8 @@ export async function restart(connection: Connection, instance: Instance, flags:
   if (created === undefined) return stopAndStart(connection, instance, flags);
   await followOperation(connection, created, flags);
   if (flags.wait === false) return;
-  // The Operation records only lasting problems, and not that the application is still starting.
+  // Read the instance too, because the Operation records only lasting problems, and not that the application is still
+  // starting.
   const restarted = await outlastElection(() =>
     connection.clusterApi.get(instances, instance.metadata, connection.signal),
   );

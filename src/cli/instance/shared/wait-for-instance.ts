@@ -6,7 +6,10 @@ import { findUnplaced, type Progress, type Waiting } from '../../../api/instance
 import { watchUntil } from '../../../runtime/watch-until.ts';
 
 const patienceMs = 120_000;
-/** Enough for a pool or network that was just created. Missing capacity does not appear by itself. */
+/**
+ * How long an instance may stay unplaced. That is enough for a new pool or network, and waiting longer does not help if
+ * capacity is missing.
+ */
 const placementPatienceMs = 10_000;
 /** The limit for the whole command. It exceeds the waits, so that the command can report what it was waiting for. */
 export const instanceCommandMs = 2 * patienceMs + 30_000;

@@ -206,8 +206,8 @@ export class Sequencer {
   }
 
   /**
-   * Writers that wait for each response return together, just after a batch. The first of them must not get its own batch,
-   * or all the others would have to wait for it on every second round.
+   * Whether the next batch may start. Writers that wait for each response send their next writes together, just after a
+   * batch. If the first of them got a batch of its own, all the others would have to wait for it in every second round.
    */
   #hasGathered(): boolean {
     const isCrowd = this.#authors >= crowd && this.#readers.length === 0 && this.#queue.length > 0;

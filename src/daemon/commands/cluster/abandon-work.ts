@@ -23,7 +23,10 @@ const causes = {
   },
 };
 
-/** Longer than the time in which an Operation cleans up, which would delete a copy that may be in use by now. */
+/**
+ * Failed Operations are backdated beyond the time in which they clean up, because a cleanup would delete a copy that
+ * may be in use by now.
+ */
 const backdateMs = 120_000;
 
 type Cause = keyof typeof causes;
@@ -59,7 +62,7 @@ function withdrawRequests<T extends Instance | StorageVolume>(target: T): T {
   const { imageDigest, path }: { imageDigest?: string | undefined; path?: string | undefined } =
     target.status ?? {};
   const hasDisk = (imageDigest ?? path) !== undefined;
-  // A Transfer waits for the restores of an object that it holds.
+  // The requests of a held object are kept, because its Transfer waits for them.
   const { rebuild, restore } = hasDisk && target.spec.hold === undefined ? findDueRequests(target) : {};
   if ((rebuild ?? restore ?? target.status?.operation) === undefined) return target;
   const done = { ...(rebuild !== undefined && { rebuilt: rebuild }), ...(restore && { restored: restore }) };

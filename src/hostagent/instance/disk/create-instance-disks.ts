@@ -357,7 +357,8 @@ export function createInstanceDisks({
       const isLeft =
         !isComplete && (isPurge === true || poolName === undefined || !isInTrash(volume, poolName));
       if (work.length === 0) return isLeft ? 'Unreachable' : 'Done';
-      // The disk in the trash has the same IDs as its copy in another pool.
+      // Keep the ID range reserved if a disk in the trash remains, because it has the same IDs as its copy in another
+      // pool.
       const isHeld = kept.length > 0;
       jobs.ensure(removal, async (_report, until) => {
         using _ = isHeld ? ids?.hold(volume) : undefined;

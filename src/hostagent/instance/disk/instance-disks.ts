@@ -132,7 +132,7 @@ export interface RemovalScope {
   readonly isForAll: boolean;
   /** The volume's current holder is no longer a member. */
   readonly isForsaken?: boolean;
-  /** Deletes a volume that is in the trash. Any other removal leaves that alone. */
+  /** Deletes the volume even if it is in the trash. Any other removal leaves such a volume alone. */
   readonly isPurge?: boolean;
 }
 

@@ -75,7 +75,8 @@ export async function prepareDisk(
 
   const moving = known && (await moveToPool(deps, { ...subject, known }, signal));
   if (moving !== undefined) return { kind: 'preparing', progress: moving };
-  // An Operation has waited for the claim already. The instance keeps running meanwhile, but does not start on its old disk.
+  // Another holder's claim delays the replacement of the disk, unless an Operation has already waited for the claim.
+  // The instance keeps running meanwhile, but does not start on its old disk.
   const rival = findErasing(stored) === undefined ? findDiskRival(stored) : undefined;
   if (
     rival !== undefined &&

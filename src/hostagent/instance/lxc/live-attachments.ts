@@ -11,7 +11,10 @@ export interface LiveContainer {
   readonly pid: string;
   readonly places: PlugPlaces;
   readonly attachments: Attachments;
-  /** The other keys of `attachments` are Muster's own mounts, such as the default devices and `spec.files`. */
+  /**
+   * The IDs of the instance's devices. The other keys of `attachments` are Muster's own mounts, such as the default
+   * devices and `spec.files`.
+   */
   readonly deviceIds: readonly string[];
 }
 
@@ -40,7 +43,10 @@ export async function attachLive(
   return repairNested(container, attachments, lost, signal);
 }
 
-/** Detaches a device, except for its NICs. Otherwise like `attachLive`. */
+/**
+ * Detaches a device, except for its NICs, and keeps the mounts below its path. Returns the IDs of the devices that must
+ * be attached again.
+ */
 export async function detachLive(
   container: LiveContainer,
   id: string,

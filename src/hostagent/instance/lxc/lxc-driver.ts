@@ -236,7 +236,7 @@ class LxcDriver implements InstanceDriver {
     void this.#repeatStops(signal);
   }
 
-  /** After a failure, the container is killed at its deadline, like one that ignores the signal. */
+  /** Repeats the stop signal. If that fails, the container is killed at its deadline, like one that ignores the signal. */
   async #repeatStops(signal: AbortSignal): Promise<void> {
     for (const name of await this.list().catch(() => []))
       await this.#lifecycle.repeatStop(name, signal).catch(() => undefined);

@@ -46,7 +46,7 @@ export function plugCommand(
       const { base, source, target, followsMounts, isOptional, isReadOnly, isRecursive, isShifted } =
         attachment;
       const flags = formatFlags({
-        // Not at a boot: an instance that was stored with such a disk must still start.
+        // Rejects a source that is a device node, except at boot: an instance that was stored with such a disk must still start.
         n: pid !== pidOfHook,
         r: isReadOnly,
         i: isShifted,
@@ -85,7 +85,7 @@ export function plugCommand(
   }
 }
 
-/** For the verbs that open a path of the host. */
+/** Adds the record of granted directories, for the helper's verbs that open a host path. */
 function withLedger(own: string, args: readonly string[]): Command {
   return { program: plugProgram, args: ['ledger', findLedger(own), ...args] };
 }
@@ -160,8 +160,8 @@ export function buildBootScript(attachments: Attachments, places: PlugPlaces, co
   const commands = sorted.map((attachment) => {
     const line = formatCommand(plugCommand(attachment, pidOfHook, places));
     if (attachment.kind !== 'proxy' || !isSocketWithin(attachment, mountPoints)) return line;
-    // A mount without a place for the socket does not fail the boot. With the hook's PID, the proxy counts as exited, so
-    // the agent attaches it again and reports the error.
+    // The boot must not fail if a mount leaves no place for the proxy's socket. The lock file then gets the hook's PID,
+    // so the proxy counts as exited, and the agent attaches it again and reports the error.
     return `${line} || echo $$ >${quote(lockOf(attachment, places.own))}`;
   });
   const undoings = Object.values(attachments)

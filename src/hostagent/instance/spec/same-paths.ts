@@ -3,8 +3,9 @@ import type { DeviceSpec } from '../../device/driver.ts';
 import type { InstanceSpec } from '../driver.ts';
 
 /**
- * Returns the path of a new device if another mount stays at that very path. A live attach would always end up on top, which
- * at a boot depends on the order of the devices. Admission cannot reject this, because the other one may be a profile's.
+ * Returns the path of a new device if another mount stays at exactly that path. A live attach would always cover the
+ * other mount, whereas at boot the order of the devices decides. Admission cannot reject this, because the other device
+ * may come from a profile.
  */
 export function findTakenPath(
   device: DeviceSpec,

@@ -22,7 +22,7 @@ export type WorldDeps = Uses<'memberName'> &
     | 'volumes'
   > &
   Pick<InstanceWorld, 'cephConfigFile' | 'cgroupVersion'> & {
-    /** A preview has none: it does not report what an instance merely waits for. */
+    /** Absent in a preview, which does not report what an instance only has to wait for. */
     readonly informers: Partial<Watches<'leaving'>['informers']>;
   };
 

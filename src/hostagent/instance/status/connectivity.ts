@@ -34,7 +34,7 @@ export function readNics({
     const spec = plugged.find(({ id }) => id === deviceId(stored.metadata.uid ?? '', name));
     const network = world.getNetwork(spec?.network ?? spec?.bridge ?? '');
     if (nic === undefined || spec === undefined || network === undefined) return [];
-    // A NIC that could not move to another network yet still has the settings of its former one.
+    // A NIC that could not be moved to its new network yet still has the settings of its former network.
     const isSame = nic.network === network.metadata.name;
     const desired = buildNetworkHost(
       stored,
@@ -76,7 +76,10 @@ export function missingAddresses({ addresses, nics, observed }: NetworkFacts): r
     .map(({ spec }) => spec.name);
 }
 
-/** A port may use only its own address, so a guest is cut off while it keeps the lease from before a change. */
+/**
+ * Returns why a NIC is cut off. A port may use only its own address, so a guest is cut off while it keeps a DHCP lease
+ * from before a change.
+ */
 function describeCutOff(
   { network, spec, host }: ResolvedNic,
   addresses: readonly InstanceAddress[],
@@ -86,7 +89,7 @@ function describeCutOff(
     return { reason: 'NotAllowed', message: `${spec.name} is cut off: network ${name} refuses it` };
   const { ipv4Address, ipv6Address } = network.status ?? {};
   const subnet = ipv4Address ?? ipv6Address;
-  // These NICs may use any address.
+  // Unfiltered NICs, and those on a parent interface or on a network without a subnet, may use any address.
   if (subnet === undefined || host.isUnfiltered || isParentType(network.spec.type)) return undefined;
   const [family, reserved] =
     ipv4Address === undefined ? ['inet6', host.ipv6Address] : ['inet', host.ipv4Address];
@@ -101,7 +104,7 @@ function describeCutOff(
     const message = `${spec.name} is cut off: ${first.address} is outside ${canonicalSubnet(subnet)}, the subnet of network ${name}; ${remedy}`;
     return { reason: 'AddressOutside', message };
   }
-  // With IPv6, the guest also has an address that it has derived itself.
+  // With IPv6, the guest stays reachable at the address that it has configured for itself.
   if (family === 'inet6' || reserved === undefined || !isUsable) return undefined;
   if (own.some(({ address }) => address === reserved)) return undefined;
   const message = `${spec.name} is cut off: it still uses ${first.address}, and its address is now ${reserved}; ${remedy}`;

@@ -98,7 +98,8 @@ export async function reportStatus(
   reportReplacement(stored, status, pass.disk, pass.progress === undefined ? waiting : 'Started');
   say(draft, status, 'Prepared', facts.prepared, clock.now());
   say(draft, status, 'Running', report.running, clock.now());
-  // A member of an earlier release would leave the condition as it is when the instance moves there.
+  // `Serving` needs the feature level, because a member of an earlier release would leave it stale after the instance
+  // moved there.
   if (hasLevel || findCondition(status, servingCondition) !== undefined)
     say(draft, status, servingCondition, describeServing(stored, facts, report.running), clock.now());
   say(draft, status, 'Ready', ready, clock.now());

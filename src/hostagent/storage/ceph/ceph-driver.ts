@@ -129,7 +129,8 @@ async function removeLeftovers(work: RbdWork): Promise<void> {
   for (const disk of await findVanished(work, images))
     await work.mappings.unmap(work, disk).catch(ignoreBusy);
   const halfRemoved = findHalfRemoved(work, images);
-  // First, because only a half-removed image shows that the trash needs this check.
+  // This runs before the images are removed, because a half-removed image is the only sign that RBD's trash may hold
+  // unused parents.
   if (halfRemoved.length > 0) await removeUnusedParents(work).catch(ignoreBusy);
   for (const image of halfRemoved) await removeImage(work, image).catch(ignoreBusy);
 }

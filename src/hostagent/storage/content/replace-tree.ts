@@ -38,7 +38,8 @@ export async function replaceTree(
     await trees.remove(draft, signal);
   } else {
     await ids.share(volume, keepAs);
-    // Not an exchange: after a crash, a retry could not tell which of the two has the former content.
+    // Two renames instead of an atomic exchange: after a crash, a retry could not tell which of the two directories has
+    // the former content.
     await move(directory, join(volumesOf(pool), keepAs));
     await move(draft, directory);
   }

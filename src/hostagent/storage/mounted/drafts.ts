@@ -45,7 +45,8 @@ export async function place(turn: Turn, draft: Disk, name: string): Promise<void
   await unmount(turn, name);
   if (former !== undefined && keepAs !== undefined && findDisk(turn, keepAs) === undefined) {
     turn.signal.throwIfAborted();
-    // There is no successor, because any step that finds one after a crash deletes the former disk.
+    // The draft is not renamed to a successor here, because after a crash, any step that finds a successor deletes the
+    // former disk.
     await turn.fileSystems.rename(turn.pool, former, keepAs, regardless(turn).signal);
     return place({ ...(await look(regardless(turn))), keepAs: undefined }, draft, name);
   }

@@ -47,7 +47,7 @@ async function apply(turn: Turn, name: string, step: VolumeStep): Promise<void> 
       await detach(turn, name);
       return turn.ids.release(name);
     case 'rebuildVolume':
-      // An interrupted attempt may have renamed the volume already.
+      // An interrupted attempt may already have renamed the volume.
       return fillLike(
         turn,
         findDisk(turn, name) === undefined ? (step.keepAs ?? name) : name,

@@ -11,12 +11,13 @@ type Deps = Pick<AgentTools, 'clock' | 'clusterApi' | 'memberName'>;
 
 /** Longer than the source of a move needs to release a disk. */
 const patienceMs = 60_000;
-/** Longer than the pause between two retries, so that an earlier refusal does not count for a later lock. */
+/** Longer than the pause between two retries. A failure to lock that is older than this does not count against a later lock. */
 const forgetMs = 10 * 60_000;
 
 /**
- * Returns a function to call when another member has a disk locked. It tells whether that lock may be broken, because its
- * holder knows nothing of it. That happens if a shared pool outlives the hosts, and the cluster is restored on new ones.
+ * Returns a function to call when another member has locked a disk. The function returns whether the lock may be broken
+ * because its holder has no record of it. That happens if a shared pool outlives the hosts, and the cluster is restored
+ * on new ones.
  */
 export function createStaleLockCheck(deps: Deps): (volume: string, signal: AbortSignal) => Promise<boolean> {
   const refusals = new Map<string, { readonly firstMs: number; readonly lastMs: number }>();
@@ -27,7 +28,7 @@ export function createStaleLockCheck(deps: Deps): (volume: string, signal: Abort
     refusals.set(volume, { firstMs, lastMs: nowMs });
     if (nowMs - firstMs < patienceMs || !(await isForsaken(deps, volume, signal))) return false;
     const { status = {} } = (await findOwner(deps, volume, signal)) ?? {};
-    // A volume's former member may be unable to release it, and still have unflushed writes.
+    // The former member of a volume may be unable to release it, and may still have unflushed writes.
     return status.member === deps.memberName && status.move === undefined && !('formerMembers' in status);
   };
 }

@@ -8,7 +8,7 @@ interface FormerPool {
   readonly snapshots: readonly string[];
 }
 
-/** In a simulated pool: its UID. */
+/** The file in a simulated pool that holds the pool's UID. */
 export const markFile = '.uid';
 
 /** Release 0.3 kept simulated pools in the host's state file, by their source. The next save of that file drops them. */

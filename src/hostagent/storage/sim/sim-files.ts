@@ -32,7 +32,7 @@ export function packFiles(files: SimFiles): Buffer {
 }
 
 export function unpackFiles(archive: Buffer): SimFiles {
-  // A member of release 0.3 sends nothing.
+  // A member of release 0.3 sends an empty archive.
   if (archive.length === 0) return new Map();
   return new Map(Array.from(parseTar(archive), ([name, bytes]) => [name, bytes.toString()]));
 }

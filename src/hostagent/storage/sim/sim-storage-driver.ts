@@ -12,11 +12,14 @@ import { volumesOf } from '../pool-files.ts';
 import { markFile } from './migrate-sim-pools.ts';
 import { packFiles, readFiles, readImage, unpackFiles, writeFiles, type SimFiles } from './sim-files.ts';
 
-/** In a volume of a shared pool: the name of the member that has attached it. */
+/** The file in a volume of a shared pool that names the member which has attached the volume. */
 const holderFile = 'holder';
 /** While a test keeps this file in the pool, no transfer into it completes. */
 const stallFile = '.stalled';
-/** About as long as unpacking a small image takes, so that a cancellation can happen midway. */
+/**
+ * The duration of a simulated copy. It is about as long as unpacking a small image takes, so that a cancellation can
+ * happen midway.
+ */
 const copyMs = 30;
 
 /**

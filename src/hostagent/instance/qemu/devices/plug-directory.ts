@@ -56,7 +56,7 @@ export async function plugDirectory(
 }
 
 async function isDeviceNode({ base, source }: DirectorySpec): Promise<boolean> {
-  // Elsewhere, the path may be on a file system that hangs.
+  // Only paths in /dev are checked, because any other path may be on a file system that hangs.
   const path = join(base, source);
   const found = path.startsWith('/dev/') ? await stat(path).catch(() => undefined) : undefined;
   return found !== undefined && (found.isBlockDevice() || found.isCharacterDevice());

@@ -28,7 +28,8 @@ export class Departure {
     const { signal: resumed } = (this.#sending = new AbortController());
     const run = await findRun();
     const { devices } = run.start.spec;
-    // Within the cluster, the target joins the volumes. It rejects the VM if their list differs from its own.
+    // Within the cluster, the target attaches the same shared volumes. It rejects the VM if the source's list of them
+    // differs from its own.
     const isLinked = target.run !== undefined;
     refuseTies({ devices: devices.filter(({ type }) => isLinked || type !== 'drive') }, 'moving it live');
     this.#sent = { run: target.run, isWhole: false, isEnded: false };
