@@ -3,7 +3,10 @@ import { musterGroup } from './meta.ts';
 
 export type Marks = Pick<ObjectMeta, 'annotations' | 'labels'>;
 
-/** Labels and annotations, but none that Muster or kubectl act on. Owners and finalizers mean nothing in another cluster. */
+/**
+ * Returns the labels and annotations, except those that Muster or kubectl act on. Owners and finalizers mean nothing in
+ * another cluster.
+ */
 export function carryMarks({ labels = {}, annotations = {} }: Marks): Required<Marks> {
   const keep = (marks: Readonly<Record<string, string>>) =>
     Object.fromEntries(

@@ -17,7 +17,7 @@ type Requirement = NonNullable<LabelSelector['matchExpressions']>[number];
 export const hostnameLabel = 'kubernetes.io/hostname';
 export const zoneLabel = 'topology.kubernetes.io/zone';
 
-/** `constructor` is a valid name of a label. */
+/** Reads only own properties, because `constructor` is a valid label name. */
 export function labelOf(labels: Labels, key: string): string | undefined {
   return Object.hasOwn(labels, key) ? labels[key] : undefined;
 }

@@ -146,8 +146,9 @@ export interface ApiServer {
 }
 
 const minVersion = 'TLSv1.2';
-// Generous, because handshakes queue when hundreds of clients reach a busy host at once. With TLS 1.3 a client has already
-// sent its request by then, and if it were cut off it would not know whether the request was executed.
+// The timeout is generous, because handshakes queue when hundreds of clients reach a busy host at once. With TLS 1.3 a
+// client has already sent its request by then, and if it were cut off it would not know whether the request was
+// executed.
 const handshakeTimeoutMs = 30_000;
 const closeGraceMs = 2_000; // requests that take longer are cut off at shut-down
 const http2 = {

@@ -8,7 +8,7 @@ import type { BackupStore, TreeFile } from './backup-store.ts';
 import { hashUncached } from './hash-uncached.ts';
 
 const bufferBytes = 1024 * 1024;
-// Below the size from which musterd's malloc maps new pages for each block.
+// The read size stays below the threshold at which musterd's malloc maps new pages for each block.
 const readBytes = 192 * 1024;
 const maxAttempts = 20;
 const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
@@ -51,7 +51,7 @@ export function openDirectoryStore(place: string, resolved?: string): BackupStor
         await rm(draft, { force: true });
         throw explainFull(root, error);
       }
-      // Must be durable, because older backups are removed once this one is written.
+      // The directory entry must be durable, because older backups are removed once this one is written.
       await sync(parent);
     },
     async open(directory, file, signal, { start = 0, end = Infinity } = { start: 0 }) {

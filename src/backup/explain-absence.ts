@@ -3,8 +3,8 @@ import type { Subject } from './backup-index.ts';
 
 /**
  * Returns why a backup lacks an instance that disappeared during the run, or undefined if it was deleted and so is not
- * missing. A rename creates a new object with the same disk, and after two renames nothing names the first, so any newly
- * renamed instance may be the one.
+ * missing. A rename creates a new object with the same disk, and after two renames nothing refers to the first name, so
+ * any newly renamed instance may be the missing one.
  */
 export function explainAbsence(
   { namespace }: Subject,

@@ -8,7 +8,10 @@ declare const WebAssembly: { Memory: new (pages: { initial: number }) => { reado
 const { O_DIRECT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
 const idleBuffers: Uint8Array[] = [];
 
-/** Returns the SHA-256 of what the disk or file server has, past the page cache. Undefined if the file system has no direct I/O. */
+/**
+ * Returns the SHA-256 of the file as the disk or file server has it, bypassing the page cache. Undefined if the file
+ * system has no direct I/O.
+ */
 export async function hashUncached(path: string, signal: AbortSignal): Promise<string | undefined> {
   // Direct I/O needs aligned memory, which only WebAssembly guarantees. 16 WebAssembly pages are 1 MiB.
   const buffer = idleBuffers.pop() ?? new Uint8Array(new WebAssembly.Memory({ initial: 16 }).buffer);

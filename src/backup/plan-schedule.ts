@@ -12,13 +12,13 @@ type Running = NonNullable<BackupScheduleStatus['running']>;
 const maxNamed = 20;
 
 /**
- * Returns the status of a schedule for which no backup is running here. It has `running`, with this `id`, if one is to start.
- * One run makes up for all missed times.
+ * Returns the status of a schedule for which no backup is running on this member. If a backup is to start, the status
+ * has `running` with this `id`. One run makes up for all missed times.
  */
 export function planSchedule(stored: BackupSchedule, id: string, nowMs: number): BackupScheduleStatus {
   const { spec } = stored;
   const { running, ...status } = structuredClone(stored.status ?? {});
-  // An interrupted backup is repeated only once, because it may be the backup that kills its member.
+  // An interrupted backup is repeated only once, because the backup itself may be what kills its member.
   const isRepeated = running !== undefined && status.lastRun?.state !== 'Interrupted';
   if (running !== undefined)
     status.lastRun = endRun(running, 'Interrupted', 'its member stopped, or another took over', nowMs);

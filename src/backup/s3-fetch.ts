@@ -3,9 +3,9 @@ import { briefLine } from '../base/plain-line.ts';
 import { addSessionToken, type SignedRequest } from './s3-session-token.ts';
 import type { BucketAccess } from './backup-store.ts';
 
-// The server is silent while a part is sent to it, and may be while it joins the parts.
+// The server sends nothing while it receives a part, and may send nothing while it joins the parts.
 const idleMs = { reading: 60_000, writing: 15 * 60_000 };
-// A page of a listing has 1,000 keys of at most 1 KiB.
+// The size limit of an XML response. A page of a listing has 1,000 keys of at most 1 KiB.
 const maxXmlBytes = 16 * 1024 * 1024;
 // S3 sends spaces ahead of the result to keep the connection open.
 const rootPattern = /^(?:\s|<\?[^>]*>|<!--[^>]*>)*<(\w+)/;
@@ -57,7 +57,8 @@ async function checkResult({ method, url }: SignedRequest, response: Response): 
   if (root === 'error') throw new EmbeddedS3Error(response.status, xml);
   if (method === 'POST' && url.searchParams.has('uploadId') && root !== 'completemultipartuploadresult')
     throw new Error(`S3 returned ${response.status} without confirming that the upload is complete`);
-  // s3mini parses any prefix of a listing, and a prune would delete the data of the snapshots that it lacks.
+  // A truncated listing must be rejected. s3mini parses any prefix of one, and a prune would delete the data of the
+  // snapshots that it lacks.
   if (url.searchParams.has('list-type') && !isWhole(xml, root))
     throw new Error(`S3 returned ${response.status} with an incomplete listing`);
   return new Response(xml, response);

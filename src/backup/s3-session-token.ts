@@ -6,7 +6,7 @@ const authorizationPattern = /^(\S+) Credential=(.+?\/(\d{8}\/.+)), SignedHeader
 
 export interface SignedRequest {
   readonly method: string;
-  /** With its query sorted and escaped by `encodeURIComponent`, as s3mini writes it. */
+  /** The URL with its query sorted and escaped by `encodeURIComponent`, as s3mini writes it. */
   readonly url: URL;
   readonly headers: Headers;
 }

@@ -59,7 +59,7 @@ export async function deleteProject(
   const { uid } = (await clusterApi.get(namespaces, { name }, signal))?.metadata ?? {};
   if (uid === undefined)
     throw new UsageError(`namespace "${name}" does not exist; "muster project list" lists them`);
-  // The API would accept the deletion, which cannot be undone. LXD users expect a refusal.
+  // Refuse here as LXD does, because the API would accept the deletion, which cannot be undone.
   if (force !== true) await requireNoData(connection, name);
   await clusterApi.delete(namespaces, { name }, { uid }, signal);
   if (wait === false) return;

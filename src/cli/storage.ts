@@ -112,7 +112,7 @@ export async function changePool(
 export async function deletePool(connection: ClusterConnection, name: string): Promise<void> {
   const { clusterApi, signal } = connection;
   await getPool(connection, name);
-  // The API would accept the deletion, which cannot be undone.
+  // Refuse here, because the API would accept the deletion, which cannot be undone.
   const users = await listUsers(connection, name);
   if (users.length > 0) {
     const some = users.slice(0, usersShown).join(', ') + (users.length > usersShown ? ' and others' : '');

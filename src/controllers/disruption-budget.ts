@@ -22,7 +22,7 @@ export function createDisruptionBudgetController(
       alsoOn: [
         relatedKeys(
           informers.instances,
-          // Batched, because each count reads the whole namespace.
+          // Changes are batched, because each count reads the whole namespace.
           (change) =>
             indexes.budgetsByNamespace
               .of(parseKey(change.key).namespace ?? '')

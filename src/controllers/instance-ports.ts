@@ -104,8 +104,8 @@ async function reconcilePorts(
 }
 
 /**
- * Whether a port stays while a profile is missing, because its NIC keeps running. Not if it has grants, which cannot be
- * rechecked.
+ * Whether a port is kept while a profile is missing, because its NIC keeps running. A port with grants is not kept,
+ * because they cannot be rechecked.
  */
 function outlastsProfile(port: NetworkPort, instance: Instance | undefined, { informers }: World): boolean {
   if (instance === undefined) return false;

@@ -13,7 +13,7 @@ export const leaderLoops = {
   acme: 'src/membership/acme/reconcile-acme.ts',
   /** Recreates CRDs and essential objects, and deletes expired join tokens. */
   essentials: 'src/membership/founding/reconcile-essentials.ts',
-  /** The BackupSchedules that name no member, their drills (`src/backup/drill/`), and restores (`src/backup/restore/`). */
+  /** The BackupSchedules that name no member, their drills (`src/backup/drill/`), and restores (`src/restore/`). */
   backups: 'src/daemon/backup/run-backups.ts',
 } as const;
 

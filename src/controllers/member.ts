@@ -45,7 +45,7 @@ export interface MemberControl extends Pick<DatabaseControl, 'remove'> {
   readonly revokeJoinTokens: RemovalDeps['revokeJoinTokens'];
 }
 
-// A pass costs one copy of the object, and writes only what changed.
+// The resync is cheap: a pass costs one copy of the object, and writes only what changed.
 const lookEveryMs = 2_000;
 const settledLookEveryMs = 30_000;
 // Missing heartbeats cause no event, so the in-memory state is polled, which costs little more than waking the process. The

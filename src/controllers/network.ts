@@ -122,7 +122,7 @@ function isSubnetChange({ before, after }: InformerChange<Network>): boolean {
   return !isDeepStrictEqual(subnetsOf(before), subnetsOf(after));
 }
 
-/** A device can also hide a NIC of an earlier profile, and with it a user of any network. */
+/** A device can also override a NIC of an earlier profile, and so change which instances use any network. */
 const isOtherWiring = differsIn(({ spec }: Profile) => spec.devices);
 
 const isOtherAddress = differsIn(({ spec, status }: Member) => [

@@ -49,7 +49,7 @@ export function createSharingController(
         try {
           await write(clusterApi, change, signal);
         } catch (error) {
-          // The cache is behind, and its next change requeues the namespace.
+          // The cache is stale. The namespace is requeued when the cache catches up.
           if (isApiError(error, 'AlreadyExists', 'Conflict', 'NotFound')) continue;
           if (!isApiError(error, 'Forbidden', 'Invalid')) throw error;
           events.record(change.stored ?? change.wanted, 'Warning', 'NotShared', error.message);

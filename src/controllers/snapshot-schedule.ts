@@ -31,7 +31,7 @@ export function withProfileSchedules({
       const instance = instances.get(key);
       return instance && expand(instance);
     },
-    // Expanding thousands twice a minute would be most of what an idle leader does.
+    // Expanding thousands of instances twice a minute would be most of an idle leader's work.
     list: () =>
       profiles.list().some(({ spec }) => spec.snapshots !== undefined)
         ? instances.list().map(expand)
@@ -70,7 +70,8 @@ export function createSnapshotScheduleController(
         taken.set(key, dueMs);
         await clusterApi.create(resource, buildScheduled(source, dueMs), signal);
       } catch (error) {
-        // The previous leader has created it, or the schedule is invalid, which the instance itself reports.
+        // Either the previous leader has already created the Snapshot, or the schedule is invalid, which the instance's
+        // status reports.
         if (isApiError(error, 'AlreadyExists') || error instanceof ScheduleError) return undefined;
         if (isApiError(error, 'Forbidden', 'Invalid'))
           events.record(source, 'Warning', 'SnapshotRefused', error.message);

@@ -6,7 +6,10 @@ import type { ClusterReader, ClusterWriter } from '../runtime/cluster-api.ts';
 import { nameRestoreFor, planBackupRestore } from './plan-backup-restore.ts';
 import { fail, type Step, type Write } from './step.ts';
 
-/** Makes the write that is due as the controller, because the requester may not use BackupRestores. Returns what to report. */
+/**
+ * Makes the next write with the controller's permissions, because the requester may not use BackupRestores. Returns the
+ * status to report.
+ */
 export async function advanceBackupRestore(
   api: ClusterReader & ClusterWriter,
   operation: Operation,

@@ -16,7 +16,7 @@ import { fail, follow, hasDisk, isInstance, succeed, type Facts, type Step, type
 
 /** An annotation on the object that an Operation has created, with the UID of that Operation. */
 const createdByAnnotation = 'muster.dev/created-by-operation';
-/** Longer than any operation. The snapshot is normally deleted when the operation ends. */
+/** The expiry of the temporary snapshot, longer than any operation. The snapshot is normally deleted when the operation ends. */
 const snapshotLifeMs = 8 * 86_400_000;
 
 /** Plans the actions Copy and Publish, which take a snapshot and create the result from it. */

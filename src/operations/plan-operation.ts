@@ -19,9 +19,9 @@ import {
 
 type AnyFacts = Facts<Target | undefined>;
 
-/** A step that has begun takes effect anyway, so its result is awaited beyond the timeout. */
+/** How long the result of a step that has begun is awaited beyond the timeout, because the step takes effect anyway. */
 const overtimeMs = 3_600_000;
-/** A cleanup that is refused, or waits for an offline member, must not keep the operation running. */
+/** The timeout of the cleanup. One that is rejected, or waits for an offline member, must not keep the operation running. */
 export const cleanupMs = 60_000;
 
 /** Returns the next step, or undefined when the operation has ended and nothing is left to clean up. */

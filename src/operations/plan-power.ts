@@ -14,7 +14,10 @@ import {
 } from './step.ts';
 import { hasExited, shouldRun } from '../api/instance/should-run.ts';
 
-/** The member ends the named run, and then starts the instance as usual. The spec stays `running` throughout. */
+/**
+ * Plans a restart. The member stops the run that the request names, and then starts the instance as usual. The spec
+ * stays `running` throughout.
+ */
 export function planRestart(facts: Facts<Instance>): Step {
   const { operation, target } = facts;
   const { force = false } = operation.spec;

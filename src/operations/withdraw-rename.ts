@@ -3,8 +3,9 @@ import { instances } from '../api/generated/resources.ts';
 import type { Waiter } from '../runtime/watch-until.ts';
 
 /**
- * Deletes the new instance of a rename that has failed, because it would take over the next instance with the former name. Returns
- * false if the disk is already being handed to it: then the cluster completes the rename when it can.
+ * Deletes the new instance of a failed rename, which would otherwise take over the disk of the next instance with the
+ * former name. Returns false if the handover of the disk has already begun, in which case the cluster completes the
+ * rename when it can.
  */
 export async function withdrawRename(
   { clusterApi, signal }: Waiter,

@@ -28,7 +28,7 @@ export interface Client {
 
 /** Temporary Snapshots and Images expire after this time, in case the process that created them dies. */
 export const temporaryMs = 24 * 3_600_000;
-/** A member reports no progress while it copies a disk. */
+/** The timeout for copying a disk, during which a member reports no progress. */
 const copyLimitMs = 12 * 3_600_000;
 const troubleReasons = ['Failed', 'MemberOffline', 'NoSuitableMember'];
 const pollMs = 300;
@@ -81,7 +81,7 @@ export function waitUntil<T extends Awaited>(
     if (await isDone(seen)) return true;
     const { reason = '' } = findCondition(seen.status, readyCondition) ?? {};
     const nowMs = systemClock.monotonicMs();
-    // Added up, because a member that retries reports its failure only between the attempts.
+    // The time in failure is summed, because a member that retries reports its failure only between the attempts.
     if (troubleReasons.includes(reason) || isTrue(seen.status, 'Stalled')) leftMs -= nowMs - lastMs;
     lastMs = nowMs;
     if (leftMs < 0) throw apiError('InternalError', describeState(seen));

@@ -69,7 +69,7 @@ export async function createMarked<T extends KubernetesObject>(
     // Not cancellable: an interrupted request could take effect after the cleanup.
     return await outlastElection(() => clusterApi.create(resource, marked, lasting));
   } catch (error) {
-    // A repeated request is refused if the first one was stored.
+    // If the first request was stored although its response was lost, the retry is rejected.
     const found = await outlastElection(() =>
       job.own.clusterApi.get(resource, object.metadata, lasting),
     ).catch(ignoreReasons('Forbidden'));
@@ -123,7 +123,7 @@ export async function remove<T extends KubernetesObject>(
   await outlastElection(() =>
     clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '', requestedBy, purge }, lasting),
   ).catch((error: unknown) => {
-    // Another object has the name by now.
+    // The name now belongs to another object.
     if (!isApiError(error, 'Conflict')) throw error;
   });
 }

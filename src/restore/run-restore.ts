@@ -45,7 +45,7 @@ const maxRounds = 3;
 /** Checks the restore, and carries it out. The caller undoes any outcome but success. */
 export async function runRestore(deps: RunDeps, job: Job): Promise<Outcome> {
   const { of } = job.restore.spec;
-  // Tenants are shown the message of a rejection, so that must not name the destination.
+  // Tenants can read the message of a rejection, so it must not name the backup destination.
   let reason = 'BackupUnreadable';
   try {
     const source = of && (await openSource(deps, job, of));
@@ -149,7 +149,7 @@ async function readStaging(
 
 function checkDiskID({ restore }: Job, of: BackupRestoreOf, plan: RestorePlan): void {
   const { existing } = (of.kind === 'Instance' ? plan.instances : plan.volumes)[0] ?? {};
-  // The undo of an earlier attempt has replaced the disk itself.
+  // The disk ID is compared only in the first attempt, because the undo of an earlier attempt replaces the disk itself.
   const { diskID = existing && readDiskID(existing) } = restore.status?.attempts === 1 ? restore.spec : {};
   if (existing !== undefined && readDiskID(existing) !== diskID)
     throw new Error(`the disk of ${existing.metadata.name} was replaced after the restore was requested`);

@@ -35,7 +35,7 @@ export function describeAwaitedBackup(backup: string): { readonly reason: string
   return { reason: awaitsBackupReason, message };
 }
 
-/** Uses the reader's clock, because the member that would report the delay may be the one that has failed. */
+/** Whether a backup is overdue by the reader's clock. The member that would report the delay may be the one that has failed. */
 export function isOverdue({ status }: BackupSchedule, nowMs: number): boolean {
   return Date.parse(status?.overdueAt ?? '') < nowMs;
 }

@@ -50,7 +50,7 @@ export interface ImportStatus {
   readonly member?: string | undefined;
 }
 
-/** A tar header has space for only 100 bytes of a name. */
+/** Names a snapshot's entry. A tar header has space for only 100 bytes of a name. */
 export function snapshotEntry(name: string): string {
   return `backup/snapshots/${name}`.slice(0, 100);
 }

@@ -72,7 +72,7 @@ export function isLxdName(name: string): boolean {
   return !/[\p{C}/\\"'<>]/u.test(name) && !['', '.', '..'].includes(name);
 }
 
-/** Keeps a name that only looks encoded from being decoded. */
+/** The checksum keeps a name that only looks encoded from being decoded. */
 function checksum(text: string): string {
   let sum = 0;
   for (const byte of new TextEncoder().encode(text)) sum = (sum * 131 + byte) % 46_649;

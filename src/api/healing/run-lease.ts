@@ -31,15 +31,18 @@ export function findHealing({ status }: Pick<Instance, 'status'>): InstanceStatu
 }
 
 /**
- * Whether a later healing has made a host's data from `epoch` obsolete. Healing from a copy does not, as that data is
- * newer.
+ * Whether a later healing has made a host's data from `epoch` obsolete. Healing from a standby copy does not, because
+ * the host's data is newer than the copy.
  */
 export function isHealedSince({ status }: Pick<Instance, 'status'>, epoch: number | undefined): boolean {
   const { disk = 'Image', epoch: healedEpoch = 0 } = status?.healed ?? {};
   return (disk === 'Image' || disk === 'Shared') && epoch !== undefined && epoch < healedEpoch;
 }
 
-/** Whether the instance was restarted from a standby copy after `epoch`. The disk of that epoch may hold unique writes. */
+/**
+ * Whether the instance was restarted from a standby copy after `epoch`. The disk of that epoch may hold writes that
+ * exist nowhere else.
+ */
 export function isSetBackSince({ status }: Pick<Instance, 'status'>, epoch: number | undefined): boolean {
   return epoch !== undefined && epoch < (status?.setBackEpoch ?? 0);
 }

@@ -10,7 +10,7 @@ export const capabilityNames: readonly string[] = `
   .trim()
   .split(/\s+/);
 
-/** No container has these, not even a privileged one. */
+/** No container gets these capabilities, not even a privileged one. */
 export const withheldCapabilities: readonly string[] = [
   'MAC_ADMIN',
   'MAC_OVERRIDE',

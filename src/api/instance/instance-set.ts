@@ -8,7 +8,7 @@ import type { StorageVolume } from '../generated/storage-volume.ts';
 import type { OwnerReference } from '../meta.ts';
 import { defaultNamespace } from '../names.ts';
 
-/** Labels on the instances of a set: the set's name, and the hash of the template that they were created from. */
+/** Two labels on the instances of a set: the set's name, and the hash of the template that they were created from. */
 export const instanceSetLabel = 'muster.dev/instance-set';
 export const templateHashLabel = 'muster.dev/template-hash';
 /** On an instance: the `spec.restartedAt` of its set that it has been restarted for, or was created with. */
@@ -87,7 +87,10 @@ export function readTemplateHash({ metadata }: Instance): string | undefined {
   return metadata.labels?.[templateHashLabel];
 }
 
-/** A changed hash replaces every replica and its disk, so key order must not matter, and this function must never change. */
+/**
+ * Hashes a template. A changed hash replaces every replica and its disk, so key order must not matter, and this
+ * function must never change.
+ */
 export function hashTemplate({ spec: { template } }: InstanceSet): string {
   const text = JSON.stringify([template.metadata?.labels ?? {}, template.spec], (_key, value: unknown) =>
     isJsonObject(value)

@@ -6,7 +6,8 @@ export interface IdRange {
   readonly count: number;
 }
 
-// The kernel takes a map in one write of less than a page, and each range can split the container's own in two.
+// The number of lines is limited, because the kernel takes an ID map in one write of less than a page, and each range
+// can split the container's own range in two.
 const maxLines = 32;
 const maxId = 2 ** 32 - 2;
 

@@ -1,6 +1,6 @@
-/** Muster reads liblxc's log, and owns the container's directory. */
+/** These keys are reserved, because Muster reads liblxc's log and owns the container's directory. */
 const reservedLxcKeys = /^lxc\.(logfile|log\.file|syslog|log\.syslog|ephemeral)$/;
-/** Muster starts dnsmasq as a daemon, and finds it and its leases by these files. */
+/** These keys are reserved, because Muster starts dnsmasq as a daemon, and finds it and its leases through these files. */
 const reservedDnsmasqKeys = /^(keep-in-foreground|no-daemon|pid-file|dhcp-leasefile|test|help|version)$/;
 
 /** The lines of `raw.lxc` or `raw.dnsmasq`, without blank lines and comments. */

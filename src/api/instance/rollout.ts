@@ -72,7 +72,7 @@ export function summarizeRollout(set: InstanceSet): RolloutSummary {
 function classifyRollout(set: InstanceSet): Pick<RolloutSummary, 'message' | 'reason' | 'state'> {
   const { metadata, status } = set;
   const ready = findCondition(status, readyCondition);
-  // An annotation does not change the generation.
+  // A retry is requested with an annotation, which does not change the generation.
   const isRetrying =
     status?.rollout !== undefined && metadata.annotations?.[retryAnnotation] === status.rollout.id;
   if (ready === undefined || status?.observedGeneration !== metadata.generation || isRetrying)

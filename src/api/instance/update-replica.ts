@@ -28,8 +28,8 @@ export function updateReplica(set: InstanceSet, replica: Instance): Instance {
 
 function mergeChange<T>(from: unknown, to: T, present: T, field = ''): T {
   if (isDeepStrictEqual(from, to)) return present;
-  // References are replaced whole: the template's object name with the replica's key would be a reference that admission has
-  // never checked.
+  // References are replaced as a whole, because combining the template's object name with the replica's key would
+  // create a reference that admission has never checked.
   if (!isJsonObject(to) || !isJsonObject(present) || referenceFields.has(field)) return to;
   const base = isJsonObject(from) ? from : {};
   const fields = Object.keys({ ...present, ...to })

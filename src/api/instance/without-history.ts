@@ -15,12 +15,12 @@ export function withoutHistory(spec: InstanceSpec): InstanceSpec {
   return kept;
 }
 
-/** For a copy beside the original: two NICs cannot have the same MAC address or reserved IP address. */
+/** Drops the MAC and reserved IP addresses, for a copy that exists beside its original. Two NICs cannot share them. */
 export function withoutIdentity(spec: InstanceSpec): InstanceSpec {
   return withoutAddresses(withoutHistory(spec), () => true);
 }
 
-/** For an import: a NIC keeps its addresses unless one of `others` has one of them, as its original does. */
+/** Drops the addresses of an imported NIC if one of `others` has any of them, as the original instance does. */
 export function withoutTakenAddresses(spec: InstanceSpec, others: readonly InstanceSpec[]): InstanceSpec {
   const taken = new Set(others.flatMap(listNics).flatMap(listClaims));
   return withoutAddresses(spec, (nic) => listClaims(nic).some((claim) => taken.has(claim)));

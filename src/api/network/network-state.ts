@@ -19,7 +19,7 @@ interface Lease {
   readonly port: string;
   readonly hwaddr: string;
   readonly addresses: readonly string[];
-  /** Whether the NIC has asked DHCP for its IPv4 address, which is kept for it either way. */
+  /** Whether the NIC has requested its IPv4 address by DHCP. The address is reserved for it either way. */
   readonly isLent: boolean;
 }
 

@@ -2,7 +2,8 @@ import { mebibyte } from '../../base/sizes.ts';
 import type { ClusterPlacement } from '../generated/cluster.ts';
 import type { Member } from '../generated/member.ts';
 
-// musterd, its database and an ordinary system need some 250 MB; page cache and helpers grow with the host.
+// The minimum memory reserved for the host. musterd, its database and an ordinary system need about 250 MB; page cache
+// and helpers grow with the host.
 const leastKeptBytes = 256 * mebibyte;
 const maxKeptBytes = 8 * 1024 * mebibyte;
 

@@ -30,7 +30,7 @@ export function isHeld(instance: Pick<Instance, 'status'>): boolean {
   return readStay(instance).hold !== undefined;
 }
 
-/** Whether it keeps its memory when it is stopped. */
+/** Whether the instance keeps its memory when it is stopped. */
 export function isStopStateful(instance: Instance): boolean {
   const { spec, status } = instance;
   // `statefulStop` stays set after a start. An overwrite needs a shutdown, so that its safety snapshot is consistent.
@@ -38,7 +38,10 @@ export function isStopStateful(instance: Instance): boolean {
   return (spec.statefulStop === true && !isOverwritten) || readStay(instance).hold === 'Save';
 }
 
-/** Held, and no longer running. This stays true when its member is switched off. */
+/**
+ * Whether an evacuation holds the instance stopped, and it is no longer running. This stays true when its member is
+ * switched off.
+ */
 export function isParked(instance: Instance): boolean {
   const { pid, state } = instance.status ?? {};
   return isHeld(instance) && pid === undefined && state !== 'Starting' && state !== 'Stopping';

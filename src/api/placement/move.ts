@@ -14,7 +14,7 @@ export const cannotMoveReason = 'CannotMove';
  */
 export const arrivingReason = 'Arriving';
 
-/** From here on the instance belongs to the target, and the move cannot be cancelled. */
+/** Whether the move has been handed over. From then on the instance belongs to the target, and the move cannot be cancelled. */
 export function isHandedOver(move: Move | undefined): boolean {
   return move?.phase === 'Starting';
 }
@@ -49,7 +49,7 @@ export function toCarried({ metadata: { name, uid = '' }, status }: StorageVolum
   return { name, uid, epoch: status?.epoch ?? 0 };
 }
 
-/** Whether the move takes this very volume along, and the volume has not been handed over yet. */
+/** Whether the move takes this exact volume along, and the volume has not been handed over yet. */
 export function carries(move: Move | undefined, volume: StorageVolume | undefined): boolean {
   const own = volume && toCarried(volume);
   return move?.volumes?.some(({ uid, epoch }) => uid === own?.uid && epoch === own.epoch) ?? false;
@@ -65,7 +65,7 @@ export function movesAlone({ status }: StorageVolume): boolean {
   return status?.move !== undefined && status.move.instance === undefined && status.move.phase !== 'Failed';
 }
 
-/** A moving volume occupies its name and its space on both members. */
+/** Whether the volume is on this member or moving to it. A moving volume occupies its name and its space on both members. */
 export function isOnOrBoundFor({ status }: StorageVolume, member: string): boolean {
   return status?.member === member || status?.move?.to === member;
 }

@@ -19,7 +19,7 @@ export interface Reserved {
   readonly diskBytes: Map<string, number>;
 }
 
-/** Lowering a limit frees nothing while the instance still runs with the old one. */
+/** Returns what an instance reserves. Lowering a limit frees nothing while the instance still runs with the old one. */
 export function claimOfInstance(
   { status }: Instance,
   expanded: Pick<ExpandedInstance, 'devices' | 'resources'>,

@@ -26,7 +26,7 @@ interface Guards {
 }
 
 const defaultPriority = 100;
-/** Per tier and direction. A member must load all matches, and evaluate them for each packet. */
+/** The limit of matches per tier and direction. A member must load all matches, and evaluate them for each packet. */
 export const maxMatches = 1_000;
 
 /** The policy sources that are defined in the Network itself. */

@@ -29,8 +29,8 @@ export type Direction = 'egress' | 'ingress';
 export type Action = NetworkACLIngressRule['action'];
 
 /**
- * The first rule that matches decides, and the last matches everything. What a tier allows goes on to the next: the
- * network's comes first, then the namespace's. Without tiers everything passes.
+ * The first rule that matches decides, and the last rule matches everything. A packet that one tier allows goes on to
+ * the next tier: the network's comes first, then the namespace's. Without tiers everything passes.
  */
 export type Tier = readonly CompiledRule[];
 
@@ -81,7 +81,10 @@ export interface FlatRule extends Omit<CompiledRule, keyof Match> {
   readonly matches: readonly Match[];
 }
 
-/** Converts tiers to an equivalent single list, in which the first match decides. Its length can be the product of theirs. */
+/**
+ * Converts tiers to an equivalent single list, in which the first match decides. Its length can be the product of the
+ * tiers' lengths.
+ */
 export function flattenTiers([tier, ...later]: readonly Tier[]): readonly FlatRule[] {
   const rest = later.length === 0 ? undefined : flattenTiers(later);
   return (tier ?? []).flatMap(({ action, isLogged, origin, ...match }) =>

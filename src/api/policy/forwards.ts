@@ -34,7 +34,7 @@ export interface ForwardedPorts {
 }
 
 export const acceptedCondition = 'Accepted';
-/** The reason of that condition if the listen address is a member's address or the virtual address. */
+/** The reason of the condition `Accepted` if the listen address is a member's address or the virtual address. */
 export const clusterAddressReason = 'ClusterAddress';
 
 /**
@@ -59,8 +59,8 @@ export function isServed(forward: NetworkForward, network: Network): boolean {
 }
 
 /**
- * On a cluster address, changed ports take effect only once accepted, because they could be the ports through which the
- * controller's decision must arrive.
+ * On a member's address or the virtual address, changed ports take effect only once accepted, because they could be the
+ * ports through which the controller's decision must arrive.
  */
 function isAccepted({ metadata, status }: NetworkForward): boolean {
   const accepted = findCondition(status, acceptedCondition);

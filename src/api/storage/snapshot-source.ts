@@ -18,7 +18,10 @@ export function findSource({ metadata, spec: { of } }: Snapshot): OwnerReference
   return metadata.ownerReferences?.find(({ kind, name }) => kind === of.kind && name === of.name);
 }
 
-/** The prefix avoids a clash with the snapshots of an instance that has the same name as the volume. */
+/**
+ * Names a volume's snapshot. The prefix avoids a clash with the snapshots of an instance that has the same name as the
+ * volume.
+ */
 export function nameVolumeSnapshot(volume: string, snapshot: string): string {
   return `volume-${volume}.${snapshot}`;
 }

@@ -97,7 +97,8 @@ function readObjectName(reference: JsonObject, verb: string): Partial<AuditEntry
 }
 
 function parseObject(line: string): JsonObject {
-  // A cheap check first: a parse error costs far more than a parse, and one window can hold half a million garbage lines.
+  // Do a cheap check first. A failed parse costs far more than a successful one, and one read window can hold half a
+  // million garbage lines.
   if (line.length < 64 || !line.startsWith('{')) return {};
   return asObject(parseJson(line));
 }

@@ -110,7 +110,8 @@ function objectOf(field: string, body: Uint8Array | string | undefined): object 
   try {
     const text = typeof body === 'string' ? body : Buffer.from(body).toString();
     const value: unknown = JSON.parse(text);
-    // Serializing can make it grow (1e20 becomes five times as long), and the reader skips lines that are too long.
+    // Serializing can make the object grow (1e20 becomes five times as long), and the reader skips lines that are too
+    // long.
     return Buffer.byteLength(JSON.stringify(value)) > maxObjectBytes ? omitted : { [field]: value };
   } catch {
     return omitted;

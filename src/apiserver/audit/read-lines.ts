@@ -19,9 +19,10 @@ interface Generation {
   readonly changedMs: number;
 }
 
-// Longer than any written line. It also bounds the memory of a request.
+// The read window is longer than any written line. It also bounds the memory of a request.
 const windowBytes = 1024 * 1024;
-// Shorter than any written line, but long enough to include its random audit ID.
+// The prefix that identifies a file. It is shorter than any written line, but long enough to include the line's random
+// audit ID.
 const headBytes = 128;
 // File timestamps are coarser than the clock.
 const slackMs = 2_000;

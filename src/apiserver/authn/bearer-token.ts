@@ -28,7 +28,7 @@ export function createTokenAuthenticator(
   };
 }
 
-/** Unverified. It only selects the issuer that verifies the token. */
+/** Returns the token's issuer without verifying it. It only selects which issuer verifies the token. */
 function issuerOf(token: string): string | undefined {
   try {
     return decodeJwt(token).iss;

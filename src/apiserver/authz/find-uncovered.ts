@@ -15,7 +15,7 @@ const nothing: PolicyRule = {
   nonResourceURLs: [],
 };
 
-/** Returns the first wanted permissions that no held rule covers, each as one verb on one resource or URL. */
+/** Returns the first requested permissions that no held rule covers, each as one verb on one resource or URL. */
 export function findUncovered(
   wanted: readonly PolicyRule[],
   held: readonly PolicyRule[],

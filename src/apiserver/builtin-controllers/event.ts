@@ -9,7 +9,10 @@ import { deleteEntries } from './edit-stored.ts';
 
 interface EventLimits {
   readonly keptMs: number;
-  /** Every member keeps all Events in memory, and a burst of changes records one or two for each change. */
+  /**
+   * The number of Events is limited, because every member keeps all of them in memory, and a burst of changes records
+   * one or two for each change.
+   */
   readonly maxCount: number;
 }
 

@@ -62,8 +62,8 @@ async function settleOwner(context: ControllerContext, owner: StoredObject, find
 }
 
 /**
- * RBAC grants by name. A user who may delete an instance must not orphan its roles, and so keep access to the next one of
- * that name.
+ * RBAC grants by name. A user who may delete an instance must not be able to orphan its roles, and so keep access to
+ * the next instance of that name.
  */
 function isRightTo(owner: StoredObject, dependent: StoredObject): boolean {
   return owner.kind.prefix === instancePrefix && dependent.kind.served.group === rbacGroup;

@@ -27,7 +27,7 @@ interface Capture {
 }
 
 const groupsFeatureLevel = 4;
-// The limit of `spec.group`.
+// The maximum number of snapshots in one `spec.group`.
 const maxSnapshots = 256;
 const memberCheckMs = 2_000;
 // How long a member may take to begin a snapshot, for example after a move.

@@ -17,7 +17,7 @@ interface Objects {
 /** The uids of an instance and of a volume that it can write. */
 type Attachment = readonly [instance: string, volume: string];
 
-// All instances of a group stay frozen until its last disk is copied.
+// The size of a group is limited, because all its instances stay frozen until its last disk is copied.
 const maxInstances = 8;
 
 /**

@@ -22,7 +22,7 @@ interface Trial extends Candidate {
 const pollMs = 250;
 const defaultTimeoutSeconds = 300;
 const longestRestoreMs = 12 * 3_600_000;
-// Without a probe, an instance that crashes at once would pass.
+// How long an instance must keep running. Without a probe, an instance that crashes at once would otherwise pass.
 const steadySeconds = 5;
 
 /** Restores one instance into a new namespace, and checks it. The caller removes the namespace. */

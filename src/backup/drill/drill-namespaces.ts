@@ -15,7 +15,10 @@ export interface NamespaceDeps {
 const pollMs = 200;
 const longestRemovalMs = 10 * 60_000;
 
-/** Returns its metadata, which also serves for its BackupRestore. Both are garbage-collected with the schedule. */
+/**
+ * Creates the namespace of a drill, and returns its metadata, which the drill's BackupRestore uses too. Both are
+ * garbage-collected with the schedule.
+ */
 export async function createDrillNamespace(
   { clusterApi }: NamespaceDeps,
   { metadata: { name, uid = '' } }: BackupSchedule,

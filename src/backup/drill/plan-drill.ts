@@ -20,12 +20,14 @@ export type DrillOutcome =
   | { readonly results: readonly InstanceResult[]; readonly cursor: string | undefined }
   | { readonly state: 'Failed' | 'Skipped'; readonly message: string };
 
-// The most failed instances that are retested in addition to the sample. Bounds the status and the duration of a drill.
+// The maximum number of failed instances that are retested in addition to the sample. It bounds the size of the status
+// and the duration of a drill.
 const maxRetested = 20;
 
 /**
- * Returns the status of a schedule for which no drill is running here. It has `drill.running`, with this `id`, if one is to
- * start. An interrupted drill is repeated once, because it may be the drill that kills its member.
+ * Returns the status of a schedule for which no drill is running on this member. If a drill is to start, the status has
+ * `drill.running` with this `id`. An interrupted drill is repeated only once, because the drill itself may be what
+ * kills its member.
  */
 export function planDrill(stored: BackupSchedule, id: string, nowMs: number): BackupScheduleStatus {
   const { spec, status = {} } = stored;
@@ -76,7 +78,10 @@ export function reportDrill(
   return status;
 }
 
-/** Returns the instances that failed the last drill and the next ones in turn, and the cursor for the following drill. */
+/**
+ * Returns the instances to test, which are those that failed the last drill and the next ones in round-robin order, and
+ * the cursor for the following drill.
+ */
 export function chooseSample(
   candidates: readonly Candidate[],
   { spec, status }: BackupSchedule,

@@ -69,7 +69,7 @@ class Tree {
     else await this.#create(name, entry);
   }
 
-  /** A directory gets its time once it is complete. */
+  /** A directory's modification time is set once all its entries are created. */
   async leave(depth: number): Promise<void> {
     for (const one of this.#open.splice(depth))
       if (one.name !== '') await lutimes(this.#locate(one.name), readTime(one), readTime(one));

@@ -9,7 +9,7 @@ import { readSubtree } from './read-subtree.ts';
 import { writeContent } from './write-file.ts';
 
 export interface RawDiskOptions {
-  /** An empty file, which receives the disk: a backup can only be read in order. */
+  /** An empty file into which the disk is copied, because a backup can only be read sequentially. */
   readonly spool: FileHandle;
   /** The partition's number. The default is the largest partition that can be read. */
   readonly partition: number | undefined;

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { describeFile, showName, type Entry } from '../../base/tar/entry.ts';
 import type { Disk } from './open-disk.ts';
 
-/** Each link costs another read from the start. */
+/** The limit of symlinks to follow. Each one costs another read of the backup from its start. */
 const maxLinks = 16;
 
 /** Converts a user's path to the name of an entry. */

@@ -4,14 +4,17 @@ import type { Entry } from '../../base/tar/entry.ts';
 
 const zeros = Buffer.alloc(1024 ** 2);
 
-/** Creates a sparse file. It fails if the path exists, also as a link. Run by root, a setuid bit would give root to the file's author. */
+/**
+ * Creates a sparse file. Fails if the path exists, even as a symlink. The setuid and setgid bits are dropped, because
+ * under root they would give root privileges to the file's author.
+ */
 export async function writeFile(path: Buffer | string, entry: Entry): Promise<void> {
   await using file = await open(path, 'wx', entry.mode & 0o777);
   await writeContent(file, entry);
   await file.utimes(readTime(entry), readTime(entry));
 }
 
-/** Into an empty file. Zeros become holes. */
+/** Writes the content into an empty file. Zeros become holes. */
 export async function writeContent(file: FileHandle, entry: Entry): Promise<void> {
   for await (const { at, bytes } of entry.content) {
     if (isZero(bytes)) continue;

@@ -8,7 +8,7 @@ import type { BackupIndex, BackupLabel } from '../backup-index.ts';
 /** The UID of each namespace, by its name. */
 export type NamespaceUids = ReadonlyMap<string, string>;
 
-/** The limit of a RestorePoint. */
+/** The maximum number of items in a RestorePoint. */
 const maxItems = 4_000;
 
 /** Returns the instances and volumes of each namespace. The reason why one is missing is left out: it can name the destination. */

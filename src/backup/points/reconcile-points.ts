@@ -24,7 +24,10 @@ export interface PointDeps extends BackupDeps {
   readonly readNamespaces: (store: Buffer) => NamespaceUids;
 }
 
-/** The backups of a schedule whose points this process has created. Only the cluster deletes a point, so none is read twice. */
+/**
+ * The backups of a schedule for which this process has created RestorePoints. Only the cluster deletes a RestorePoint,
+ * so no backup is read twice.
+ */
 interface Published {
   readonly version: string;
   readonly ids: Set<string>;

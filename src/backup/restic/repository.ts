@@ -50,7 +50,7 @@ export class Repository {
     input: Chunks,
     work: Work,
   ): Promise<{ readonly snapshot: string; readonly addedBytes: number }> {
-    // --force: the search for a parent would read every snapshot, and a stream cannot use one.
+    // --force skips the search for a parent snapshot, which would read every snapshot although a stream cannot use one.
     const flags = [
       '--quiet',
       '--force',

@@ -11,7 +11,7 @@ export class MissingFileError extends Error {
 }
 
 const pathPattern = /^\/(?:(config)|(data|index|keys|locks|snapshots)\/([\da-f]{64})?)$/;
-// restic's packs have 16 MiB; the index of a very large prune is the largest file.
+// The size limit of a repository file. restic's packs have 16 MiB; the index of a very large prune is the largest file.
 const maxFileBytes = 256 * 1024 ** 2;
 const maxLockBytes = 64 * 1024;
 

@@ -70,7 +70,10 @@ export async function withAdoption(
   });
 }
 
-/** Allows one run per host: one could restart an original while another starts its copy. The kernel frees the name on exit. */
+/**
+ * Allows one run per host, because one run could restart an original while another starts its copy. The kernel releases
+ * the lock when the process exits.
+ */
 async function requireAlone(): Promise<AsyncDisposable> {
   const server = createServer((socket) => socket.destroy()).listen('\0muster-adopt');
   await once(server, 'listening').catch(() => {

@@ -28,7 +28,8 @@ export async function grantRole(
   const { namespace, instance } = scope;
   const place = {
     ...(namespace === undefined ? {} : { namespace }),
-    // RBAC matches by name, so the grant is deleted with the instance and does not pass to a later one of that name.
+    // RBAC matches by name, so the instance owns the grant. It is then deleted with the instance, and does not pass to
+    // a later one of that name.
     ...(instance === undefined ? {} : { ownerReferences: [await referTo(connection, instance)] }),
   };
   if (instance !== undefined) {

@@ -24,7 +24,7 @@ export async function listSchedulesOrBackups(
         process.stdout.write(formatObjects(items, scheduleColumns, output));
       } catch (error) {
         if (!isApiError(error, 'Forbidden')) throw error;
-        // A tenant may not list schedules, so show the backups of their namespace instead.
+        // A tenant may not list schedules, so show the backups of the tenant's namespace instead.
         await listPoints(connection, { output }).catch(() => Promise.reject(error));
       }
     });

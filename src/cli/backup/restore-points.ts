@@ -120,7 +120,7 @@ function choosePoint(
     throw new Error(
       `no backup${id === undefined ? '' : ` ${id}`} of namespace ${namespace} has ${nameSource(of)}; ${advice}`,
     );
-  // An older backup is not chosen silently: it may be from long ago.
+  // An older backup is never chosen automatically, because it may be very old.
   if (findPointItem(newest, of)?.missing === true)
     throw new Error(
       `${nameSource(of)} is missing from backup ${newest.metadata.name}, so choose another with --id; ${advice}`,

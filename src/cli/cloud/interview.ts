@@ -72,7 +72,7 @@ async function askLocal(talk: Talk): Promise<LocalSetup | undefined> {
   const driver = localDrivers.find((one) => one === stored?.spec.driver) ?? (await askDriver(talk));
   const disks: DiskSetup[] = [];
   for (const host of lacking) {
-    // If the host has only one disk, that is more useful for Ceph.
+    // A host's only disk is more useful for Ceph than for a local pool.
     const suggested = hasTwo(host) ? listSuggested(host, talk).slice(0, 1) : [];
     disks.push(
       ...(await askDisks(talk, host, `Local disk of ${host.name} ("${none}" uses a loop file)`, {

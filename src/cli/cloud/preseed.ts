@@ -38,7 +38,7 @@ export interface PreseedFilter {
   readonly wipe: boolean;
 }
 
-/** An attacker who has recorded a session can guess passphrases offline. */
+/** The minimum length protects against an attacker who has recorded a session, and can guess passphrases offline. */
 const shortestPassphrase = 16;
 
 export function parseCloudPreseed(text: string, name = 'preseed'): CloudPreseed {

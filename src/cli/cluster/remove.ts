@@ -99,7 +99,7 @@ export async function findLosses({ clusterApi, signal }: ClusterConnection, name
 
 async function findCephDisks({ clusterApi, signal }: ClusterConnection, name: string): Promise<string[]> {
   const { items } = await clusterApi.list(cephDisks, {}, signal).catch((error: unknown) => {
-    // A cluster of an earlier release has no such kind.
+    // A cluster of an earlier release does not serve this kind.
     if (isApiError(error, 'NotFound')) return { items: [] };
     throw error;
   });

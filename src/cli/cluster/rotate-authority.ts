@@ -85,7 +85,7 @@ async function begin(
   return exchange;
 }
 
-/** Repeating an interrupted command must not start a second rotation. */
+/** Refuses a rotation soon after the last one, so that repeating an interrupted command does not start a second rotation. */
 function refuseSoonAgain(before: RotationView | undefined): void {
   const finished = before?.step === 'Ended' ? before.finishedAt : undefined;
   if (finished === undefined || systemClock.now() - Date.parse(finished) >= dayMs) return;

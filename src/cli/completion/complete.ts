@@ -18,7 +18,7 @@ import { withCluster } from '../shared/cluster-connection.ts';
 import { findCandidates } from './candidates.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 
-// The shell waits for this command on every press of the tab key.
+// The timeout is short, because the shell waits for this command on every press of the tab key.
 const patienceMs = 2_000;
 
 /** Prints one candidate per line, with a tab and its description. Prints no object names if the cluster is unreachable. */

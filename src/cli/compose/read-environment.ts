@@ -19,7 +19,7 @@ export interface Environment extends Pick<InstanceSpec, 'application' | 'config'
   readonly ofFiles: readonly (readonly [string, string])[];
 }
 
-/** `config` takes only values of one line. */
+/** Reads a service's environment. Muster's `config` takes only single-line values. */
 export async function readEnvironment(
   service: Fields,
   scope: Scope,

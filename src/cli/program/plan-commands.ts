@@ -2,7 +2,7 @@ import { Option, type Command } from 'commander';
 import { planLevels } from '../../api/plan.ts';
 import { addNamespaced, doesInCluster, listOption } from './flags.ts';
 
-// The server's deadline is a minute, and reading the files comes first.
+// The timeout allows for the server's deadline of a minute, and for reading the files before that.
 const planMs = 120_000;
 
 const exitCodes = `

@@ -10,10 +10,11 @@ import type { KubeconfigPlugin } from '../../membership/client/read-kubeconfig.t
 import type { Credentials, CredentialSource } from '../../runtime/api-connection.ts';
 import { superviseChild, type ChildOutcome } from './supervise-child.ts';
 
-// With a terminal, the plugin may be waiting for a person to sign in through a browser.
+// The timeout is longer with a terminal, where the plugin may be waiting for the user to sign in through a browser.
 const timeoutsMs = { attended: 300_000, unattended: 30_000 };
 const maxOutputBytes = 1024 * 1024;
-// A command that polls would otherwise start a failing plugin, and perhaps a browser, at each request.
+// The pause after a plugin has failed. A command that polls would otherwise start the plugin, and perhaps a browser,
+// for each request.
 const retryAfterMs = 10_000;
 
 /** Runs the plugin on first use, and again when its credentials have expired or the API has rejected them. */
@@ -91,7 +92,7 @@ function describeRun(plugin: KubeconfigPlugin): Pick<ExecPlugin, 'args' | 'comma
 /** Completes the sentence "credential plugin NAME …". */
 function findProblem({ apiVersion, installHint }: ExecPlugin, outcome: ChildOutcome): string | undefined {
   const { failure, exitCode, stdout } = outcome;
-  // 127 is how the shell reports it.
+  // The shell reports a missing program with exit code 127.
   if (outcome.isMissing || exitCode === 127)
     return `was not found${installHint === undefined ? '' : `\n${installHint}`}`;
   if (failure !== undefined) return failure;

@@ -17,7 +17,8 @@ export interface ChildOutcome {
   stdout: string;
 }
 
-// A browser that the child started keeps the pipes open; the child's own output has arrived by then.
+// How long to wait for the pipes to close after the exit. A browser that the child started keeps them open, and the
+// child's own output has arrived by then.
 const closeAfterExitMs = 1_000;
 
 /**

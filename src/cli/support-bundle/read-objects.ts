@@ -23,7 +23,7 @@ export interface Gathered extends Tally {
 
 // Reads from the member's cache, which works without a quorum too.
 const anyState = { resourceVersion: '0' };
-// The names of Sessions are the credentials that browsers sign in with.
+// Sessions are left out, because their names are the credentials that browsers sign in with.
 const leftOut = new Set(['sessions']);
 
 /** Adds one member's view of the cluster. Read errors are noted, and do not stop the other reads. */

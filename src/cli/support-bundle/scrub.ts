@@ -4,7 +4,7 @@ import type { Tally } from './keep-allowed.ts';
 export type Scrub = (text: string) => string;
 
 const mark = '(withheld)';
-// Shorter words would match everywhere.
+// Only words of six characters or more are scrubbed, because shorter ones would match everywhere.
 const word = /[\p{L}\p{N}]{6,}/gu;
 
 const shapes: readonly (readonly [RegExp, string])[] = [

@@ -172,7 +172,8 @@ export async function deleteVolume(
     await removeSnapshot(connection, await getSnapshot(connection, found, rest.join('/')));
     return;
   }
-  // The API would accept the deletion, which cannot be undone, and would erase the data at the next detach.
+  // Refuse here, because the API would accept the deletion, which cannot be undone, and would erase the data at the
+  // next detach.
   const users = await listUsers(connection, found);
   if (users.length > 0) {
     throw new UsageError(
@@ -290,7 +291,10 @@ export async function snapshotVolume(
   console.error(`Snapshot ${volume}/${snapshot} created`);
 }
 
-/** A request that waited for a running instance would erase the volume at its next stop, which may be months away. */
+/**
+ * Restores a volume, unless a running instance uses it. A request that waited would erase the volume at the instance's
+ * next stop, which may be months away.
+ */
 export async function restoreVolume(
   connection: ClusterConnection,
   pool: string,

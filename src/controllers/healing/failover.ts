@@ -9,7 +9,7 @@ import { carryOutFailover, type TakeOverTools } from './take-over.ts';
 const name = 'failover';
 // Polled, because neither an unreachable cluster nor an aging replica causes an event.
 const recheckMs = 5_000;
-// Each of several devices may take a minute to fail.
+// The deadline is long, because each of several fence devices may take a minute to fail.
 const deadlineMs = 600_000;
 
 /** Takes over the standby namespaces of a linked cluster that has become unreachable, after fencing its hosts. */

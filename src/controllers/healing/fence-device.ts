@@ -11,7 +11,7 @@ import type { World } from '../views/world.ts';
 import type { FenceAgents } from './fence-agents.ts';
 
 const tryEveryMs = 10 * 60_000;
-// A link's members are probed every 10 s, and have 8 s to respond.
+// How long to wait for a link's probes. Its members are probed every 10 s, and have 8 s to respond.
 const probesMs = 25_000;
 
 export function createFenceDeviceController(

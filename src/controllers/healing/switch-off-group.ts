@@ -10,7 +10,8 @@ export async function switchOffGroup(
   signal: AbortSignal,
 ): Promise<void> {
   await runOnEach(group, (device) => switchOff(device, signal));
-  // An outlet that came back on before the last one went off has kept the host running.
+  // Check the earlier outlets again, because one that came back on before the last one went off has kept the host
+  // running.
   await runOnEach(group.slice(0, -1), async (device) => {
     if ((await readPower(device, signal)) === 'on') throw new Error('it is on again');
   });

@@ -65,7 +65,10 @@ async function beginFencing(
   return current && say(tools, current, said, signal);
 }
 
-/** Rereads the link after the slow device calls. Returns undefined if it changed: a cluster that has responded is not off. */
+/**
+ * Rereads the link after the slow device calls. Returns undefined if it has changed, because a cluster that has
+ * responded meanwhile is not off.
+ */
 async function readUnchanged(
   { clusterApi }: TakeOverTools,
   before: ClusterLink,
@@ -117,7 +120,8 @@ async function promote(
   for (const { metadata } of takeover.namespaces) {
     const { name, resourceVersion } = metadata;
     await dropUnfinishedFetches(clusterApi, name, signal);
-    // Clear the failover target from its earlier time as primary: that cluster is off now, and would block every start.
+    // Clear the failover target from this namespace's earlier time as primary. That cluster is off now, and would block
+    // every start.
     const marks = { labels: { [replicaModeLabel]: 'leader' }, annotations: { [heirAnnotation]: null } };
     await clusterApi.mergePatch(
       namespaces,

@@ -37,7 +37,10 @@ export interface Pace {
   readonly generation: string;
   notBeforeMs: number;
   failures: number;
-  /** The version of the last Event in a failed request. The retry includes no newer Events, so that it keeps the same ID. */
+  /**
+   * The resourceVersion of the last Event in a failed request. The retry includes no newer Events, so that it keeps the
+   * same ID.
+   */
   upTo: number | undefined;
   /** A result that is not in the status yet. The write is retried, not the request. */
   unreported?: Result | undefined;

@@ -26,7 +26,7 @@ import { fitAddresses } from './within-cluster.ts';
 
 /**
  * Runs when all disks have arrived, and restores each copy from its fetched snapshot. The copy's member does that
- * atomically and on its own.
+ * atomically, and needs no further help from the controller.
  */
 export const apply: Phase = async (passage) => {
   const { spec, status, target } = passage;

@@ -44,7 +44,7 @@ async function proceed(
   got: LiveReport | undefined,
 ): Promise<void> {
   const isToEnd = got?.state === 'Received' && original.spec.live?.step !== 'End';
-  // The spec is carried over twice, so that the copy arrives with the changes that its owner has made meanwhile.
+  // The spec is copied twice, so that the copy includes the changes that the original's owner has made meanwhile.
   if (copy.spec.live === undefined || isToEnd) {
     const { name, uid } = original.metadata;
     const live: LiveRequest = copy.spec.live ?? { step: 'Receive', cluster: passage.spec.from, name, uid };

@@ -72,7 +72,7 @@ export function waitFor(
   return { waitsFor: `${what} ${where}${why}`, isTrouble };
 }
 
-/** Returns the first wait that is a problem, or else the first wait. */
+/** Returns the first wait that reports a problem, or else the first wait. */
 export function chooseWait(waits: readonly (Waiting | undefined)[]): Waiting | undefined {
   return waits.find((one) => one?.isTrouble === true) ?? waits.find((one) => one !== undefined);
 }

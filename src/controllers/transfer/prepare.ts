@@ -72,7 +72,10 @@ export async function requireSameStandby(passage: Passage): Promise<void> {
     throw new TransferRefused(`the namespace was promoted ${passage.target.where} during the transfer`);
 }
 
-/** Checks the volumes and copies the profiles of the original as just read: its spec may have changed during the transfer. */
+/**
+ * Checks the volumes and copies the profiles of the original as it was just read, because its spec may have changed
+ * during the transfer.
+ */
 export async function carryAlong(passage: Passage, original: Instance): Promise<void> {
   const origin = await passage.source.readOriginOf(original, passage.spec);
   requireSameVolumes(passage, origin);

@@ -88,8 +88,8 @@ export function createBookkeeping(
     assumed: {
       assume(key, member) {
         const instance = instances.get(key);
-        // If the cache already shows the placement, it is not recorded as assumed, because no later
-        // change would clear that record.
+        // If the cache already shows the placement, it is not recorded as assumed, because no later change would clear
+        // that record.
         if (instance === undefined || instance.status?.member === member) return;
         assumed.set(key, member);
         book(key);

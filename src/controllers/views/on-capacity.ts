@@ -9,7 +9,8 @@ import { isNewsToUsers, isOtherSpec } from '../../runtime/what-changed.ts';
 import { isOtherBooking, isOtherHost, waitsForCapacity } from './bookkeeping.ts';
 import type { World } from './world.ts';
 
-// Shorter than the window of the other triggers, which are unordered: the instance that is queued first is placed first.
+// This debounce is shorter than that of the other triggers, which queue instances in no particular order. The instance
+// that is queued first is placed first.
 const quietMs = 40;
 
 /** Keys of the instances that wait for capacity, in placement order, whenever capacity may have changed. */

@@ -80,8 +80,8 @@ export function tallyQuietMs({ instanceCount }: World['ledger']): number {
 }
 
 /**
- * Keys of the objects that gained or lost a user, for kinds that only count their users. What thousands of instances
- * share is recounted every few seconds: each count reads them all, and is one more write.
+ * Keys of the objects that gained or lost a user, for kinds that only count their users. An object that thousands of
+ * instances share is recounted only every few seconds, because each count reads all of them and causes a write.
  */
 export function onUserCount<T extends KubernetesObject>(
   { informers: { instances }, references }: Pick<World, 'informers' | 'references'>,

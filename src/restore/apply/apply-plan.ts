@@ -41,7 +41,7 @@ export async function tryPlan(job: Job, plan: RestorePlan): Promise<void> {
   for (const planned of plan.instances) await replaceSpec(job, planned, true);
 }
 
-/** Nothing starts before every disk is in place. Returns the message of success. */
+/** Creates and overwrites the plan's objects. No instance starts before every disk is in place. Returns the success message. */
 export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Promise<string> {
   const disks = [...plan.volumes, ...plan.instances];
   const kept = disks
@@ -67,7 +67,8 @@ export async function applyPlan(job: Job, source: Source, plan: RestorePlan): Pr
   for (const object of plan.last) await createDependency(job, object);
   for (const { object, specAfterwards } of plan.images)
     await patch(job.user, images, object, { spec: specAfterwards });
-  // An undo would now destroy what the instances write, so neither a failure nor a cancellation causes one.
+  // From here on, neither a failure nor a cancellation is undone, because an undo would destroy what the instances
+  // write.
   await job.report('starting', { progress: `${disks.length}/${disks.length}`, committed: true });
   const committed = ignoreCancellation(job);
   await source.finish?.(committed);

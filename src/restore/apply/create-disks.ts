@@ -65,7 +65,7 @@ async function createFromImages(
   for (const { object, image } of staged.snapshots) {
     const { name } = object.metadata;
     await awaitFreeName(own, object);
-    // Snapshots are listed by the second of their creation, and then by name.
+    // The creation order must be kept, and snapshots are sorted by their creation time in seconds, and then by name.
     if (name < (pending.at(-1)?.metadata.name ?? '')) await systemClock.sleep(1_000, own.signal);
     pending.push(
       await createMarked(job, snapshots, { ...object, spec: { ...object.spec, image: image.metadata.name } }),

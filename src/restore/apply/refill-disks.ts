@@ -32,7 +32,7 @@ import {
 
 /** The number of images that a member imports at once for one namespace: a third upload would wait, and be dropped. */
 const atOnce = 2;
-/** Keeps a status with 1,000 failed items well below the size limit of an object. */
+/** Messages are truncated so that a status with 1,000 failed items stays well below the size limit of an object. */
 const maxMessageLength = 400;
 
 /** Restores `spec.items`, resuming from `status.items`. An item that fails does not stop the others. */

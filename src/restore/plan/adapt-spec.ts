@@ -91,7 +91,10 @@ export function withoutTaken(spec: InstanceSpec, others: readonly Instance[]): A
   return { spec: free, notes };
 }
 
-/** Lists what is kept rather than what is dropped, so that a future field cannot let a test of a backup reach outside. */
+/**
+ * Removes everything through which a restored instance could reach outside. It uses an allowlist, so that a future
+ * field cannot break the isolation of a backup drill.
+ */
 export function isolateSpec(original: Instance, profiles: readonly Profile[]): InstanceSpec {
   const whole = expandSpec(original, profiles);
   if (whole === undefined)

@@ -32,7 +32,7 @@ export function checkSpace(
           `pool ${pool} is not available on ${member ?? 'any online member'}; pass --storage or --target`,
         );
       const sizes = there.map(sizeOf);
-      // An overwritten disk stays as a snapshot, and the new content passes through another one.
+      // An overwritten disk is kept as a snapshot, and the new content is restored from a second snapshot.
       const neededBytes =
         member === undefined ? Math.max(...sizes) : sum(sizes) + sum(there.filter(isOverwritten).map(sizeOf));
       demand(`in pool ${pool}`, neededBytes, free, member);
@@ -41,7 +41,7 @@ export function checkSpace(
     demand(`in pool ${pool}`, sum(own.map(sizeOf)), new Map([['', totalBytes]]), undefined);
   }
   for (const [member, there] of Map.groupBy(disks, (disk) => disk.member)) {
-    // New disks are staged one at a time, and those that overwrite all at once.
+    // New disks are staged one at a time, but disks that overwrite existing ones are all staged at once.
     const stagedBytes = Math.max(...there.map(sizeOf), sum(there.filter(isOverwritten).map(sizeOf)));
     const neededBytes = stagedBytes + sum(plan.images.map(sizeOf)) + keptFreeBytes;
     demand('for staging in the data directory', neededBytes, stagingBytes, member);

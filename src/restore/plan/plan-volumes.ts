@@ -16,7 +16,7 @@ import { findItem, isOnline, listFreeBytes, type Facts, type PlannedDisk } from 
 export class VolumePlanner {
   readonly planned: PlannedDisk<StorageVolume>[] = [];
   readonly notes: string[] = [];
-  /** From the name in the backup to the name in the target namespace. */
+  /** Maps each volume's name in the backup to its name in the target namespace. */
   readonly names = new Map<string, string>();
   readonly #facts: Facts;
   /** The instances that the restore stops and overwrites. */

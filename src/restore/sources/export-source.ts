@@ -57,8 +57,8 @@ export async function receiveExport(job: Job, order: ImportOrder, upload: Upload
 }
 
 /**
- * Streams each disk of an export into an Image. An export has its index last. A sender that puts it first gets a
- * refusal before the disks are uploaded.
+ * Streams each disk of an export into an Image. An export has its index last. A sender that puts the index first learns
+ * of a rejection before it uploads the disks.
  */
 async function receiveArchive(job: Job, order: ImportOrder, upload: Upload): Promise<Received> {
   // The only check that is possible before the index.
@@ -133,7 +133,7 @@ async function measureMetadata(reader: ByteReader): Promise<number> {
   throw new Error(`the metadata of a disk have more than ${maxMetadataBytes} bytes`);
 }
 
-/** An export has no sparse entries. The bytes of one would not match their digest. */
+/** Reads an entry as contiguous bytes. An export has no sparse entries, and the bytes of one would not match their digest. */
 async function* readWhole({ content }: Entry): AsyncGenerator<Buffer> {
   for await (const { bytes } of content) yield bytes;
 }

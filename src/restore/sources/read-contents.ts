@@ -54,7 +54,8 @@ export async function readContents(
   const own = index.items.filter(({ namespace }) => namespace === of.namespace);
   const captured = own.flatMap(({ object }) => object ?? []);
   const stored = parseStore(await buffer(directory.read(index.store, signal)), of.namespace);
-  // An item has its object as it was when the disk was captured, which is later than the store.
+  // Prefer the object in a backup item, which was recorded when the disk was captured, and so is newer than the copy of
+  // the store.
   const all = [...new Map([...stored, ...captured].map((one) => [identify(one), one])).values()];
   const objects = (of.kind === 'Namespace' ? all : selectFor(of, isolated, all)).map((one) => {
     const { managedFields: _managedFields, ...metadata } = one.metadata;
