@@ -223,15 +223,15 @@ spec:
                   description: >-
                     The source of the root disk, instead of the image: a Snapshot in the same namespace. The instance is placed on
                     the snapshot's member, unless placement specifies another. With a Transfer or an Adoption, the disk starts
-                    empty and is filled from another cluster or by "muster adopt". Used once, and cannot be changed. LXD: lxc copy
-                    NAME/SNAPSHOT NEW.
+                    empty and is filled from another cluster or by "muster adopt". With Empty, a container starts with no files,
+                    and the name has no meaning. Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW; lxc init --empty.
                   type: object
                   required: [kind, name]
                   properties:
                     kind:
                       description: The kind of that object.
                       type: string
-                      enum: [Snapshot, Transfer, Adoption]
+                      enum: [Snapshot, Transfer, Adoption, Empty]
                     name:
                       description: Its name.
                       type: string

@@ -185,13 +185,13 @@ export interface InstanceLive {
   uid?: string | undefined;
 }
 /**
- * The source of the root disk, instead of the image: a Snapshot in the same namespace. The instance is placed on the snapshot's member, unless placement specifies another. With a Transfer or an Adoption, the disk starts empty and is filled from another cluster or by "muster adopt". Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW.
+ * The source of the root disk, instead of the image: a Snapshot in the same namespace. The instance is placed on the snapshot's member, unless placement specifies another. With a Transfer or an Adoption, the disk starts empty and is filled from another cluster or by "muster adopt". With Empty, a container starts with no files, and the name has no meaning. Used once, and cannot be changed. LXD: lxc copy NAME/SNAPSHOT NEW; lxc init --empty.
  */
 export interface InstanceFrom {
   /**
    * The kind of that object.
    */
-  kind: 'Snapshot' | 'Transfer' | 'Adoption';
+  kind: 'Snapshot' | 'Transfer' | 'Adoption' | 'Empty';
   /**
    * Its name.
    */

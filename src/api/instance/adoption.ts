@@ -29,9 +29,12 @@ export interface FillOrder {
 export type FillNews =
   { readonly error: string } | { readonly isShared: boolean } | { readonly progress: string };
 
-/** Whether the disk is created empty, for an adoption or a Transfer to fill. */
+/** The `spec.from` of a container without an image. A VM needs none to start with an empty disk. */
+export const fromNothing = { kind: 'Empty', name: 'none' } as const;
+
+/** Whether the disk is created empty, for an adoption, a Transfer or its user to fill. */
 export function beginsEmpty({ from }: Pick<(Instance | StorageVolume)['spec'], 'from'>): boolean {
-  return from?.kind === 'Adoption' || from?.kind === 'Transfer';
+  return from?.kind === 'Adoption' || from?.kind === 'Transfer' || from?.kind === 'Empty';
 }
 
 /** On an instance that is stopped only while its network is handed over. */

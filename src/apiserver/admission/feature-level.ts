@@ -166,6 +166,7 @@ const novelties: readonly Novelty[] = [
   [5, snapshots, 'spec', 'replaces'],
   [5, backupRestores, 'spec', 'trashItem'],
   [5, instances, 'metadata', 'annotations', hwaddrsAnnotation],
+  [5, instances, 'spec', 'from', 'kind', /^Empty$/],
   [5, storageVolumes, 'spec', 'config'],
   [5, images, 'spec', 'source', 'compression'],
   [5, operations, 'spec', 'to', 'compression'],

@@ -4,6 +4,7 @@ import { namespaces } from '../../api/builtin.ts';
 import { imageType } from '../../api/defaults.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { clusterGroups, instances, members } from '../../api/generated/resources.ts';
+import { fromNothing } from '../../api/instance/adoption.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { defaultProfile } from '../../api/names.ts';
 import { keyBeside } from '../../api/resource.ts';
@@ -90,7 +91,7 @@ async function createFromImage(call: Call, body: Body, empty: Instance): Promise
         ...draft.spec,
         image: image?.metadata.name,
         architecture,
-        ...(isMachine && { type: 'virtual-machine' as const }),
+        ...(isMachine ? { type: 'virtual-machine' as const } : image === undefined && { from: fromNothing }),
       };
       const created = await lasting.clusterApi.create(instances, { ...draft, spec }, lasting.signal);
       await grantNew(lasting, [[undefined, created]]);

@@ -171,7 +171,7 @@ function showOwnState({ metadata, status }: Instance, devices: LxdDevices, image
     ...Object.fromEntries(
       Object.entries(image?.status?.properties ?? {}).map(([key, value]) => [`image.${key}`, value]),
     ),
-    ...(status?.imageDigest !== undefined && {
+    ...(status?.imageDigest?.startsWith('sha256:') === true && {
       'volatile.base_image': status.imageDigest.replace('sha256:', ''),
     }),
     ...Object.fromEntries(

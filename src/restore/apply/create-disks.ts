@@ -1,8 +1,9 @@
-import { instanceProfiles } from '../../api/defaults.ts';
+import { instanceProfiles, instanceType } from '../../api/defaults.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { images, instances, snapshots, storagePools, storageVolumes } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
+import { fromNothing } from '../../api/instance/adoption.ts';
 import { referToTarget } from '../../api/operation.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { nameSource } from '../../api/storage/snapshot-source.ts';
@@ -111,7 +112,10 @@ export async function createFrom(job: Job, { object, member }: PlannedDisk, imag
  */
 export function createUnplaced(job: Job, object: Instance): Promise<Instance> {
   const profiles = [...instanceProfiles(object.spec), `restore-${job.restore.metadata.uid ?? ''}`];
-  return createMarked(job, instances, { ...object, spec: { ...object.spec, running: false, profiles } });
+  // The API requires an origin of a container that has no image.
+  const isBare = object.spec.image === undefined && instanceType(object.spec) === 'container';
+  const spec = { ...object.spec, running: false, profiles, ...(isBare && { from: fromNothing }) };
+  return createMarked(job, instances, { ...object, spec });
 }
 
 /** Sets the status of an instance that has had a disk before, and releases the instance to the scheduler. */

@@ -104,6 +104,13 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     await fails('lxc profile set my_Base raw.lxc lxc.notaconfigkey=x', /LXC has no key/);
   });
 
+  it('creates an empty container, which can be copied and renamed', async () => {
+    await run('lxc init --empty bare && lxc snapshot bare && lxc copy bare twin && lxc rename twin other');
+    const { status, config } = await show('bare');
+    assert.deepEqual([status, config['volatile.base_image']], ['Stopped', undefined]);
+    await run('lxc delete bare other');
+  });
+
   it('takes boot.mode and core.https_address', async () => {
     await run(
       'lxc profile set my_Base boot.mode=uefi-nosecureboot && lxc config set core.https_address=[::]:8443',

@@ -232,6 +232,7 @@ function classifyOrigin(
 
 function describeOrigin({ spec: { from, image }, status }: Instance): string {
   if (status?.recovery !== undefined) return `backup ${status.recovery.backup}`;
+  if (from?.kind === 'Empty') return 'nothing';
   if (from !== undefined) return `${from.kind.toLowerCase()} ${from.name}`;
   return image === undefined ? 'nothing' : `image ${image}`;
 }
