@@ -15,30 +15,36 @@ export const restoreFinalizer = 'muster.dev/backup-restore';
 /** Keeps an object while another one refers to it or a member still holds a part of it. */
 export const inUseFinalizer = 'muster.dev/in-use';
 
-/** `true` on a deleted Member: removes it even though data that only it has is lost. */
+/** An annotation set to `true` on a deleted Member: removes it even though data that only it has is lost. */
 export const forceRemovalAnnotation = 'muster.dev/force-removal';
-/** `true` on a deleted Member: an attacker may have its disk, so all credentials on that disk must be revoked. */
+/**
+ * An annotation set to `true` on a deleted Member: an attacker may have its disk, so all credentials on that disk must
+ * be revoked.
+ */
 export const compromisedAnnotation = 'muster.dev/compromised';
-/** On an offline Member: a user has confirmed that its host is powered off. The value is the time when it went offline. */
+/**
+ * An annotation on an offline Member: a user has confirmed that its host is powered off. The value is the time when it
+ * went offline.
+ */
 export const fencedAnnotation = 'muster.dev/fenced';
-/** On a Member: its requested new name. The member performs the rename itself. */
+/** An annotation on a Member: its requested new name. The member performs the rename itself. */
 export const renameAnnotation = 'muster.dev/rename-to';
-/** On a cordoned Member: its `spec.scheduling` before the cordon. */
+/** An annotation on a cordoned Member: its `spec.scheduling` before the cordon. */
 export const cordonAnnotation = 'muster.dev/scheduling-before-cordon';
 /** In a ResourceQuota: the total size of the namespace's image files. */
 export const imageBytesResource = 'muster.dev/image-bytes';
 
-/** On a Member: new instances are placed although it has not reported its strays since the last recovery. */
+/** An annotation on a Member: new instances are placed although it has not reported its strays since the last recovery. */
 export const assumeNoStraysAnnotation = 'muster.dev/assume-no-strays';
 
-/** On a Member: comma-separated ids of strays on its host that are to be removed with their disks. */
+/** An annotation on a Member: comma-separated ids of strays on its host that are to be removed with their disks. */
 export const discardAnnotation = 'muster.dev/discard-strays';
-/** `true` on an object being created: it was lost, and is restored with its previous uid and status. */
+/** An annotation set to `true` on an object being created: it was lost, and is restored with its previous uid and status. */
 export const restoreAnnotation = 'muster.dev/restore';
-/** On a limit, a Namespace or the Cluster: the contact for users who hit a limit. */
+/** An annotation on a limit, a Namespace or the Cluster: the contact for users who hit a limit. */
 export const contactAnnotation = 'muster.dev/contact';
 
-/** On an object that Muster applied: the manifest file that it comes from. */
+/** An annotation on an object that Muster applied: the manifest file that it comes from. */
 export const manifestAnnotation = 'muster.dev/manifest';
 /** An annotation with the values as a client of LXD's API wrote them, where the spec spells them differently. */
 export const spellingsAnnotation = 'muster.dev/lxd-spellings';

@@ -19,8 +19,8 @@ export interface BackupSummary {
 }
 
 /**
- * On the Snapshots that a backup is made from: the name of the backup's schedule. On the Images through which a restore
- * delivers a disk: the uid of the object that the disk belongs to.
+ * A label on the Snapshots that a backup is made from: the name of the backup's schedule. On the Images through which a
+ * restore delivers a disk: the uid of the object that the disk belongs to.
  */
 export const backupLabel = 'muster.dev/backup';
 
@@ -47,8 +47,9 @@ export const restoreRejectedReason = 'Rejected';
 export const restoreRefusedReason = 'Refused';
 
 /**
- * On the objects that a BackupRestore has created: the restore's UID, by which a failed restore finds and deletes them. Unlike
- * a UID in the status, it is stored together with the object. Admission keeps users from forging it.
+ * An annotation on the objects that a BackupRestore has created: the restore's UID, by which a failed restore finds and
+ * deletes them. Unlike a UID in the status, it is stored together with the object. Admission keeps users from forging
+ * it.
  */
 export const restoredByAnnotation = 'muster.dev/restored-by';
 
@@ -56,8 +57,8 @@ export const restoredByAnnotation = 'muster.dev/restored-by';
 export const restoreExtra = 'authentication.muster.dev/backup-restore';
 
 /**
- * On an instance whose disk came from a backup, and on the Snapshot that delivers such a disk: the instance's name in the
- * backup.
+ * An annotation on an instance whose disk came from a backup, and on the Snapshot that delivers such a disk: the
+ * instance's name in the backup.
  */
 export const restoredFromAnnotation = 'muster.dev/restored-from';
 

@@ -1,4 +1,4 @@
-/** On the Namespaces and BackupRestores of a backup drill: its schedule. */
+/** A label on the Namespaces and BackupRestores of a backup drill: its schedule. */
 export const drillLabel = 'muster.dev/drill';
 
 /** The condition of a BackupSchedule that holds the result of its last drill. */

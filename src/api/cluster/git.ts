@@ -1,8 +1,8 @@
 import type { GitRepository } from '../generated/git-repository.ts';
 
-/** On the objects of a GitRepository: its name. */
+/** A label on the objects of a GitRepository: its name. */
 export const gitRepositoryLabel = 'muster.dev/git-repository';
-/** On a GitRepository: each new value triggers an immediate fetch. */
+/** An annotation on a GitRepository: each new value triggers an immediate fetch. */
 export const syncRequestAnnotation = 'muster.dev/sync-request';
 /** Every member accepts webhooks at NAMESPACE/NAME below this path. */
 export const webhookPath = '/muster/v1/git';

@@ -4,7 +4,8 @@ import type { RestorePoint, RestorePointSpec } from '../generated/restore-point.
 export type PointItem = RestorePointSpec['items'][number];
 
 /**
- * On a BackupSchedule: comma-separated UIDs of namespaces that may use the backups of an earlier namespace with their name.
+ * An annotation on a BackupSchedule: comma-separated UIDs of namespaces that may use the backups of an earlier
+ * namespace with their name.
  */
 export const inheritBackupsAnnotation = 'muster.dev/inherit-backups';
 

@@ -11,9 +11,12 @@ import { defaultNamespace } from '../names.ts';
 /** Two labels on the instances of a set: the set's name, and the hash of the template that they were created from. */
 export const instanceSetLabel = 'muster.dev/instance-set';
 export const templateHashLabel = 'muster.dev/template-hash';
-/** On an instance: the `spec.restartedAt` of its set that it has been restarted for, or was created with. */
+/** An annotation on an instance: the `spec.restartedAt` of its set that it has been restarted for, or was created with. */
 export const restartedAnnotation = 'muster.dev/restarted-at';
-/** On a set: the ID of a failed rollout to retry. Later rollouts ignore the annotation, so it need not be removed. */
+/**
+ * An annotation on a set: the ID of a failed rollout to retry. Later rollouts ignore the annotation, so it need not be
+ * removed.
+ */
 export const retryAnnotation = 'muster.dev/retry-rollout';
 
 /** Names are derived from the ordinal, so that a replica cannot be created twice. */

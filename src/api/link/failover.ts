@@ -3,7 +3,7 @@ import type { ClusterLink } from '../generated/cluster-link.ts';
 import type { KubernetesObject } from '../meta.ts';
 import { readReplicaState } from './replica.ts';
 
-/** On a Namespace in leader mode: the ClusterLink of the one cluster that may take it over automatically. */
+/** An annotation on a Namespace in leader mode: the ClusterLink of the one cluster that may take it over automatically. */
 export const heirAnnotation = 'muster.dev/replica-heir';
 
 /** The condition of a ClusterLink that has `spec.failover`. */

@@ -1,25 +1,25 @@
 import type { KubernetesObject } from '../meta.ts';
 
-/** On a Namespace: `leader` or `standby`. LXD: replica_mode. */
+/** A label on a Namespace: `leader` or `standby`. LXD: replica_mode. */
 export const replicaModeLabel = 'muster.dev/replica-mode';
-/** On a Namespace: the ClusterLink from which it receives instances as a standby. LXD: replica.cluster. */
+/** An annotation on a Namespace: the ClusterLink from which it receives instances as a standby. LXD: replica.cluster. */
 export const replicaClusterAnnotation = 'muster.dev/replica-cluster';
 /**
- * On a standby Namespace, set by the API server: when it became a standby. On a replica: its namespace's value at the time
- * when the replica was last written.
+ * An annotation on a standby Namespace, set by the API server: when it became a standby. On a replica: its namespace's
+ * value at the time when the replica was last written.
  */
 export const standbySinceAnnotation = 'muster.dev/standby-since';
-/** On a replica or a copy: the uid of its original. */
+/** An annotation on a replica or a copy: the uid of its original. */
 export const replicaOfAnnotation = 'muster.dev/replica-of';
-/** On a replica: the point in time of its data. */
+/** An annotation on a replica: the point in time of its data. */
 export const replicatedAtAnnotation = 'muster.dev/replicated-at';
-/** On a replica whose original was stopped by a demotion: when the original's namespace became a standby. */
+/** An annotation on a replica whose original was stopped by a demotion: when the original's namespace became a standby. */
 export const finalAnnotation = 'muster.dev/replica-final';
 
-/** On a Transfer: the Replicator that created it. */
+/** A label on a Transfer: the Replicator that created it. */
 export const replicatorLabel = 'muster.dev/replicator';
 
-/** On the Snapshots that a transfer deletes when it is done: its `status.run`. */
+/** A label on the Snapshots that a transfer deletes when it is done: its `status.run`. */
 export const transferLabel = 'muster.dev/transfer';
 
 /** A reason of the condition `Running`: the instance is held stopped on behalf of another cluster. */

@@ -2,8 +2,8 @@
 export const metadataBytesHeader = 'muster-metadata-bytes';
 
 /**
- * On an Image that holds the disk of an export: the image's `create` templates have already been applied, if the instance
- * ever ran. On a Snapshot: marks the temporary snapshot of an export in progress.
+ * An annotation on an Image that holds the disk of an export: the image's `create` templates have already been applied,
+ * if the instance ever ran. On a Snapshot: marks the temporary snapshot of an export in progress.
  */
 export const exportedAnnotation = 'muster.dev/exported';
 

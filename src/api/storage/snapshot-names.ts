@@ -49,5 +49,5 @@ export function chooseName(known: readonly Snapshot[]): string {
   return `snap${Math.max(-1, ...numbers) + 1}`;
 }
 
-/** On the Snapshots that a standby copy is being made from, which are deleted afterwards: the name of the instance. */
+/** A label on the Snapshots that a standby copy is being made from, which are deleted afterwards: the name of the instance. */
 export const standbyLabel = 'muster.dev/standby';

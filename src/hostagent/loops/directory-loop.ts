@@ -14,7 +14,10 @@ import { queueOf } from './loop.ts';
 const quietMs = 50;
 const resyncMs = 60_000;
 
-/** Separate from the network's reconcile, so that a change on another member costs only one file write and no command. */
+/**
+ * Keeps the DNS names of a network current. This is separate from the network's reconcile, so that a change on another
+ * member costs only one file write and no command.
+ */
 export function createDirectoryLoop(deps: HostAgentDeps, { networks, ports }: AgentInformers) {
   const { clock, host, memberName } = deps;
   // Names must not be removed only because the cache is still empty.

@@ -5,7 +5,7 @@ import { formatKey, type ObjectName } from '../../api/resource.ts';
 
 export const maxStrays = 100;
 const namedMax = 5;
-// Manifests are limited, because a Member is sent to every member whenever it changes.
+// The size of the manifests is limited, because a Member is sent to every member whenever it changes.
 const manifestsBytesMax = 64 * 1024;
 
 /** Truncates the strays to what fits in a Member's status. The rest appear as the first ones are resolved. */

@@ -25,7 +25,8 @@ export interface CopyState {
 }
 
 const retryMs = 2_000;
-// Longer than the cluster usually takes to notice that the source is offline, which makes a move wait instead.
+// How long a failing copy is retried. That is longer than the cluster usually takes to notice that the source is
+// offline, which makes the move wait instead.
 const patienceMs = 60_000;
 // An attempt that lasted this long has made progress, so its failure restarts the `patienceMs` period.
 const headwayMs = 5 * 60_000;
@@ -36,9 +37,9 @@ export class Arrivals {
   readonly #passes = new Map<string, { readonly pass: CopyPass; state: CopyState }>();
   readonly #jobs: Jobs;
   readonly #first = new FairQueue({ workers: 8, spareWorkers: 8 });
-  /** A separate limit, so that a stopped instance never waits behind running ones. */
+  /** Final passes have a separate limit, so that a stopped instance never waits behind running ones. */
   readonly #last = new FairQueue({ workers: 16, spareWorkers: 16 });
-  /** A separate limit, because a guest can make its live move last for hours. */
+  /** Live moves have a separate limit, because a guest can make its live move last for hours. */
   readonly #live = new FairQueue({ workers: 16, spareWorkers: 16 });
 
   constructor(clock: Clock, signal: AbortSignal) {

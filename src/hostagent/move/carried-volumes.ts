@@ -10,7 +10,7 @@ import { worldOf, type WorldDeps } from '../instance/spec/world-of.ts';
 import { volumeIdOf } from '../volume/volume-id.ts';
 import { listVolumeUsers } from '../volume/volume-users.ts';
 
-/** Whether nothing is changing the stopped instance's volumes, or can start to. Runs on the source of a move. */
+/** Whether no job is changing the stopped instance's volumes, and none can start. Runs on the source of a move. */
 export async function areVolumesStill(
   { disks, driver, informers }: Uses<'disks' | 'driver'> & Watches<'volumes'>,
   stored: Instance,

@@ -3,8 +3,9 @@ import { isHealedSince, isSetBackSince } from '../../api/healing/run-lease.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
 
 /**
- * Decides the fate of a copy that a move or a healing has left here, of an instance that is not placed here.
- * Returns undefined if it is not such a copy, or may be the last one. It is then a stray, and a user decides.
+ * Decides what to do with a disk copy that a move or a healing has left on this member, for an instance that is placed
+ * elsewhere. Returns undefined if it is not such a copy, or may be the last one. The disk is then a stray, and a user
+ * decides.
  */
 export function evaluateCopy(
   { uid, move, isDeleted, object, disk }: InstanceRecord,

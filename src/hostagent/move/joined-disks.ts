@@ -5,7 +5,7 @@ import { isHandedOver } from '../../api/placement/move.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
 import type { InstanceWorld } from '../instance/spec/resolve-instance.ts';
 
-// A source that is alive releases its disks within seconds.
+// How long the source may take to release its disks. A source that is alive does so within seconds.
 const releaseMs = 30_000;
 
 export const awaitingRelease = 'waiting until the source of its live move has released its disks';

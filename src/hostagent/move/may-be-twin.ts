@@ -2,8 +2,8 @@ import type { InstanceObservation } from '../instance/driver.ts';
 import type { FoundRecord } from '../instance/instance-records.ts';
 
 /**
- * A live move leaves two paused VMs. A graceful shutdown would resume this one while the other may run, so it is
- * killed instead.
+ * Whether the VM may be one of the two paused VMs that a live move leaves. Such a VM is killed, because a graceful
+ * shutdown would resume it while the other one may be running.
  */
 export function mayBeTwin(
   observed: InstanceObservation | undefined,

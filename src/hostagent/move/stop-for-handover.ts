@@ -72,7 +72,7 @@ export async function stopForHandover(
 
 async function advance(deps: HandoverDeps, held: Held, signal: AbortSignal): Promise<Progress> {
   const move = held.stored.status?.move;
-  // A disk has at most two clients, and the source of the last move may still be one.
+  // A shared disk has at most two clients, and the source of the last move may still be one of them.
   if ((await findJoined(deps, held.stored)) !== undefined) return { changes: {}, recheckMs };
   if (move?.live === true) return letRun(deps, held, move, signal);
   const waitMs = await stop(deps, held, signal);

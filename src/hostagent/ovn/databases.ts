@@ -22,7 +22,7 @@ export interface DesiredDatabase {
 
 const both: readonly OvnDatabase[] = ['northbound', 'southbound'];
 const schemaFiles = { northbound: 'ovn/ovn-nb', southbound: 'ovn/ovn-sb' };
-// OVN's default of one second is too short for hosts that are busy with instances.
+// The election timeout. OVN's default of one second is too short for hosts that are busy with instances.
 const electionMs = 3_000;
 const leaveMs = 5_000;
 const backupEveryMs = 24 * 3_600_000;

@@ -16,7 +16,10 @@ const wire = 'muster_wire';
 const inner = { address: '169.254.60.82', hwaddr: '02:00:00:00:60:81' };
 const wireAddress = '169.254.60.81';
 
-/** Tunnels trust the sender's address, and traffic that a host masquerades has the host's address, so it must be kept out. */
+/**
+ * Builds the rules that keep masqueraded traffic out of the tunnels. Tunnels trust the sender's address, and traffic
+ * that a host masquerades has the host's address.
+ */
 export function buildTunnelGuard(tunnelAddresses: readonly string[]): Table {
   const chain = (name: string, priority: string, side: 'daddr' | 'saddr', match: string): string => {
     const rules = families.flatMap((family) =>

@@ -25,7 +25,7 @@ export interface ShutdownDeps {
 }
 
 const closePoolMs = 2 * 60_000;
-// The helpers of an instance release its volumes a moment after it has stopped.
+// A busy volume is retried, because the helpers of an instance release its volumes a moment after it has stopped.
 const busyAttempts = 10;
 const busyRetryMs = 500;
 const neverAborted = new AbortController().signal;

@@ -147,8 +147,8 @@ async function keep(
 }
 
 /**
- * While the snapshot is being taken, the pool is not listed, because listing is expensive with some
- * drivers and would delay the job.
+ * The pool is not listed while the snapshot is being taken, because listing is expensive with some drivers and would
+ * delay the job.
  */
 function isBeingTaken({ disks }: SnapshotAgentDeps, stored: Snapshot, { volume }: SnapshotRef): boolean {
   return (

@@ -91,7 +91,10 @@ export class SnapshotGroups {
     return { stored, place, pool, disk, withCommands };
   }
 
-  /** After a crash of musterd, an instance is still frozen for the last attempt. It could not run its commands, and would resume during the copy. */
+  /**
+   * Whether an instance is still frozen for an earlier attempt, as after a crash of musterd. It could not run its
+   * backup commands, and would resume during the copy.
+   */
   async #awaitsThaw(
     stored: Snapshot,
     instance: Instance | undefined,

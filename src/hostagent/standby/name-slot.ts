@@ -10,8 +10,8 @@ export interface StandbyDisk {
 }
 
 /**
- * Copies alternate between two volumes, so that the last complete one is never written to. Neither name can be
- * an instance's.
+ * Names one of the two volumes between which standby copies alternate, so that the last complete copy is never written
+ * to. Neither name can collide with an instance's.
  */
 export function nameSlot({ hostName, volume }: StandbyDisk, serial: number): string {
   return volumeName(`standby${serial % 2}_${volume}`, hostName);

@@ -10,7 +10,7 @@ export interface MaasServer {
   readonly key: string;
 }
 
-/** On a Member: its host's name in MAAS, like LXD's maas.machine. */
+/** An annotation on a Member: its host's name in MAAS, like LXD's maas.machine. */
 export const maasMachineAnnotation = 'muster.dev/maas-machine';
 
 const place = { namespace: systemNamespace, name: 'maas' };

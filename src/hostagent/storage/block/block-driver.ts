@@ -30,7 +30,10 @@ const mountOptions = 'discard,noinit_itable,errors=remount-ro';
 // e2fsck exits with 1 if it has corrected errors.
 const resizeScript = 'e2fsck -f -p -- "$1" >&2 || [ $? = 1 ] && exec resize2fs -- "$1" "$2"';
 
-/** A driver for disks that each hold an ext4. Only hosts write those: a guest gets a raw disk beside one, or a file in it. */
+/**
+ * A driver for disks that each hold an ext4 file system. Only hosts write to those file systems: a guest gets a raw
+ * disk beside one, or a file in it.
+ */
 export function createBlockDriver({
   devices,
   ...deps
@@ -73,8 +76,8 @@ function chooseSize({ settings }: PoolRef, sizeBytes = parseBytes(settings?.volu
 }
 
 /**
- * A thin disk may be larger than its pool, but not hugely: ext4's tables use space and host memory in proportion
- * to its size.
+ * Rejects a thin disk that is hugely larger than its pool, because ext4's tables use space and host memory in
+ * proportion to the disk's size.
  */
 async function requireModest(
   devices: BlockDevices,

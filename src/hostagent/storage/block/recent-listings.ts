@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { Freshness, PoolRef } from '../driver.ts';
 
-/** The pool agent lists the pool every minute, which detects changes by an administrator. */
+/** How long a listing is cached. The pool agent lists the pool every minute, which detects changes by an administrator. */
 export const recentMs = 90_000;
 
 interface PoolState<Listing> {

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import type { PoolFiles } from '../pool-files.ts';
 import type { TreeStreams } from '../../transfer/tree-streams.ts';
 
-// Each command waits for a transaction commit.
+// The timeout is long, because each command waits for a btrfs transaction commit.
 const commitMs = 10 * 60_000;
 
 // Counts nested subvolumes, which a stream would omit. The listing fails if any instance in the pool has one

@@ -17,7 +17,7 @@ export interface CephTools {
   readonly rbd: Tool;
 }
 
-/** Ceph takes 30 s to give up on an unresponsive client or OSD. */
+/** The timeout of a command. Ceph takes 30 s to give up on an unresponsive client or OSD. */
 export const answerMs = 60_000;
 /** The timeout for operations that touch a whole disk. */
 export const wholeDiskMs = 60 * 60_000;

@@ -6,8 +6,8 @@ import { isRawDisk } from '../raw/raw-device.ts';
 import { askJson, unlessSaid, type CephTools } from './ceph-tools.ts';
 
 /**
- * Records which member has a disk, which RBD's own lock cannot because any client can take that. It is on the image's
- * header object, so it follows a rename or deletion.
+ * Records which member has a disk. RBD's own lock cannot do that, because any client can take it. This lock is on the
+ * image's header object, so it follows a rename or deletion.
  */
 export interface DiskLock {
   readonly object: string;
@@ -36,7 +36,7 @@ const hourSeconds = 3_600;
 // The fence lasts for years, because a host that was suspended or cut off still has writes to deliver when it returns.
 const fenceSeconds = 5 * 365 * 24 * hourSeconds;
 
-/** Ensures that no member holds the disk, or throws `InUse`. Returns the name of the object that carries its locks. */
+/** Ensures that no member holds the disk, or throws `InUse`. Returns the name of the RADOS object that carries its locks. */
 export async function vacate(tools: CephTools, disk: Disk, claim: Claim): Promise<string> {
   const object = await findHeader(tools, disk);
   // The order matters: a joiner takes the holder's lock before it releases its own, and `takeLock` then fails.

@@ -5,7 +5,8 @@ import { draftPrefix, parseSnapshot } from '../../content/tree-entries.ts';
 import type { Trees } from '../../content/trees.ts';
 import { findWayToSnapshots } from './pool-mounts.ts';
 
-// Ceph keeps a killed client's capabilities for a minute, and any change to those files waits meanwhile.
+// The timeout of a command. Ceph keeps a killed client's capabilities for a minute, and any change to its files waits
+// meanwhile.
 const answerMs = 90_000;
 const pageBytes = 4096;
 const objectBytes = 4 * 1024 ** 2;
@@ -16,7 +17,8 @@ const snapshotScript = `
 cd -- "$1" && ln -sT -- "$3" "$2" && chown -h -- "$4:$4" "$2" && exec mkdir -- "$3"
 `;
 
-// Copies from a snapshot, so that the copy is consistent, and root cannot be led astray by a symlink placed during the copy.
+// Copies from a snapshot, so that the copy is consistent, and a symlink that is placed during the copy cannot redirect
+// root.
 const copyScript = `
 case "\${1##*/}" in *@*) exec cp -aT -- "$1/." "$2" ;; esac
 moment=$3/\${1##*/}/.snap/for\${2##*/}
