@@ -1,6 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
 import { checkLabelValue, checkQualifiedName } from '../schema/name-syntax.ts';
-import { scanLabelSelector, type Token, type TokenKind } from './label-lexer.ts';
 
 type Operator = '!' | '!=' | '=' | 'exists' | 'gt' | 'in' | 'lt' | 'notin';
 
@@ -25,6 +24,16 @@ const binaryOperators: Partial<Record<string, Operator>> = {
   notin: 'notin',
 };
 const int64 = /^[+-]?\d+$/u;
+
+type TokenKind = '!' | '!=' | '(' | ')' | ',' | '<' | '=' | '==' | '>' | 'end' | 'identifier';
+
+interface Token {
+  readonly kind: TokenKind;
+  readonly text: string;
+}
+
+/** The operators of two characters come first, so that `a==b` is not `a=` and `=b`. */
+const tokenPattern = /(==|!=|[=!(),<>])|[^=!(),<> \t\r\n]+/gu;
 
 /** Parses `a=b,c in (d,e),!f`. Throws the same 400 as Kubernetes on invalid input. */
 export function parseLabelSelector(text: string): LabelSelector {
@@ -179,4 +188,13 @@ function badRequirement(problem: string): Error {
 
 function badSelector(problem: string): Error {
   return apiError('BadRequest', problem);
+}
+
+/** Splits a label selector into tokens. The last one is always `end`. */
+function scanLabelSelector(text: string): Token[] {
+  const tokens = [...text.matchAll(tokenPattern)].map(([word, operator = 'identifier']) => ({
+    kind: operator as TokenKind, // the pattern lists no other
+    text: word,
+  }));
+  return [...tokens, { kind: 'end', text: '' }];
 }

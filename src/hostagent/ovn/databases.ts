@@ -9,7 +9,6 @@ import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { TlsFiles } from './credentials.ts';
 import { control, findDaemon, ensureDaemon, stopDaemon, type OvnTools } from './daemons.ts';
 import { findSchema } from './open-switch.ts';
-import { parseRaftStatus, type RaftStatus } from './raft-status.ts';
 
 export interface DesiredDatabase {
   readonly id: string;
@@ -26,6 +25,15 @@ const schemaFiles = { northbound: 'ovn/ovn-nb', southbound: 'ovn/ovn-sb' };
 const electionMs = 3_000;
 const leaveMs = 5_000;
 const backupEveryMs = 24 * 3_600_000;
+
+interface RaftStatus {
+  /** The server has joined its cluster and knows the leader. */
+  readonly isConnected: boolean;
+  readonly isLeader: boolean;
+  readonly hasLeft: boolean;
+  /** IP addresses. */
+  readonly servers: readonly string[];
+}
 
 /** Runs this member's servers of both databases, and northd. Returns undefined until they have joined their Raft clusters. */
 export async function reconcileDatabases(
@@ -157,4 +165,18 @@ function directoryOf({ directory }: OvnTools): string {
 
 function socketOf({ directory }: OvnTools, database: OvnDatabase): string {
   return `unix:${join(directory, `${database}.sock`)}`;
+}
+
+/** Parses the output of `cluster/status`. */
+function parseRaftStatus(text: string): RaftStatus {
+  const field = (name: string): string | undefined => new RegExp(`^${name}: (.*)$`, 'm').exec(text)?.[1];
+  const isMember = field('Status') === 'cluster member';
+  return {
+    isConnected: isMember && (field('Leader') ?? 'unknown') !== 'unknown',
+    isLeader: isMember && field('Role') === 'leader',
+    hasLeft: field('Status') === 'left cluster',
+    servers: [...text.matchAll(/^ +\w+ \(\w+ at ssl:\[?([\w.:]+?)\]?:\d+\)/gm)].map(
+      ([, address = '']) => address,
+    ),
+  };
 }

@@ -1,8 +1,7 @@
-import { join } from 'node:path';
+import { join, dirname } from 'node:path';
 import { HostError } from '../exec/host-error.ts';
 import type { IdMap } from '../id-map.ts';
 import type { PoolRef } from './driver.ts';
-import { ancestorsOf, barrierFormat, findBarrier } from './find-barrier.ts';
 import { markFile, volumesDirectory, volumesOf, type PoolFiles } from './pool-files.ts';
 
 export interface PoolTools {
@@ -27,6 +26,9 @@ cd /
 # It stays when somebody put something into it, or when it is where a disk is mounted.
 rmdir -- "$1" 2>/dev/null || :
 `;
+
+/** The `stat` format for a directory's mode, owner, group and path. */
+const barrierFormat = '%a %u %g %n';
 
 export async function createPool(
   { files, idMap }: PoolTools & { readonly idMap: IdMap },
@@ -97,4 +99,36 @@ export async function deletePool({ files }: PoolTools, pool: PoolRef, signal: Ab
 async function isClaimed(files: PoolFiles, { source, uid }: PoolRef, signal: AbortSignal): Promise<boolean> {
   if (!(await files.list(source, signal)).includes(claimFile)) return false;
   return (await files.run('cat', ['--', join(source, claimFile)], signal)) === uid;
+}
+
+/**
+ * Returns the first of these directories that a process with this user and group ID cannot traverse. A
+ * container's root must reach its root file system with its own permissions.
+ */
+function findBarrier(lines: readonly string[], id: number): string | undefined {
+  const barrier = lines.map(parseDirectory).find((directory) => !mayPass(directory, id));
+  return barrier?.path;
+}
+
+/** Returns the ancestors from the root downwards, without `path` itself. */
+function ancestorsOf(path: string): readonly string[] {
+  const parent = dirname(path);
+  return parent === path ? [] : [...ancestorsOf(parent), parent];
+}
+
+interface Directory {
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
+  readonly path: string;
+}
+
+function parseDirectory(line: string): Directory {
+  const [mode = '', uid = '', gid = '', ...path] = line.split(' ');
+  return { mode: Number.parseInt(mode, 8), uid: Number(uid), gid: Number(gid), path: path.join(' ') };
+}
+
+function mayPass({ mode, uid, gid }: Directory, id: number): boolean {
+  if (uid === id) return (mode & 0o100) !== 0;
+  return (mode & (gid === id ? 0o010 : 0o001)) !== 0;
 }

@@ -1,7 +1,7 @@
 import { constants } from 'node:os';
+import { Transform } from 'node:stream';
 import type { ApiEndpoint } from '../../../runtime/api-connection.ts';
 import { runRemote, type RemoteProgram } from '../../../runtime/run-remote.ts';
-import { createDetachKeys } from './detach-keys.ts';
 
 export interface AttachOptions {
   /** Whether the program has a terminal, which is connected to ours. */
@@ -13,6 +13,9 @@ export interface AttachOptions {
 
 /** These signals are forwarded to the remote program instead of being handled here. */
 const passedOn = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2'] as const;
+
+const controlA = 0x01;
+const q = 0x71;
 
 /** Connects this process's standard streams to a remote program, and returns its exit code. */
 export async function runAttached(
@@ -56,4 +59,24 @@ function followSize(program: RemoteProgram): () => void {
   report();
   process.stdout.on('resize', report);
   return () => process.stdout.off('resize', report);
+}
+
+/** Forwards input until Ctrl-A q, as in LXD, because a console never ends by itself. Ctrl-A twice sends one Ctrl-A. */
+function createDetachKeys(detach: () => void): Transform {
+  let isAfterControlA = false;
+  return new Transform({
+    transform(typed: Buffer, _encoding, done) {
+      const kept: number[] = [];
+      for (const key of typed) {
+        if (isAfterControlA && key === q) {
+          detach();
+          break;
+        }
+        if (isAfterControlA && key !== controlA) kept.push(controlA);
+        isAfterControlA = !isAfterControlA && key === controlA;
+        if (!isAfterControlA) kept.push(key);
+      }
+      done(null, Buffer.from(kept));
+    },
+  });
 }

@@ -3,7 +3,7 @@ import type { DeviceSpec } from '../../device/driver.ts';
 import { findReachable } from '../backend/machine-changes.ts';
 import { hasOnlyOtherMtu } from '../backend/other-mtu.ts';
 import type { InstanceSpec } from '../driver.ts';
-import { findTakenPath } from './same-paths.ts';
+import { normalizePath } from '../../../api/instance/device-paths.ts';
 
 /** When a change affects a running instance. `never`: the field does not affect how the instance runs. */
 type Effect = 'atNextStart' | 'atOnce' | 'never';
@@ -111,4 +111,23 @@ function staysPlugged(had: DeviceSpec, wanted: readonly DeviceSpec[]): boolean {
 
 function without(devices: readonly DeviceSpec[], others: readonly DeviceSpec[]): readonly DeviceSpec[] {
   return devices.filter((device) => !others.some((other) => isDeepStrictEqual(device, other)));
+}
+
+/**
+ * Returns the path of a new device if another mount stays at exactly that path. A live attach would always cover the
+ * other mount, whereas at boot the order of the devices decides. Admission cannot reject this, because the other device
+ * may come from a profile.
+ */
+function findTakenPath(
+  device: DeviceSpec,
+  staying: readonly DeviceSpec[],
+  { fileDirectories = [] }: InstanceSpec,
+): string | undefined {
+  const path = findDiskPath(device);
+  const taken = [...staying.map(findDiskPath), ...fileDirectories.map(normalizePath)];
+  return taken.includes(path) ? path : undefined;
+}
+
+function findDiskPath(device: DeviceSpec): string | undefined {
+  return device.type === 'directory' || device.type === 'tmpfs' ? normalizePath(device.path) : undefined;
 }
