@@ -8,7 +8,7 @@ export function formatTable(
 ): string {
   const all = [header, ...rows].map((row) => row.map(plainLine));
   const widths = header.map((_, column) =>
-    all.reduce((most, row) => Math.max(most, (row[column] ?? '').length), 0),
+    all.reduce((max, row) => Math.max(max, (row[column] ?? '').length), 0),
   );
   return all
     .map((row) =>

@@ -203,7 +203,7 @@ interface SharedTexts {
 
 // Common strings are rarely long, and long ones would take most of the table's memory.
 const maxTexts = 4_096;
-const lengths = { least: 4, most: 256 };
+const lengths = { min: 4, max: 256 };
 
 /**
  * Thousands of objects of one kind repeat the same strings: condition types, reasons and messages, times and digests. These
@@ -212,7 +212,7 @@ const lengths = { least: 4, most: 256 };
 function createSharedTexts(): SharedTexts {
   const texts = new Map<string, string>();
   const one = (text: string): string => {
-    if (text.length < lengths.least || text.length > lengths.most) return text;
+    if (text.length < lengths.min || text.length > lengths.max) return text;
     const known = texts.get(text);
     if (known !== undefined) return known;
     if (texts.size >= maxTexts) texts.clear();

@@ -111,10 +111,10 @@ async function sendWithRetries(
 // About the average of real objects. Limits memory use, because the three bytes "{}," become a hundred in memory.
 const bytesPerValue = 16;
 
-function checkValues(json: string, most: number): void {
+function checkValues(json: string, max: number): void {
   const opening = /[,[{]/g;
   for (let count = 0; opening.test(json); count += 1)
-    if (count >= most) throw new Error(`the response has more than ${most} values`);
+    if (count >= max) throw new Error(`the response has more than ${max} values`);
 }
 
 /** Fails for a response longer than `maxBytes`, because the server may be untrusted. */

@@ -48,7 +48,7 @@ export function readEstate(said: unknown): Estate {
     : noEstate;
 }
 
-function isNameList(value: unknown, most: number): value is string[] {
+function isNameList(value: unknown, max: number): value is string[] {
   const isName = (name: unknown): boolean => typeof name === 'string' && /^[\w.-]{1,253}$/.test(name);
-  return Array.isArray(value) && value.length <= most && value.every(isName);
+  return Array.isArray(value) && value.length <= max && value.every(isName);
 }

@@ -28,7 +28,7 @@ export interface CertificateDeps extends ReadDeps {
 }
 
 const yearSeconds = 365 * 24 * 3_600;
-const seconds = { byDefault: yearSeconds, least: 600, most: 10 * yearSeconds };
+const seconds = { byDefault: yearSeconds, min: 600, max: 10 * yearSeconds };
 
 /** `muster auth add`: signs a key that the client generated. The certificate is returned, and never stored. */
 export async function issueCertificate(
@@ -74,8 +74,8 @@ function readPublicKey({ publicKey }: JsonObject, name: string): string {
 
 function readSeconds({ expirationSeconds = seconds.byDefault }: JsonObject, name: string): number {
   const value = Number(expirationSeconds);
-  if (Number.isInteger(value) && value >= seconds.least && value <= seconds.most) return value;
-  const problem = `must be from ${seconds.least} (10 minutes) to ${seconds.most} (10 years)`;
+  if (Number.isInteger(value) && value >= seconds.min && value <= seconds.max) return value;
+  const problem = `must be from ${seconds.min} (10 minutes) to ${seconds.max} (10 years)`;
   throw invalidObject(certificateDocument, name, [
     fieldCause.invalid('spec.expirationSeconds', expirationSeconds, problem),
   ]);

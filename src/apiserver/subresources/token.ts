@@ -15,7 +15,7 @@ export interface TokenDeps extends ReadDeps {
   readonly tokens: ServiceAccountTokens;
 }
 
-const seconds = { byDefault: 3_600, least: 600, most: 2 ** 32 };
+const seconds = { byDefault: 3_600, min: 600, max: 2 ** 32 };
 
 /** `kubectl create token`. The token is returned, and never stored. */
 export async function issueToken(deps: TokenDeps, context: ResourceContext): Promise<PlainAnswer> {
@@ -47,9 +47,9 @@ export async function issueToken(deps: TokenDeps, context: ResourceContext): Pro
 function readSeconds(spec: JsonObject, name: string): number {
   const given = spec['expirationSeconds'] ?? seconds.byDefault;
   const value = Number(given);
-  if (Number.isInteger(value) && value >= seconds.least && value <= seconds.most) return value;
+  if (Number.isInteger(value) && value >= seconds.min && value <= seconds.max) return value;
   const problem =
-    value < seconds.least
+    value < seconds.min
       ? 'may not specify a duration less than 10 minutes'
       : 'may not specify more than 2^32 seconds';
   throw invalidObject(tokenDocument, name, [fieldCause.invalid('spec.expirationSeconds', given, problem)]);

@@ -5,7 +5,7 @@ export interface ByteReader {
   /** Returns the next bytes without consuming them. Returns fewer only at the end. */
   peek(count: number): Promise<Buffer>;
   /** Returns between one and this many bytes, or undefined at the end. */
-  some(most: number): Promise<Buffer | undefined>;
+  some(max: number): Promise<Buffer | undefined>;
   /** Throws if fewer bytes remain. */
   exactly(count: number): Promise<Buffer>;
 }
@@ -35,7 +35,7 @@ export function createByteReader(chunks: AsyncIterator<Buffer>): ByteReader {
   };
   return {
     peek,
-    some: async (most) => ((await peek(1)).length === 0 ? undefined : take(most)),
+    some: async (max) => ((await peek(1)).length === 0 ? undefined : take(max)),
     async exactly(count) {
       if ((await peek(count)).length < count) throw cutOff();
       return take(count);

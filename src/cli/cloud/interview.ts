@@ -77,7 +77,7 @@ async function askLocal(talk: Talk): Promise<LocalSetup | undefined> {
     disks.push(
       ...(await askDisks(talk, host, `Local disk of ${host.name} ("${none}" uses a loop file)`, {
         suggested,
-        most: 1,
+        max: 1,
       })),
     );
   }
@@ -115,7 +115,7 @@ async function askCeph(talk: Talk): Promise<CephSetup | undefined> {
     disks.push(
       ...(await askDisks(talk, host, `Disks of ${host.name} for Ceph`, {
         suggested: listSuggested(host, talk),
-        most: Infinity,
+        max: Infinity,
       })),
     );
   if (ceph !== undefined) return disks.length + cephDisks.length === 0 ? undefined : { disks };
@@ -150,7 +150,7 @@ async function askDisks(
   talk: Talk,
   host: CloudHost,
   question: string,
-  { suggested, most }: { readonly suggested: readonly HostDisk[]; readonly most: number },
+  { suggested, max }: { readonly suggested: readonly HostDisk[]; readonly max: number },
 ): Promise<readonly DiskSetup[]> {
   const { asker, survey, taken } = talk;
   if (listAvailable(host, talk).length === 0) return [];
@@ -164,7 +164,7 @@ async function askDisks(
         }));
   const check = (answer: string): string | undefined => {
     const requests = read(answer);
-    if (requests.length > most) return `name ${most} disk`;
+    if (requests.length > max) return `name ${max} disk`;
     const problems = requests.map((desired, index) =>
       findDiskProblem(desired, survey, [...taken, ...requests.slice(0, index)]),
     );
@@ -178,7 +178,7 @@ async function askDisks(
       content !== undefined &&
       !(await asker.yesNo(`${path} of ${host.name} contains ${content}. Wipe it?`, false))
     )
-      return askDisks(talk, host, question, { suggested, most });
+      return askDisks(talk, host, question, { suggested, max });
   }
   taken.push(...chosen);
   return chosen;

@@ -33,8 +33,8 @@ export interface PreseedSystem {
 export interface PreseedFilter {
   readonly text: string;
   readonly matches: DiskFilter;
-  readonly least: number;
-  readonly most: number;
+  readonly min: number;
+  readonly max: number;
   readonly wipe: boolean;
 }
 
@@ -125,11 +125,11 @@ function readSystem(system: Fields): PreseedSystem {
 
 function readFilter(filter: Fields): PreseedFilter {
   const text = filter.requireText('find');
-  const [least = 1, most = Infinity] = [readNumber(filter, 'find_min'), readNumber(filter, 'find_max')];
+  const [min = 1, max = Infinity] = [readNumber(filter, 'find_min'), readNumber(filter, 'find_max')];
   const wipe = readWipe(filter);
   filter.finish();
-  if (most < least) throw new UsageError(`preseed: find_max of "${text}" is less than its find_min`);
-  return { text, matches: parseDiskFilter(text), least, most, wipe };
+  if (max < min) throw new UsageError(`preseed: find_max of "${text}" is less than its find_min`);
+  return { text, matches: parseDiskFilter(text), min, max, wipe };
 }
 
 function readWipe(disk: Fields): boolean {

@@ -19,7 +19,7 @@ export function setupFromPreseed(preseed: CloudPreseed, survey: Survey): CloudSe
         ({ member, path }) => member === host.name && names.includes(path),
       );
     if (pool?.spec.members?.some(({ name }) => name === host.name) !== true) {
-      const filters = preseed.filters.local.map((filter) => ({ ...filter, most: 1 }));
+      const filters = preseed.filters.local.map((filter) => ({ ...filter, max: 1 }));
       local.push(
         ...(system.disks.local.length > 0
           ? system.disks.local
@@ -54,7 +54,7 @@ function applyFilters(
   had: readonly (HostDisk | string)[],
 ): readonly DiskSetup[] {
   const chosen = new Map<HostDisk, DiskSetup>();
-  for (const { text, matches, least, most, wipe } of filters) {
+  for (const { text, matches, min, max, wipe } of filters) {
     const counted = had.filter((disk) => typeof disk === 'string' || matches(disk)).length;
     const found = disks
       .filter(
@@ -65,11 +65,11 @@ function applyFilters(
       )
       .filter((disk) => matches(disk) && isFree(disk) && !chosen.has(disk))
       .toSorted((a, b) => a.sizeBytes - b.sizeBytes)
-      .slice(0, Math.max(0, most - counted));
-    if (counted + found.length < least) {
+      .slice(0, Math.max(0, max - counted));
+    if (counted + found.length < min) {
       const what = wipe ? 'unused disks' : 'empty disks';
       throw new UsageError(
-        `preseed: "${text}" finds ${counted + found.length} ${what} on ${member}, and find_min is ${least}`,
+        `preseed: "${text}" finds ${counted + found.length} ${what} on ${member}, and find_min is ${min}`,
       );
     }
     for (const disk of found) chosen.set(disk, { member, path: disk.path, wipe });

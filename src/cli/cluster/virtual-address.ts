@@ -42,8 +42,8 @@ async function change(
   await clusterApi.mergePatch(clusters, { name: clusterName }, { spec: { virtualAddress } }, {}, signal);
 }
 
-function readNumber(flag: string, text: string, most: number): number {
+function readNumber(flag: string, text: string, max: number): number {
   const value = Number(text);
-  if (Number.isInteger(value) && value >= 1 && value <= most) return value;
-  throw new UsageError(`${flag} must be a number from 1 to ${most}, not "${text}"`);
+  if (Number.isInteger(value) && value >= 1 && value <= max) return value;
+  throw new UsageError(`${flag} must be a number from 1 to ${max}, not "${text}"`);
 }

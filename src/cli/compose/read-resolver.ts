@@ -56,7 +56,7 @@ function listValid(setting: Setting, isValid: (text: string) => boolean): readon
   return given.filter(isValid);
 }
 
-function setList({ note, spec }: Setting, field: string, items: readonly unknown[], most: number): void {
-  if (items.length > most) note(`entries after the first ${most} are ignored`);
-  if (items.length > 0) setByPath(spec, ['application', field], items.slice(0, most));
+function setList({ note, spec }: Setting, field: string, items: readonly unknown[], max: number): void {
+  if (items.length > max) note(`entries after the first ${max} are ignored`);
+  if (items.length > 0) setByPath(spec, ['application', field], items.slice(0, max));
 }

@@ -213,13 +213,13 @@ function readLabels(setting: Setting): void {
 }
 
 function readGracePeriod(setting: Setting): void {
-  const [seconds, most] = [readSeconds(readText(setting)), 3_600];
+  const [seconds, max] = [readSeconds(readText(setting)), 3_600];
   if (seconds === undefined) {
     setting.note(`${quote(readText(setting))} is not valid`);
     return;
   }
-  if (seconds > most) setting.note('is reduced to the limit of one hour');
-  setByPath(setting.spec, ['boot', 'stopSeconds'], Math.min(seconds, most));
+  if (seconds > max) setting.note('is reduced to the limit of one hour');
+  setByPath(setting.spec, ['boot', 'stopSeconds'], Math.min(seconds, max));
 }
 
 function readHealthcheck(setting: Setting): void {

@@ -279,9 +279,9 @@ async function buildSpec(
     ['secrets', spec.files, 64],
     ['sysctls', spec.linux?.sysctl, 100],
   ] as const;
-  for (const [what, items = {}, most] of counts)
-    if (Object.keys(items).length > most)
-      scope.note(service.path, `has more than ${most} ${what}, so the cluster will refuse it`);
+  for (const [what, items = {}, max] of counts)
+    if (Object.keys(items).length > max)
+      scope.note(service.path, `has more than ${max} ${what}, so the cluster will refuse it`);
   const optional = {
     ...(dnsAliases.length > 0 && { dnsAliases }),
     ...(Object.keys(config).length > 0 && { config }),

@@ -211,9 +211,9 @@ export async function createForward(
   console.error(`Forward ${name} has ${listenAddress}: ${findCondition(status, 'Ready')?.message ?? ''}`);
 }
 
-function parsePosition(text: string, most: number): number {
-  if (/^[1-9]\d*$/.test(text) && Number(text) <= most) return Number(text) - 1;
+function parsePosition(text: string, max: number): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= max) return Number(text) - 1;
   throw new UsageError(
-    most === 0 ? 'it has no rule in that direction' : `the position must be 1 to ${most}, not "${text}"`,
+    max === 0 ? 'it has no rule in that direction' : `the position must be 1 to ${max}, not "${text}"`,
   );
 }

@@ -152,6 +152,6 @@ function addChoice(command: Command): Command {
 }
 
 /** An empty value restores the default. */
-function readCount(most: number): (text: string) => number | '' {
-  return (text) => (text === '' ? '' : readNumber(1, most)(text));
+function readCount(max: number): (text: string) => number | '' {
+  return (text) => (text === '' ? '' : readNumber(1, max)(text));
 }

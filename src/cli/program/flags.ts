@@ -118,10 +118,10 @@ export function noSizeOption(): Option {
   return new Option('--no-size', "drop the original's size, for a dir pool without project quotas");
 }
 
-export function readNumber(least: number, most: number): (text: string) => number {
+export function readNumber(min: number, max: number): (text: string) => number {
   return (text) => {
-    if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
-    throw new InvalidArgumentError(`write a number from ${least} to ${most}`);
+    if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+    throw new InvalidArgumentError(`write a number from ${min} to ${max}`);
   };
 }
 

@@ -67,13 +67,13 @@ export async function limitTogether(
 async function limit(
   controller: keyof typeof files,
   directories: readonly string[],
-  most: number,
+  max: number,
 ): Promise<string | undefined> {
   for (const directory of directories) {
     for (const file of files[controller]) {
       if (!(await isThere(join(directory, file.limit)))) continue;
       try {
-        return await lowerLimit(join(directory, file.limit), join(directory, file.usage), most);
+        return await lowerLimit(join(directory, file.limit), join(directory, file.usage), max);
       } catch (error) {
         return `${file.limit} cannot be set: ${describeError(error)}`;
       }
@@ -82,12 +82,12 @@ async function limit(
   return `the ${controller} cgroup controller is not available to them`;
 }
 
-async function lowerLimit(file: string, usageFile: string, most: number): Promise<string | undefined> {
-  if ((await readFile(file, 'utf8')).trim() === `${most}`) return undefined;
+async function lowerLimit(file: string, usageFile: string, max: number): Promise<string | undefined> {
+  if ((await readFile(file, 'utf8')).trim() === `${max}`) return undefined;
   const used = Number(await readFile(usageFile, 'utf8'));
   // A limit below the current usage would make the kernel kill processes at once.
-  if (used > most)
-    return `${basename(file)} is not set: instances already use ${used}, and the limit would be ${most}`;
-  await writeFile(file, `${most}`);
+  if (used > max)
+    return `${basename(file)} is not set: instances already use ${used}, and the limit would be ${max}`;
+  await writeFile(file, `${max}`);
   return undefined;
 }

@@ -101,13 +101,13 @@ function checkTiming(timing: unknown, file: string): void {
       const known = Object.keys(timingLimits).join(', ');
       throw new OperatorError(`${file}: timing.${name} is unknown; valid keys are ${known}`);
     }
-    const [least, most] = limits;
+    const [min, max] = limits;
     // The dqlite helper takes whole milliseconds.
     const isWhole = name === 'networkLatencyMs';
     const isNumber = typeof value === 'number' && (!isWhole || Number.isInteger(value));
-    if (isNumber && value >= least && value <= most) continue;
+    if (isNumber && value >= min && value <= max) continue;
     throw new OperatorError(
-      `${file}: timing.${name} must be a ${isWhole ? 'whole ' : ''}number from ${least} to ${most}, not ${JSON.stringify(value)}`,
+      `${file}: timing.${name} must be a ${isWhole ? 'whole ' : ''}number from ${min} to ${max}, not ${JSON.stringify(value)}`,
     );
   }
 }

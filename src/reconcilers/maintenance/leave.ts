@@ -88,10 +88,10 @@ function attemptsToLeave({ status }: Instance): number {
   return status?.evacuation?.from === status?.member ? attemptsMax : 2 * attemptsMax;
 }
 
-export function findGivenUp(instance: Instance, most = attemptsMax): string | undefined {
+export function findGivenUp(instance: Instance, max = attemptsMax): string | undefined {
   if (isHandedOver(instance.status?.move)) return 'it has not started since its last move';
   const { attempts = 0 } = readStay(instance);
-  return attempts < most
+  return attempts < max
     ? undefined
     : `${attempts} moves failed: ${instance.status?.lastMove?.message ?? 'cancelled'}`;
 }

@@ -81,8 +81,8 @@ export function createRoleView(holders: readonly RoleHolder[], targets: RoleTarg
 /** Returns an odd number, because an even number of voters tolerates no more failures than the odd number below it. */
 function voterTarget(size: number, maxVoters: number): number {
   if (size < 3) return 1;
-  const most = Math.min(size, maxVoters);
-  return most % 2 === 0 ? most - 1 : most;
+  const max = Math.min(size, maxVoters);
+  return max % 2 === 0 ? max - 1 : max;
 }
 
 /** Sorts candidates: uncovered failure domains first, then members that already replicate, then by name. */

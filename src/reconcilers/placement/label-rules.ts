@@ -134,8 +134,8 @@ function spread(
   if (whenUnsatisfiable === 'ScheduleAnyway') {
     return { filters: [], scores: [{ cost, against: `would spread it less evenly over ${topologyKey}` }] };
   }
-  const fewest = eligible.reduce((least, host) => Math.min(least, cost(host)), Infinity);
-  const most = fewest + maxSkew - Number(selects(labelSelector, own.labels));
+  const fewest = eligible.reduce((min, host) => Math.min(min, cost(host)), Infinity);
+  const max = fewest + maxSkew - Number(selects(labelSelector, own.labels));
   const [unlabelled, skewed] = [
     `has no label ${topologyKey}`,
     `would raise the skew over ${topologyKey} above ${maxSkew}`,
@@ -143,7 +143,7 @@ function spread(
   const filter: Filter = (host) => {
     const count = cost(host);
     if (count === Infinity) return unlabelled;
-    return count > most ? skewed : undefined;
+    return count > max ? skewed : undefined;
   };
   return { filters: [filter], scores: [] };
 }

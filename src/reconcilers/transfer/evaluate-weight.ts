@@ -6,7 +6,7 @@ import type { Origin } from './evaluate-plan.ts';
 
 // Limits for another cluster's objects, which no schema has validated. Merging profiles costs the product of these numbers,
 // and would block the only thread of one leader after another. The first two limits are above what the schemas allow.
-const most = { profiles: 50, settings: 1_000, layered: 2_000_000 };
+const max = { profiles: 50, settings: 1_000, layered: 2_000_000 };
 
 const layered = [
   'backup',
@@ -36,14 +36,14 @@ export function evaluateShape(object: unknown): string | undefined {
 }
 
 export function evaluateInstanceWeight({ spec }: Instance): string | undefined {
-  return instanceProfiles(spec).length > most.profiles
-    ? `an instance has more than ${most.profiles} profiles`
+  return instanceProfiles(spec).length > max.profiles
+    ? `an instance has more than ${max.profiles} profiles`
     : undefined;
 }
 
 export function evaluateProfileWeight(profile: Profile): string | undefined {
-  return countSettings(profile) > most.settings
-    ? `a profile has more than ${most.settings} settings`
+  return countSettings(profile) > max.settings
+    ? `a profile has more than ${max.settings} settings`
     : undefined;
 }
 
@@ -52,7 +52,7 @@ export function evaluateOriginWeight({ instances, getProfile }: Origin): string 
   for (const { spec } of instances) {
     for (const name of instanceProfiles(spec)) {
       count += 1 + countSettings(getProfile(name));
-      if (count > most.layered) return 'the instances have too many settings from profiles';
+      if (count > max.layered) return 'the instances have too many settings from profiles';
     }
   }
   return undefined;

@@ -2,7 +2,7 @@ import { constants, inflateRawSync } from 'node:zlib';
 import { headerDictionary } from './header-dictionary.ts';
 import { SpdyError } from './spdy-error.ts';
 
-const most = { bytes: 16 * 1024, headers: 64 };
+const max = { bytes: 16 * 1024, headers: 64 };
 const windowBytes = 32 * 1024; // how far back a compressed block can point
 const zlibHead = { bytes: 6, presetFlag: 0x20 };
 
@@ -31,7 +31,7 @@ function inflate(block: Buffer, window: Buffer): Buffer {
   try {
     return inflateRawSync(block, {
       dictionary: window,
-      maxOutputLength: most.bytes,
+      maxOutputLength: max.bytes,
       finishFlush: constants.Z_SYNC_FLUSH,
     });
   } catch (error) {
@@ -56,7 +56,7 @@ export function parseHeaders(plain: Buffer): SpdyHeaders {
     return plain.toString('latin1', at - length, at);
   };
   const headers = new Map<string, string>();
-  for (let left = readLength(most.headers); left > 0; left -= 1)
+  for (let left = readLength(max.headers); left > 0; left -= 1)
     headers.set(readText().toLowerCase(), readText());
   return headers;
 }

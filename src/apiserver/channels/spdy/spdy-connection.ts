@@ -16,7 +16,7 @@ import { HeaderReader } from './header-reader.ts';
 import { SpdyError } from './spdy-error.ts';
 import { SpdyStream } from './spdy-stream.ts';
 
-const most = { controlBytes: 16 * 1024, streams: 256 };
+const max = { controlBytes: 16 * 1024, streams: 256 };
 const openingBytes = 10; // before the headers: the stream ID, the associated stream ID and the priority
 const idMask = 0x7fff_ffff;
 const ownPing = 2; // even, like all IDs from the server; the reply is ignored
@@ -131,7 +131,7 @@ export class SpdyConnection {
     if (id <= this.#lastId || id % 2 === 0) throw new SpdyError(`a client cannot open stream ${id} now`);
     this.#lastId = id;
     const headers = this.#headers.read(content.subarray(openingBytes));
-    if (this.#streams.size >= most.streams) {
+    if (this.#streams.size >= max.streams) {
       await this.#send(buildControl(controlTypes.reset, id, resetReasons.refused));
       return;
     }
@@ -161,8 +161,8 @@ export class SpdyConnection {
 function readFrame(bytes: Buffer): ControlHead | DataHead {
   const head = readHead(bytes);
   if (head === undefined) throw new SpdyError('this is not a SPDY/3.1 frame');
-  if (head.kind === 'control' && head.length > most.controlBytes) {
-    throw new SpdyError(`a control frame has ${head.length} bytes; the limit is ${most.controlBytes}`);
+  if (head.kind === 'control' && head.length > max.controlBytes) {
+    throw new SpdyError(`a control frame has ${head.length} bytes; the limit is ${max.controlBytes}`);
   }
   return head;
 }

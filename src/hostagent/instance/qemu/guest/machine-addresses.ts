@@ -31,8 +31,8 @@ export function parseGuestAddresses(lines: string, nics: readonly NicSpec[]): re
 export function toAddressLines(answer: unknown): string | undefined {
   if (!Array.isArray(answer)) return undefined;
   const records = (list: unknown) => (Array.isArray(list) ? list.filter(isJsonObject) : []);
-  const word = (text: unknown, most: number): string =>
-    typeof text === 'string' ? text.slice(0, most).replaceAll(/[^!-~]/g, '_') : '-';
+  const word = (text: unknown, max: number): string =>
+    typeof text === 'string' ? text.slice(0, max).replaceAll(/[^!-~]/g, '_') : '-';
   const lines = records(answer).flatMap((one) =>
     records(one['ip-addresses'])
       .map((entry) => word(entry['ip-address'], 46))

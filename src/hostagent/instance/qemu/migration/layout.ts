@@ -157,10 +157,6 @@ function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && Number(value) > 0;
 }
 
-function isList<T>(
-  value: unknown,
-  most: number,
-  isItem: (item: unknown) => item is T,
-): value is readonly T[] {
-  return Array.isArray(value) && value.length <= most && value.every(isItem);
+function isList<T>(value: unknown, max: number, isItem: (item: unknown) => item is T): value is readonly T[] {
+  return Array.isArray(value) && value.length <= max && value.every(isItem);
 }
