@@ -7,8 +7,9 @@ import { systemClock } from '../../base/clock.ts';
 import { plainLine } from '../../base/plain-line.ts';
 import { openApiConnection } from '../../runtime/api-connection.ts';
 import { createRequester } from '../../runtime/request.ts';
+import { pollUntil } from '../../runtime/watch-until.ts';
 import { createRowFormatter, formatJson, tableHead } from './format-entry.ts';
-import { followLogs, MemberLog, mergeLogs, type FollowDeps } from './merge-logs.ts';
+import { createLogFollower, MemberLog, mergeLogs, type FollowDeps } from './merge-logs.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { splitList } from '../../lxd/words/split-list.ts';
@@ -59,7 +60,14 @@ export async function printAudit(
   if (flags.output === 'table') console.log(tableHead);
   const format = flags.output === 'json' ? formatJson : createRowFormatter();
   await print(mergeLogs(logs), format);
-  if (flags.follow === true) await print(followLogs(logs, deps), format);
+  if (flags.follow === true) {
+    // The audit log has no watch. Each read includes its own pause, during which the members respond.
+    const readNew = createLogFollower(logs, deps);
+    await pollUntil({}, 0, async () => {
+      await print(await readNew(), format);
+      return undefined;
+    });
+  }
   if (logs.some(({ isSilent }) => isSilent)) process.exitCode = incompleteCode;
 }
 
@@ -108,7 +116,7 @@ function readSince({ since, follow }: AuditFlags, now: string): string | undefin
 }
 
 async function print(
-  entries: AsyncIterable<AuditEntry>,
+  entries: AsyncIterable<AuditEntry> | Iterable<AuditEntry>,
   format: (entry: AuditEntry) => string | undefined,
 ): Promise<void> {
   for await (const entry of entries) {

@@ -64,11 +64,14 @@ export interface FollowDeps extends LogDeps {
   readonly pause: () => Promise<void>;
 }
 
-/** Yields new entries forever, ordered within each round. A round waits at most one pause for any member. */
-export async function* followLogs(known: readonly MemberLog[], deps: FollowDeps): AsyncGenerator<AuditEntry> {
+/** Returns a function that reads the new entries of all members, oldest first. It waits at most one pause for any member. */
+export function createLogFollower(
+  known: readonly MemberLog[],
+  deps: FollowDeps,
+): () => Promise<readonly AuditEntry[]> {
   let logs = new Map(known.map((log) => [log.member, log]));
   const asked = new Map<MemberLog, Promise<unknown>>();
-  for (;;) {
+  return async () => {
     const members = await deps.listMembers();
     const before = logs;
     logs = new Map(members.map((member) => [member, before.get(member) ?? new MemberLog(member, deps)]));
@@ -82,6 +85,6 @@ export async function* followLogs(known: readonly MemberLog[], deps: FollowDeps)
     const isBehind = logs.values().some(({ hasMore }) => hasMore);
     await Promise.race([deps.pause(), ...(isBehind ? [Promise.all(asked.values())] : [])]);
     const entries = [...logs.values()].flatMap((log) => log.held.splice(0).toReversed());
-    yield* entries.toSorted((a, b) => compareText(a.at, b.at));
-  }
+    return entries.toSorted((a, b) => compareText(a.at, b.at));
+  };
 }

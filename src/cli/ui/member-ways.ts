@@ -7,6 +7,7 @@ import { createDeadline } from '../../base/deadline.ts';
 import { openApiConnection, type ApiConnection, type ApiEndpoint } from '../../runtime/api-connection.ts';
 import { pause } from '../../runtime/backoff.ts';
 import { requestOnce } from '../../runtime/request.ts';
+import { pollUntil } from '../../runtime/watch-until.ts';
 import { chooseEndpoint } from '../shared/choose-endpoint.ts';
 
 export interface Way {
@@ -49,8 +50,16 @@ export class MemberWays {
     return this.#looking;
   }
 
+  /** Checks the members until the signal aborts. A watch cannot show that its own member has stopped responding. */
   async pollMembers(): Promise<void> {
-    while (await pause(this.#clock, lookEveryMs, this.#signal)) await this.look();
+    const [clock, signal] = [this.#clock, this.#signal];
+    if (!(await pause(clock, lookEveryMs, signal))) return;
+    await pollUntil({ clock, signal }, lookEveryMs, async () => {
+      await this.look();
+      return undefined;
+    }).catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+    });
   }
 
   async #look(): Promise<boolean> {

@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { AuditPage } from '../../../src/api/access/audit.ts';
-import { followLogs, MemberLog, mergeLogs, type FollowDeps } from '../../../src/cli/audit/merge-logs.ts';
+import {
+  createLogFollower,
+  MemberLog,
+  mergeLogs,
+  type FollowDeps,
+} from '../../../src/cli/audit/merge-logs.ts';
 
 /** Pages of seconds, by member. */
 function openLogs(pages: Record<string, number[][] | 'hangs' | 'fails'>) {
@@ -57,11 +62,15 @@ describe('cli/audit/merge-logs', () => {
   it('follows past a member that hangs, one that comes back, and one that joins', async () => {
     const pages: Parameters<typeof openLogs>[0] = { a: [[1]], b: 'hangs', c: 'fails' };
     const { logs, deps, asked, warnings } = openLogs(pages);
-    const followed = followLogs(logs, deps);
-    const next = async (): Promise<unknown> => ((await followed.next()).value as { code: number }).code;
-    assert.equal(await next(), 1);
+    const readNew = createLogFollower(logs, deps);
+    const read = async (count: number): Promise<unknown[]> => {
+      const codes: unknown[] = [];
+      while (codes.length < count) codes.push(...(await readNew()).map(({ code }) => code));
+      return codes;
+    };
+    assert.deepEqual(await read(1), [1]);
     Object.assign(pages, { a: [[1], [4]], c: [[2]], d: [[3]] });
-    assert.deepEqual([await next(), await next(), await next()], [2, 3, 4]);
+    assert.deepEqual(await read(3), [2, 3, 4]);
     assert.equal(asked.filter((one) => one === 'b0').length, 1);
     assert.match(
       warnings.join('\n'),
