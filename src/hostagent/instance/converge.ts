@@ -21,7 +21,7 @@ import { assignCloudInitId, type SeedDeps } from './cloud-init/prepare-seed.ts';
 import { readInputs, supplyInputs, type InputDeps } from './inputs/supply-inputs.ts';
 import { prepareDisk, type PrepareDiskDeps } from './disk/prepare-disk.ts';
 import { resolveInstance } from './spec/resolve-instance.ts';
-import { takeSteps, type TakeStepsDeps } from './take-steps.ts';
+import { applyPlan, type ApplyPlanDeps } from './apply-plan.ts';
 import { reportStatus, type ReportStatusDeps } from './status/report-status.ts';
 import { withHostNodes } from './spec/with-host-nodes.ts';
 import { detachRemovedNics, type DetachNicsDeps } from './spec/removed-nics.ts';
@@ -39,7 +39,7 @@ export type ConvergeDeps = DetachNicsDeps &
   RootDiskDeps &
   ReportStatusDeps &
   StrayDeps &
-  TakeStepsDeps &
+  ApplyPlanDeps &
   LifecycleDeps &
   Uses<'drains' | 'liveness'>;
 
@@ -60,7 +60,7 @@ const steps: readonly ((deps: ConvergeDeps, pass: Pass, signal: AbortSignal) => 
   readInputs,
   prepareRootDisk,
   checkLiveness,
-  applyPlan,
+  planAndApply,
   supplyInputs,
   initializeStoppedDisk,
 ];
@@ -179,8 +179,8 @@ async function prepareRootDisk(deps: RootDiskDeps, pass: Pass, signal: AbortSign
   }
 }
 
-async function applyPlan(
-  deps: LifecycleDeps & PlanDeps & TakeStepsDeps & Uses<'drains'>,
+async function planAndApply(
+  deps: LifecycleDeps & PlanDeps & ApplyPlanDeps & Uses<'drains'>,
   pass: Pass,
   signal: AbortSignal,
 ): Promise<void> {
@@ -189,7 +189,7 @@ async function applyPlan(
   for (let round = 0; round < roundsMax; round += 1) {
     pass.plan = await drainBeforeStop(deps, pass, planWithRestarts(deps, pass, pass.rootfs));
     if (pass.plan.steps.length === 0) return;
-    if (!(await takeSteps(deps, pass, signal))) return;
+    if (!(await applyPlan(deps, pass, signal))) return;
     pass.observed = await deps.driver.observe(pass.hostName, signal);
     await updateLifecycle(deps, pass);
     if (pass.plan.wait !== undefined) return;

@@ -7,7 +7,7 @@ import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
 import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create-instance-disks.ts';
 import type { Pass } from '../../../src/hostagent/instance/pass.ts';
-import { takeSteps, type TakeStepsDeps } from '../../../src/hostagent/instance/take-steps.ts';
+import { applyPlan, type ApplyPlanDeps } from '../../../src/hostagent/instance/apply-plan.ts';
 import { createJobs } from '../../../src/hostagent/jobs.ts';
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
 import { locateSnapshot } from '../../../src/hostagent/snapshot/locate-snapshot.ts';
@@ -108,7 +108,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       volumeRecords: { get: () => record },
       bootOrder: { waitMs: () => 0, note: ignore },
       devices: { disk: { attach: () => [] } },
-    } as unknown as TakeStepsDeps & RestoreVolumeDeps & SnapshotAgentDeps; // likewise
+    } as unknown as ApplyPlanDeps & RestoreVolumeDeps & SnapshotAgentDeps; // likewise
     const id = locateSnapshot(snapshot)?.volume ?? '';
     return {
       ...{ clock, jobs, starting, told, work },
@@ -125,7 +125,7 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
         const plan = { steps: [{ action: 'start', name }] };
         const world = { getProfile: ignore };
         const pass = { stored: web, hostName: name, resolution, plan, world } as unknown as Pass; // likewise
-        await takeSteps(deps, pass, signal);
+        await applyPlan(deps, pass, signal);
         return pass.resolution.kind === 'blocked' ? pass.resolution.message : undefined;
       },
     };

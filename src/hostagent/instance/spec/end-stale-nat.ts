@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Pass } from '../pass.ts';
-import { takeSteps, type TakeStepsDeps } from '../take-steps.ts';
+import { applyPlan, type ApplyPlanDeps } from '../apply-plan.ts';
 import { listSoundDevices } from './resolve-instance.ts';
 
 /**
  * Removes outdated NAT proxies before any step can fail. An instance whose spec cannot be applied keeps its
  * devices, but its network still follows the spec, and may lease a released address to another instance.
  */
-export async function endStaleNat(deps: TakeStepsDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+export async function endStaleNat(deps: ApplyPlanDeps, pass: Pass, signal: AbortSignal): Promise<void> {
   const { hostName: name, observed, stored, world } = pass;
   const { runsWith, state } = observed ?? {};
   if (state !== 'Running' || runsWith === undefined) return;
@@ -17,6 +17,6 @@ export async function endStaleNat(deps: TakeStepsDeps, pass: Pass, signal: Abort
   const stale = proxies.filter((proxy) => !sound.some((device) => isDeepStrictEqual(device, proxy)));
   if (stale.length === 0) return;
   pass.plan = { steps: stale.map((device) => ({ action: 'unplug', name, device })) };
-  await takeSteps(deps, pass, signal);
+  await applyPlan(deps, pass, signal);
   pass.observed = await deps.driver.observe(name, signal);
 }
