@@ -1,6 +1,9 @@
 import { parseJson } from './json-object.ts';
 
-/** An object has at most 50,000 fields and items, and as many again in managedFields. A patch may replace all of them. */
+/**
+ * The limit of values in a body. An object has at most 50,000 fields and items, and as many again in managedFields. A
+ * patch may replace all of them.
+ */
 export const maxJsonValues = 200_000;
 /**
  * The depth limit for bodies with a fixed structure. The deepest of them, an LXD instance with its snapshots' devices,

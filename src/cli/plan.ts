@@ -76,7 +76,7 @@ function checkFlags({
 
 function checkObjects({ objects }: Plan, { namespace, repository }: PlanFlags): void {
   const given = objects.filter(({ file }) => file !== undefined);
-  // A build that printed nothing must not lead to pruning everything.
+  // Empty input, as from a build that printed nothing, must not lead to pruning everything.
   if (given.length === 0) throw new UsageError('the files have no objects');
   if (namespace === undefined || repository !== undefined) return;
   const other = given.find((object) => (object.namespace ?? namespace) !== namespace);

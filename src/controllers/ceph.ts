@@ -25,7 +25,7 @@ import type { ControllerInformers } from './informers.ts';
 import { resetPool } from './storage-pool.ts';
 import { onAvailability, onChange } from './views/wakers.ts';
 
-/** Detects monitors that have been out of the quorum for too long. */
+/** The polling interval that detects monitors which have been out of the quorum for too long. */
 const lookEveryMs = 30_000;
 
 export function createCephClusterController(

@@ -18,7 +18,7 @@ export interface ConditionEvents<T extends Reconcilable> {
   close(): void;
 }
 
-// Problems that pass sooner, as they do while a cluster starts, cause no warning.
+// The delay before a warning. Problems that end sooner, as they do while a cluster starts, cause none.
 const warnAfterMs = 2_000;
 
 /**

@@ -102,7 +102,7 @@ export function buildProgram(): Command {
     .showHelpAfterError('Usage: musterd COMMAND --help')
     .exitOverride();
 
-  // Copied by every subcommand, so it has to be set before the first one.
+  // Every subcommand copies this configuration, so it has to be set before the first one is added.
   program.configureOutput({
     outputError: (text, write) => write(`musterd: ${text.replace(/^error: /, '')}`),
   });

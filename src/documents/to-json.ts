@@ -16,7 +16,7 @@ export interface Schema {
 }
 
 export interface UnknownKey extends Remark {
-  /** Of the mapping that holds the key, such as `spec.resources`. */
+  /** The path of the mapping that holds the key, such as `spec.resources`. */
   readonly path: string;
 }
 

@@ -49,7 +49,7 @@ export function listDefined(object: Definition): readonly AnyResource[] {
   });
 }
 
-/** Limited because these names go into paths, and each is repeated for every version. */
+/** The length is limited because these names go into paths, and each is repeated for every version. */
 function isName(value: unknown): value is string {
   return typeof value === 'string' && /^[a-z0-9][a-z0-9.-]{0,252}$/i.test(value);
 }

@@ -58,7 +58,7 @@ async function pruneOne(
   signal: AbortSignal,
 ): Promise<'deleted' | 'remaining' | undefined> {
   const resource = kinds.find(ref);
-  // A kind that is gone has taken its objects with it.
+  // The objects of a kind that no longer exists were deleted with it.
   if (resource === undefined) return undefined;
   const live = await clusterApi.get(resource, ref, signal);
   // The object is not pruned if another source or a user has taken it over.

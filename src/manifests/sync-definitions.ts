@@ -54,7 +54,8 @@ export function createCrdSync({ clusterApi, logger, featureLevel }: SyncCrdsDeps
       if (before !== undefined && before === applied.get(name)) return;
       if (Number(annotations?.[levelAnnotation] ?? 0) > featureLevel) return;
       const desired = withAnnotations(definition, featureLevel);
-      // Applying all of them would keep a new leader busy just when the cluster is waiting for it.
+      // Skip a CRD that is up to date. Applying all of them would keep a new leader busy just when the cluster is
+      // waiting for it.
       if (containsAll(found, desired)) {
         applied.set(name, before);
         return;

@@ -69,7 +69,8 @@ async function tryChange(
     const message = `this cluster has no kind ${object.kind} in ${object.apiVersion}${kinds.suggest(object)}`;
     throw apiError('NotFound', message);
   }
-  // kubectl reads the object first. Without this check, the refusal would show whether it exists.
+  // Check the read permission, as kubectl reads the object first. Without this check, the error would reveal whether
+  // the object exists.
   if (action === 'Apply' && serverSide === undefined) sandbox.checkMayRead(user, resource, object.metadata);
   const before = sandbox.peek(resource, object.metadata);
   const request = buildRequest({ ...change, resource }, before, serverSide);

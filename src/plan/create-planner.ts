@@ -7,7 +7,7 @@ import type { Logger } from '../base/logger.ts';
 import { answerPlan } from './answer-plan.ts';
 import { listWarnings } from './warn.ts';
 
-// Limited because a plan needs no permission, and decodes every instance of the cluster.
+// Concurrent plans are limited, because a plan needs no permission, and decodes every instance of the cluster.
 const plansAtOnce = { total: 8, perUser: 2 };
 
 export function createPlanner(logger: Logger): Planner {

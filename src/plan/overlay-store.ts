@@ -53,7 +53,7 @@ class Layer implements StoreReader {
   }
 }
 
-/** Keeps writes in memory. It is given only the read interface of the real store, so a plan cannot change that. */
+/** Keeps writes in memory. It is given only the read interface of the real store, so a plan cannot change the real store. */
 export class OverlayStore extends Layer implements Store {
   /** The store without the plan's writes, even where the real store has changed the same keys since. */
   readonly before: Layer;

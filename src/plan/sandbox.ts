@@ -75,7 +75,7 @@ export class Sandbox implements Disposable {
     this.#exchange.signal.throwIfAborted();
   }
 
-  /** Checks no permission. */
+  /** Reads an object without checking any permission. */
   peek<T extends KubernetesObject>(resource: Resource<T>, name: ObjectName): T | undefined {
     const entry = this.store.get(storageKey(prefixOf(resource), name));
     if (entry === undefined) return undefined;

@@ -100,7 +100,7 @@ export class Scenario {
     this.note(object, { type: 'Erase', message: message + undo }, cause);
   }
 
-  /** An object has each type of effect once. A later one adds the fields that it has. */
+  /** Records an effect. An object has each type of effect once, and a later one of the same type only adds its fields. */
   note(object: KubernetesObject, effect: Effect, cause?: KubernetesObject): void {
     const ref = refOf(object);
     const affected = this.#affected.get(formatRef(ref)) ?? { ...ref, effects: [] };
@@ -108,7 +108,7 @@ export class Scenario {
     const { effects } = affected;
     const index = effects.findIndex(({ type }) => type === effect.type);
     const earlier = effects[index];
-    // Another obstacle must not be attributed to the cause of the first.
+    // A second obstacle must not be attributed to the cause of the first.
     if (earlier?.type === 'Blocked' && earlier.cause !== undefined) return;
     if (earlier !== undefined) effects[index] = { ...earlier, ...effect };
     else effects.push(cause === undefined ? effect : { ...effect, cause: describeRef(refOf(cause)) });

@@ -66,9 +66,11 @@ export interface ApiConnection extends Disposable {
   close(): void;
 }
 
-// A burst of requests queues for the existing connections instead of a handshake each. Watches keep their connections.
+// With this limit, a burst of requests queues for the existing connections instead of making a handshake each. Watches
+// keep their connections.
 const maxConnections = 64;
-// Longer than the pauses between the requests of a busy controller, shorter than the 30 s that servers keep them.
+// Idle connections are kept for longer than the pauses between the requests of a busy controller, but for less than the
+// 30 s that servers keep them.
 const keepAliveMs = 20_000;
 
 export function openApiConnection(endpoint: ApiEndpoint, maxSockets?: number): ApiConnection {

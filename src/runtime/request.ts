@@ -108,7 +108,8 @@ async function sendWithRetries(
   return connection.send(request, signal);
 }
 
-// About the average of real objects. Limits memory use, because the three bytes "{}," become a hundred in memory.
+// The assumed size of a JSON value, about the average in real objects. It limits memory use, because the three bytes
+// "{}," become a hundred in memory.
 const bytesPerValue = 16;
 
 function checkValues(json: string, max: number): void {

@@ -3,7 +3,7 @@ import { openSocket, send, watchSilence } from './request.ts';
 
 type Batches<T> = AsyncIterable<readonly WatchEvent<T>[]>;
 
-// A member sends a bookmark after 24 s of silence.
+// The time after which a silent watch counts as lost. A member sends a bookmark after 24 s of silence.
 const maxSilenceMs = 35_000;
 
 /** Whether the page uses HTTP/2. Over HTTP/1.1 a browser has six connections per host, and a `fetch` watch holds one. */

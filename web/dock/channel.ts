@@ -21,7 +21,7 @@ interface Listeners {
 
 export interface Channel {
   send(channel: number, bytes: Uint8Array): void;
-  /** No listener is called afterwards. Only 'for good' ends a shell that its member keeps. */
+  /** Closes the channel; no listener is called afterwards. Only 'for good' also ends a shell that its member keeps running. */
   close(how: 'for good' | 'for now'): void;
 }
 

@@ -5,7 +5,7 @@ import type { Terminal } from '@xterm/xterm';
 const countedFinals = ['b', 'I', 'Z', 'L', 'M', 'S', 'T'];
 const maxCount = 1_000;
 const maxRepeatedLength = 16;
-// xterm.js yields to the page only between writes.
+// Output is written in small pieces, because xterm.js yields to the page only between writes.
 const pieceBytes = 256;
 
 /** Drops sequences that no real program sends and that would freeze the page, even after a reload, which replays the output. */

@@ -83,7 +83,7 @@ export function ApplyPage() {
       target ? ({ action: 'Apply', object: target.object } as const) : [],
     );
     isBusy.value = true;
-    // Without its effects there is no preview, and so no Apply.
+    // Clear the former preview, so that there is no Apply button until the new effects are known.
     plan.value = undefined;
     const effects = await requestPlan(changes).finally(() => (isBusy.value = false));
     plan.value = { ...subject, steps: previewed, effects };
@@ -174,7 +174,7 @@ async function planStep(
   const target = { resource, object };
   try {
     const before = await readObject(resource, object.metadata).catch(ignoreReasons('NotFound'));
-    // Forced, because the plan shows which managers' fields it takes over.
+    // The apply is forced, because the plan already shows which managers' fields it takes over.
     const after = await serverSideApply(resource, object, { force: true, isDryRun: true });
     if (before === undefined) return { title, target, tone: 'busy', word: 'Create' };
     const changes = listFineChanges(editablePart(before), editablePart(after));

@@ -12,7 +12,7 @@ export type Parsed =
 
 export function parseYaml(text: string): Parsed {
   try {
-    // Nested aliases can expand to gigabytes.
+    // Aliases are limited, because nested ones can expand to gigabytes.
     const all = loadAll(text, { maxAliases: 20 }).filter((one) => one !== null && one !== undefined);
     const documents = all.filter(isJsonObject);
     if (documents.length === all.length) return { documents };

@@ -13,7 +13,8 @@ import type { Some } from './view.ts';
 
 type Undo = () => Promise<void>;
 
-// By uid. Changed in place: a copy for each of ten thousand stopped instances would stall the page.
+// The undo functions, by UID. The map is changed in place, because copying it for each of ten thousand stopped
+// instances would stall the page.
 const undoers = signal({ byUid: new Map<string | undefined, Undo>() });
 
 /** Returns the undo of this page's last change to the object. It is available while the page stays open. */

@@ -26,7 +26,7 @@ interface TableProps {
   readonly columns: readonly Column<KubernetesObject>[];
   readonly sort: string;
   readonly openKey: string;
-  /** By uid, so that an object recreated under the same name is not selected. */
+  /** The selection is kept by UID, so that an object recreated under the same name is not selected. */
   readonly selection: Signal<ReadonlySet<string | undefined>>;
   readonly selected: readonly KubernetesObject[];
 }

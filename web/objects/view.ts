@@ -38,7 +38,7 @@ export interface Action<T> {
 
 export interface ObjectTab<T> {
   readonly path: string;
-  /** Without one it is reached only by an action or a link. */
+  /** Without a label, the tab is reached only by an action or a link. */
   readonly label?: string | undefined;
   draw(object: T): ComponentChildren;
 }

@@ -12,7 +12,7 @@ const addressKey = Symbol('address');
 /** The URL of an exec request holds the whole command. */
 const maxHeaderSize = 128 * 1024;
 
-/** What the handlers of an upgraded connection call on a socket. */
+/** The socket methods that the handlers of an upgraded connection call. */
 const likeSocket = {
   setKeepAlive: (): void => undefined,
   destroySoon(this: Duplex): void {

@@ -6,7 +6,7 @@ export class DecodeError extends Error {
   override readonly name = 'DecodeError';
 }
 
-/** Far deeper than any real object, but shallow enough that recursive code cannot overflow the stack. */
+/** The depth limit is far above that of any real object, but low enough that recursive code cannot overflow the stack. */
 export const maxDepth = 1000;
 
 /** Counts the values of one body while it is decoded, so that decoding stops at the limit. */

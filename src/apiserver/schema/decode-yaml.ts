@@ -5,10 +5,13 @@ import { createExpansionBudget, type ExpansionBudget } from '../../documents/lim
 import { DecodeError, maxDepth, ValueCount } from './decode-error.ts';
 import { decodeJson } from './decode-json.ts';
 
-/** Parsing YAML takes several times as long as JSON, and blocks all other requests meanwhile. */
+/**
+ * The size of YAML is limited, because parsing it takes several times as long as JSON, and blocks all other requests
+ * meanwhile.
+ */
 const maxLength = 1024 * 1024;
 const schema = CORE_SCHEMA.withTags(mergeTag);
-/** Generous for hand-written files with anchors. */
+/** The limit of aliases, which is generous for hand-written files with anchors. */
 const maxAliases = 200;
 
 /**

@@ -53,7 +53,10 @@ export const fieldCause = {
   }),
 };
 
-/** A 3 MB body can have half a million errors, and a response with all of them would be 300 MB. */
+/**
+ * The number of causes is limited: a 3 MB body can have half a million errors, and a response with all of them would be
+ * 300 MB.
+ */
 const maxCauses = 200;
 
 /** Builds the 422 for an object. Unlike in other errors, `details.kind` is the Kind and not the plural. */

@@ -12,7 +12,10 @@ export interface TranslatedError {
   readonly place: readonly string[];
 }
 
-/** More errors would not be read, and comparing each with its possible alternatives takes quadratic time. */
+/**
+ * The number of errors is limited, because more would not be read, and comparing each with its possible alternatives
+ * takes quadratic time.
+ */
 const maxErrors = 1_000;
 
 export function translateAjvErrors(errors: readonly ErrorObject[], root: unknown): TranslatedError[] {

@@ -61,7 +61,10 @@ const formHandlers: ReadonlyMap<string, VerbHandler> = new Map<string, VerbHandl
   ['peer', patchPeer],
 ]);
 
-/** Content from a guest is served from the web page's origin. If a browser rendered it, it could act as the viewing user. */
+/**
+ * These headers keep a browser from rendering a guest's content. It is served from the web page's origin, and could
+ * otherwise act as the viewing user.
+ */
 const neverAPage = {
   'cache-control': 'no-store',
   'content-disposition': 'attachment',

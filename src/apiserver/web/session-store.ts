@@ -21,7 +21,7 @@ export interface SessionStoreDeps {
 }
 
 const prefix = storagePrefix(musterGroup, sessions.plural);
-/** Per user. The ServiceAccounts of one namespace count as one user, because a tenant can create any number of them. */
+/** The limit per user. The ServiceAccounts of one namespace count as one user, because a tenant can create any number of them. */
 export const maxPerOwner = 32;
 
 export function findSession(store: StoreReader, name: string): StoredSession | undefined {

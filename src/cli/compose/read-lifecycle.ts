@@ -2,7 +2,7 @@ import type { Fields } from '../../documents/fields.ts';
 import { quote } from './setting.ts';
 import type { Scope } from './substitute.ts';
 
-/** The limit of an InstanceSet. */
+/** The maximum number of replicas of an InstanceSet. */
 const maxReplicas = 1_000;
 
 export function readReplicas(service: Fields, note: Scope['note']): number {

@@ -27,7 +27,10 @@ interface Mount {
 
 /** Docker's default is half of the host's memory, which is not known here. */
 const defaultTmpfsSize = '1GiB';
-/** Muster relabels nothing and copies nothing into a volume, and the caching options are for Docker Desktop. */
+/**
+ * These options need no translation: Muster relabels nothing and copies nothing into a volume, and the caching options
+ * are for Docker Desktop.
+ */
 const satisfiedOptions = /^(|r[ow]|[zZ]|cached|consistent|delegated|default|nocopy|r?private)$/;
 const propagations = /^r?(shared|slave)$/;
 /** These paths get no idmapped mount, because the kernel cannot map the owners on most of their file systems. */
@@ -83,7 +86,7 @@ export function readFileMounts(section: 'configs' | 'secrets'): Rule {
   };
 }
 
-/** Returns what a volume of the local driver stands for, if its `driver_opts` name a directory or a tmpfs. */
+/** Returns the mount that a volume of the local driver represents, if its `driver_opts` name a directory or a tmpfs. */
 export function findLocalMount(volume: Fields): Omit<Mount, 'target'> | undefined {
   const driver = volume.map('driver_opts');
   const isPlain = listOtherKeys(volume, ['driver', 'driver_opts', 'name']).length === 0;

@@ -73,7 +73,7 @@ async function readContent(
   const text = variable === undefined ? undefined : lookUp(variable);
   if (text !== undefined) return Buffer.from(text);
   const content = file === undefined ? undefined : await readFile(file);
-  // The limit of a Secret.
+  // The content must fit the size limit of a Secret.
   return content !== undefined && content.length <= mebibyte ? content : undefined;
 }
 

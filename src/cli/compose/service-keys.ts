@@ -28,9 +28,9 @@ export const noBuilds = 'Muster does not build images: push the image to a regis
 export const oneNetwork =
   'all services are on the network of the profile "default"; use a NetworkACL to isolate them';
 
-/** Read by the caller, because it involves files or other services. */
+/** The rule for a key that the caller reads itself, because it involves files or other services. */
 const elsewhere: Rule = () => undefined;
-/** Muster behaves that way without being asked. */
+/** The rule for a key whose behavior Muster has by default. */
 const satisfied: Rule = () => undefined;
 
 /** `usual` matches the values that need no note. */
@@ -204,7 +204,7 @@ function readGroups(setting: Setting): void {
   );
 }
 
-/** Docker's labels are free text, which those of Kubernetes are not. */
+/** Docker's labels are free text, whereas Kubernetes restricts their syntax. */
 function readLabels(setting: Setting): void {
   const labels = listPairs(setting);
   for (const [name, value] of labels) (setting.spec.config ??= {})[`user.label.${name}`] = value?.text ?? '';

@@ -26,7 +26,7 @@ export interface Setting {
   readonly project: Project;
   /** The translation so far. */
   readonly spec: InstanceSpec;
-  /** Reports what is left out, or works differently. */
+  /** Reports a setting that is left out, or that works differently. */
   readonly note: (text: string) => void;
 }
 

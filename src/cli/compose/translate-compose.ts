@@ -63,7 +63,7 @@ interface Translation {
 }
 
 const projectLabel = 'app.kubernetes.io/part-of';
-/** A replica's name ends with up to `-999`. */
+/** A set's name must leave space for the suffix of its replicas, up to `-999`. */
 const maxSetNameChars = 59;
 
 /** Returns the objects for a Compose file, and notes on what they lack. Throws a `DocumentError` for an invalid file. */

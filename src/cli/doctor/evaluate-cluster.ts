@@ -191,7 +191,7 @@ function evaluateStrays(member: Member): readonly Finding[] {
   return [warning(`member ${name}`, condition.message, 'muster stray adopt, or muster stray discard')];
 }
 
-/** Uses Ready only after a failed run, because Ready is false during every run. */
+/** Checks a replicator. Its `Ready` counts only after a failed run, because it is false during every run. */
 function evaluateReplicator(replicator: Replicator): readonly Finding[] {
   const { status } = replicator;
   const said = findCondition(status, status?.lastRunStatus === 'Failed' ? 'Ready' : 'Fresh');
@@ -202,7 +202,7 @@ function warnOf(object: KubernetesObject, message: string): Finding {
   const { name, namespace } = object.metadata;
   const where = namespace === undefined ? '' : ` -n ${namespace}`;
   const help = `kubectl describe ${object.kind.toLowerCase()} ${name}${where}`;
-  // A message about a tenant's object may repeat what the tenant wrote.
+  // The message is quoted, because one about a tenant's object may repeat what the tenant wrote.
   return warning(
     `${object.kind} ${keyOf(object)}`,
     namespace === undefined ? message : JSON.stringify(message),

@@ -50,7 +50,7 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     clusterApi.list(cephDisks, anyState, signal).catch(() => undefined),
   ]);
   const volumes = await clusterApi.list(storageVolumes, anyState, signal).catch(() => undefined);
-  // A volume without a member only waits for its first instance.
+  // A volume without a member is not a problem: it is only waiting for its first instance.
   const troubled = (volumes?.items ?? []).filter(
     ({ status }) => status?.member !== undefined && !isTrue(status, 'Ready'),
   );

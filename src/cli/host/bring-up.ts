@@ -26,7 +26,7 @@ export interface BringUpDeps {
 }
 
 const lookEveryMs = 3_000;
-/** Enough failed polls for a server to restart. */
+/** The number of failed polls to tolerate, which is enough for a server to restart. */
 const maxFailedChecks = 40;
 
 /** Drives a host from its current state to its goal. Returns undefined on failure, after reporting the cause. */

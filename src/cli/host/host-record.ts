@@ -11,7 +11,7 @@ export interface HostRecord {
   readonly source: SourceKind;
   /** A random value that marks everything created for the host. Nothing without it is deleted. */
   readonly claim: string;
-  /** Identifies the `HostSource`. Finding nothing in another source proves nothing. */
+  /** Identifies the `HostSource`, because the host's absence from another source would prove nothing. */
   readonly placeId: string;
   readonly place: string;
   /** Set for a VM. */

@@ -59,7 +59,7 @@ chroot . apt-get install --yes --no-install-recommends -o Dpkg::Options::=--forc
 rm usr/sbin/policy-rc.d etc/hosts
 `;
 
-/** These units need privileges that only the host's root has. */
+/** Masks the units that need privileges which only the host's root has. */
 const finishingContainer = `
 systemctl mask systemd-journald-audit.socket systemd-modules-load.service dev-hugepages.mount \\
   sys-kernel-config.mount sys-kernel-debug.mount sys-kernel-tracing.mount

@@ -208,7 +208,7 @@ async function requireUnused(connection: ClusterConnection, doomed: readonly Ima
   }
 }
 
-/** Each alias is its own Image, so deleting the last alias would delete the content. */
+/** Deletes an alias, unless it is the last one. Each alias is its own Image, so deleting the last would delete the content. */
 export async function deleteAlias(
   connection: ClusterConnection,
   name: string,

@@ -15,7 +15,10 @@ export interface Appliance {
 
 /** CIM's resource types. */
 const types = { cpu: '3', memory: '4', nic: '10', disk: '17' };
-/** Controllers, floppy and CD drives, graphics and sound. A VM has its own, or does not need them. */
+/**
+ * The hardware that is ignored: controllers, floppy and CD drives, graphics and sound. A VM has its own, or does not
+ * need them.
+ */
 const needless = new Set(['1', '5', '6', '14', '15', '16', '20', '23', '24', '35']);
 const unitBytes: Readonly<Record<string, number>> = { kilo: 2 ** 10, mega: 2 ** 20, giga: 2 ** 30 };
 

@@ -37,7 +37,7 @@ export function findDaemon(): Daemon {
       }
       const logFile = path.join(dataDir, 'musterd.log');
       const log = openSync(logFile, 'a', 0o600);
-      // A session of its own, so that the member outlives this terminal.
+      // musterd gets its own session, so that the member outlives this terminal.
       const child = spawn(program, [...first, 'run', '--data-dir', dataDir], {
         detached: true,
         stdio: ['ignore', log, log],

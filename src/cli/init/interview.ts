@@ -29,7 +29,7 @@ export interface InterviewDeps {
 type Values = Preseed['config'];
 
 const maxAttempts = 3;
-/** Keys that get no default from other members: a disk with the same name on this host may hold anything. */
+/** These keys get no default from other members, because a disk with the same name on this host may hold other data. */
 const unguessed = ['source', 'bridge.tunnel.address'];
 
 /**

@@ -24,7 +24,10 @@ export interface AskForTokenDeps {
 
 const maxAttempts = 3;
 
-/** Returns a join token, which every way of joining ends in. The user pastes one, or it is fetched by password or discovery. */
+/**
+ * Returns a join token, which every way of joining needs. The user pastes one, or it is fetched with the trust password
+ * or by discovery.
+ */
 export async function askForJoinToken(deps: AskForTokenDeps, serverAddress: string): Promise<string> {
   const { asker, ways } = deps;
   asker.report(

@@ -18,7 +18,7 @@ export function openTerminalAsker(): Asker & Disposable {
     return terminal;
   }
 
-  /** Two readers of one terminal would steal each other's input, and this one echoes it. */
+  /** Closes the prompt's reader. Two readers of one terminal would steal each other's input, and this one echoes it. */
   function close(): void {
     const { terminal } = held;
     held.terminal = undefined;

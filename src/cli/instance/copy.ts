@@ -66,7 +66,8 @@ async function copyBeside(
   await reportVolumes(connection, instance, `is not copied: ${name} uses the same one`);
   const snapshot = await chooseSnapshot(connection, instance, word?.snapshot);
   const spec = { ...changed, ...place, running: false };
-  // The API's refusal names the field and the rule, which the message of a failed Operation cannot.
+  // Validate the copy in a dry run first. The API's error names the field and the rule, which the message of a failed
+  // Operation cannot.
   const trial = { ...spec, from: { kind: 'Snapshot', name: 'any' } } as const;
   await clusterApi.create(
     instances,
@@ -80,7 +81,7 @@ async function copyBeside(
   console.error(`Instance ${name} copied from ${source}; "muster start ${name}" starts it`);
 }
 
-/** Needs only one write. The cluster completes the rename even if this program exits. */
+/** Renames an instance with a single write. The cluster completes the rename even if this program exits. */
 export async function renameInstance(
   connection: ClusterConnection,
   from: string,

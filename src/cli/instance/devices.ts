@@ -25,7 +25,7 @@ export async function addDevice(
   settings: readonly string[],
 ): Promise<void> {
   const given = { ...Object.fromEntries(readKeyValues(settings)), type };
-  // A parent stands for a Network, which has to exist. Other references may be created later.
+  // A `parent` refers to a Network, which has to exist. Other references may be created later.
   const site = 'nictype' in given ? await readSite(connection) : {};
   const added = translateSiteDevice(device, given, { ...site, isInUse: true, note: printNote });
   if (spec.devices?.[device] !== undefined)

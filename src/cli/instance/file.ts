@@ -185,7 +185,7 @@ async function pullTree(
   if (!(await isLocalDirectory(target)))
     throw new UsageError(`directory ${target} does not exist; pass --create-dirs to create it`);
   const answer = await ask(connection, remote, 'GET', { archive: 'true' });
-  // Pulled by root, a setuid program of the instance would run as root here.
+  // Permissions are not preserved, because a setuid program that root pulls from the instance would run as root here.
   const tar = startTar(['--extract', '--no-same-owner', '--no-same-permissions', `--directory=${target}`]);
   tar.stdout.resume();
   const checked = Readable.from(checkPulledTree(answer, path.posix.basename(remote.path) || '.'));

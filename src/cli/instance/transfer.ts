@@ -105,7 +105,7 @@ export async function transferToNamespace(
   await carryOut(connection, { of, targetNamespace, mode, name, pool, member }, flags);
 }
 
-/** Needs only one write. The cluster completes the Transfer even if this program exits. */
+/** Starts a Transfer with a single write. The cluster completes it even if this program exits. */
 export async function carryOut(
   connection: ClusterConnection,
   given: TransferSpec,

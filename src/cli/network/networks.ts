@@ -222,7 +222,8 @@ async function readDevices(connection: ClusterConnection, name: string): Promise
 export async function deleteNetwork(connection: ClusterConnection, name: string): Promise<void> {
   const { clusterApi, signal } = connection;
   await getNetwork(connection, name);
-  // The API would accept the deletion, which cannot be undone. The specs are read because the condition InUse lags.
+  // Refuse here, because the API would accept the deletion, which cannot be undone. The specs are read because the
+  // condition InUse lags.
   const lists = await Promise.all([
     clusterApi.list(instances, {}, signal),
     clusterApi.list(profiles, {}, signal),

@@ -47,9 +47,9 @@ export const defaultLatencyMs = 45;
 
 const defaultTiming: EngineTiming = {
   networkLatencyMs: defaultLatencyMs,
-  // Up to the sum of both stays in memory, at 4 kB to 300 kB per entry. A member that lags by more than the trailing
-  // entries gets the whole database. Always set both: setting only `snapshotTrailing` would cause a snapshot for every
-  // entry.
+  // Up to `snapshotThreshold` plus `snapshotTrailing` entries stay in memory, at 4 kB to 300 kB each. A member that
+  // lags by more than the trailing entries gets the whole database. Always set both: setting only `snapshotTrailing`
+  // would cause a snapshot for every entry.
   snapshotThreshold: 512,
   snapshotTrailing: 512,
   lockWaitMs: 11_000, // the helper's own stop timeout, plus a margin

@@ -50,7 +50,7 @@ export async function makeSoleVoter({ helperPath, directory, id }: SoleVoter): P
   });
 }
 
-/** Longer than a helper needs to close and truncate its segments after its musterd was killed. */
+/** The timeout is longer than a helper needs to close and truncate its segments after its musterd was killed. */
 const stopLimitMs = 15_000;
 
 /**

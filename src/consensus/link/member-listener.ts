@@ -18,8 +18,8 @@ export interface MemberListenerRoutes {
   readonly raft: (socket: Socket, hello: Buffer) => void;
 }
 
-// A client with a thousand concurrent requests opens all its connections before it sends on any, which takes seconds. An
-// idle connection costs only a few kilobytes.
+// The limits are generous: a client with a thousand concurrent requests opens all its connections before it sends on
+// any, which takes seconds. An idle connection costs only a few kilobytes.
 const hellos = { connections: 4_096, timeoutMs: 30_000 };
 const keepAliveMs = 10_000;
 

@@ -18,8 +18,8 @@ export interface LeaveOfficeOptions {
   readonly logger: Logger;
 }
 
-// Sized for an overloaded host; leaving normally takes half a second. A member that stops before its vote is reassigned can
-// cost the cluster its quorum until it returns.
+// The timeout is sized for an overloaded host; leaving normally takes half a second. A member that stops before its
+// vote is reassigned can cost the cluster its quorum until it returns.
 const leaveLimitMs = 15_000;
 // Includes the time to connect to a candidate that has just come back.
 const replaceLimitMs = 6_000;

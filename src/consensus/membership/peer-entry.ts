@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Peer } from './membership.ts';
 
-/** Keys of this layer; nothing above it reads or writes under this prefix. */
+/** The store keys of the consensus layer. No higher layer reads or writes under this prefix. */
 export const peersPrefix = '/muster/peers/';
 export const tombstonesPrefix = '/muster/tombstones/';
 export const epochKey = '/muster/epoch';

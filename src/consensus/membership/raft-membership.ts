@@ -39,7 +39,10 @@ export interface RaftMembershipOptions {
 
 const transferLimitMs = 5_000;
 
-/** Changes the directory in the store and the Raft configuration in dqlite, in the order that survives a crash between the two. */
+/**
+ * Changes the peer directory in the store and the Raft configuration in dqlite, in an order that survives a crash
+ * between the two.
+ */
 export class RaftMembership implements Membership {
   readonly peers: PeerDirectory;
   readonly departures: Departures;
@@ -74,7 +77,8 @@ export class RaftMembership implements Membership {
 
   async add(peer: Peer, signal: AbortSignal): Promise<void> {
     await this.#change(`adding member ${peer.name}`, signal, async (database) => {
-      // The directory goes first: without it the new node could not be reached, and Raft would wait for it.
+      // The peer directory is written first. Without its entry the new node could not be reached, and Raft would wait
+      // for it.
       await this.#enter(peer, signal);
       const nodes = await database.cluster(signal);
       if (nodes.some(({ id }) => id === peer.id)) return;

@@ -47,17 +47,17 @@ const noPayload = new Uint8Array(0);
 const followLimitMs = 3_000;
 const shortPauseMs = 60;
 const maxPauseMs = 1_500;
-// An election and the start of a term are over by then.
+// After this many rounds the leader counts as unreachable. An election and the start of a term are over by then.
 const unreachableRounds = 12;
-// All members that lose the leader search at the same time. If each asked all others, the TLS handshakes of fifty members
-// would keep the hosts too busy to elect the next leader.
+// The number of members to ask per round. All members that lose the leader search at the same time. If each asked all
+// others, the TLS handshakes of fifty members would keep the hosts too busy to elect the next leader.
 const askedARound = 3;
 // A member that is asked for the leader may hold the request this long until it knows one, which is cheaper than polling.
 const patientMs = 1_000;
 const patientRounds = 5;
 const answerLimitMs = 1_000;
-// A new leader answers late, because it is filling its caches. If it is not notified, it counts on this member's vote and
-// demotes a voter that is staying.
+// How long a stopping member waits for a new leader, which responds late because it is filling its caches. A leader
+// that is not notified counts on this member's vote, and demotes a voter that is staying.
 const heirLimitMs = 5_000;
 const leavePauseMs = 25;
 

@@ -61,9 +61,10 @@ interface Follower {
 type Fields = Readonly<Record<string, unknown>>;
 
 const handshakeLimitMs = 5_000;
-// A follower's own deadline is shorter. This one covers followers that disappear.
+// The leader's timeout for a request, in case the follower disappears. A follower's own deadline is shorter.
 const requestLimitMs = 30_000;
-// A leadership transfer takes a few milliseconds, and each check takes 25 ms while there is no leader.
+// The number of checks for a leadership transfer. The transfer takes a few milliseconds, and each check takes 25 ms
+// while there is no leader.
 const successorLooks = 12;
 const longestWaitMs = 2_000;
 const waitStepMs = 25;

@@ -32,7 +32,7 @@ const countBytes = 8;
 const entryBytes = 16;
 const knownFormat = 1n;
 const alignmentBytes = 8;
-// Far more than dqlite writes in one batch. A larger count means that the header is garbage.
+// The limit is far above what dqlite writes in one batch. A larger count means that the header is garbage.
 const maxBatchEntries = 65_536;
 
 /** A segment that Raft has closed is complete: its name says which entries it holds. */
@@ -145,6 +145,6 @@ function hasBatchAfter(content: Buffer, offset: number): boolean {
 }
 
 function isZero(bytes: Buffer): boolean {
-  // Much faster than a loop over the bytes in JavaScript.
+  // A comparison with a zeroed buffer is much faster than a loop over the bytes in JavaScript.
   return bytes.equals(Buffer.alloc(bytes.length));
 }

@@ -36,7 +36,7 @@ export interface OfflineStore {
 const electionLimitMs = 30_000;
 const lookAgainMs = 20;
 const statementLimitMs = 60_000;
-/** More revisions than the lost part of any log can have had. */
+/** The gap is larger than the number of revisions that the lost part of any log can have had. */
 const revisionGap = 1_000_000_000;
 // A dqlite 1.11 statement takes 255 parameters, two per row, and a Raft entry should be smaller than a segment.
 const rowsAtOnce = 100;

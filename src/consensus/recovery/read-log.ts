@@ -71,7 +71,7 @@ const knownVersion = 1;
 
 /**
  * A Raft configuration as Raft 0.15 encodes it (`configuration.c`): a version, the number of nodes, and for each its
- * id, its address with a closing zero, and its role. Raft counts the roles otherwise than dqlite's protocol.
+ * id, its address with a closing zero, and its role. Raft numbers the roles differently from dqlite's protocol.
  */
 function decodeConfiguration(content: Buffer): readonly RaftNode[] | undefined {
   if (content.length < 9 || content.readUInt8(0) !== knownVersion) return undefined;

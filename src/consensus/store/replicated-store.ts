@@ -38,7 +38,7 @@ const barrierLimitMs = 10_000;
 // small because kubectl makes five attempts in a row before it reports an error.
 const startPart = 2 / 3;
 const hopelessPart = 1 / 30;
-// Bounds memory, because writes that wait for a leader keep their values in it.
+// The limit of pending writes bounds memory, because writes that wait for a leader keep their values in it.
 const pendingLimit = 8_192;
 
 /** One member's store. Reads come from its own memory, and writes go through the leader. */

@@ -22,7 +22,10 @@ interface WebhookDeps {
 const maxBytes = 25 * 1024 * 1024;
 const signatureHeaders = ['x-hub-signature-256', 'x-gitea-signature', 'x-forgejo-signature'];
 
-/** A webhook only triggers a fetch. Its body is never parsed, so its content need not be trusted. */
+/**
+ * Creates the route for Git webhooks. A webhook only triggers a fetch. Its body is never parsed, so its content need
+ * not be trusted.
+ */
 export function createWebhookRoute(deps: WebhookDeps): ExtraRoute {
   return { prefix: webhookPath, isPublic: true, handle: (exchange) => answerWebhook(deps, exchange) };
 }

@@ -50,7 +50,10 @@ export async function downloadUnlessRejected<T>(
   }
 }
 
-/** Network errors, timeouts and a full disk have other codes. A program that exits with an error has read the content. */
+/**
+ * Whether an error is caused by the content. Network errors, timeouts and a full disk have other codes, and a program
+ * that exits with an error has read the content.
+ */
 function isAboutContent(error: unknown): boolean {
   if (error instanceof NotFetchedError) return false;
   return (

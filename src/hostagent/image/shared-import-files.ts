@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { ignoreCodes } from '../../base/system-code-of.ts';
 
 /**
- * Lists the files that every namespace could import before each namespace had its own directory. They are in
- * `import/default` now, and stay shared until they are replaced. One line for each: size, modification time, name.
+ * A file that lists the import files which every namespace could use before each namespace had its own directory. They
+ * are in `import/default` now, and stay shared until they are replaced. Each line has a file's size, modification time
+ * and name.
  */
 const listName = '.shared';
 

@@ -65,7 +65,7 @@ const steps: readonly ((deps: ConvergeDeps, pass: Pass, signal: AbortSignal) => 
   initializeStoppedDisk,
 ];
 
-// One round to define, one to start, and one to verify the result.
+// The limit of rounds in one pass: one to define the instance, one to start it, and one to verify the result.
 const roundsMax = 3;
 const joinedRecheckMs = 200;
 
@@ -213,7 +213,7 @@ async function drainBeforeStop(
   return plan;
 }
 
-/** An instance that starts gets its cloud-init ID with its seed. */
+/** Gives a new disk its cloud-init ID if the instance stays stopped. An instance that starts gets the ID with its seed. */
 async function initializeStoppedDisk(deps: SeedDeps, pass: Pass, signal: AbortSignal): Promise<void> {
   if (pass.observed?.state === 'Stopped') await assignCloudInitId(deps, pass, signal);
 }

@@ -42,7 +42,7 @@ export interface InstanceInformers {
   readonly members: Informer<Member>;
 }
 
-/** What most steps share. A step adds what only it needs to its own type. */
+/** The dependencies that most reconcile steps share. A step adds those that only it needs to its own type. */
 interface InstanceTools extends AgentTools {
   readonly driver: InstanceDriver;
   readonly disks: InstanceDisks;

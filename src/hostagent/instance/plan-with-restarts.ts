@@ -35,7 +35,7 @@ interface Looked {
   readonly lifecycle?: Lifecycle | undefined;
 }
 
-// Used when the instance's spec cannot be resolved.
+// The grace period for an instance whose spec cannot be resolved.
 const usualStopGraceMs = 30_000;
 
 /**

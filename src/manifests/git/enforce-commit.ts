@@ -31,7 +31,7 @@ interface GuardedDeps extends EnforceDeps {
 }
 
 const maxNamed = 5;
-// Leaves enough of the repository's Event budget for the commit's own Event.
+// The number of Warnings is limited, to leave enough of the repository's Event budget for the commit's own Event.
 const maxWarnings = 10;
 
 /** Applies the commit or checks for drift from it, and then prunes. Returns the problems. */

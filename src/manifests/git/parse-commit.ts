@@ -21,10 +21,11 @@ export interface ParsedCommit extends Pick<GitContent, 'isBuilt'> {
   readonly files: readonly (ParsedFile | Remark)[];
 }
 
-// The API's own limit for YAML. Parsing blocks this member from serving requests.
+// The size limit is the API's own limit for YAML, because parsing blocks this member from serving requests.
 const maxChars = 1024 * 1024;
 const maxObjects = 2_000;
-// Git allows file names of any length, and each object is annotated with the name of its file.
+// The path is limited because Git allows file names of any length, and each object is annotated with the name of its
+// file.
 const longestPath = 4_096;
 
 /** `definitions` are the cluster's CRDs. CRDs in the commit override them. */

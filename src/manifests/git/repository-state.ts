@@ -10,7 +10,7 @@ import type { StoredCommit } from './stored-commit.ts';
 
 /** The result of the last fetch. */
 export interface Fetched extends Omit<StoredCommit, 'content'> {
-  /** The value of `fetchesBegun` once this fetch had begun. */
+  /** The value of `fetchesBegun` just after this fetch began. */
   readonly serial: number;
   readonly generation: number | undefined;
   readonly syncRequest: string | undefined;

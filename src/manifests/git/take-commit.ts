@@ -20,10 +20,13 @@ interface TakeDeps extends ApplyDeps {
   readonly clock: Clock;
 }
 
-// A refused commit is retried, because a missing permission or kind may appear at any time without an event.
+// A rejected commit is retried, because a missing permission or kind may appear at any time without an event.
 const retry = { firstMs: 1_000, maxMs: 300_000 };
 
-/** Makes the fetched commit the enforced one, or returns why not. A commit that is refused or held has changed nothing. */
+/**
+ * Makes the fetched commit the enforced one, or returns why that is not possible. A commit that is rejected or held has
+ * changed nothing.
+ */
 export async function takeCommit(
   deps: TakeDeps,
   state: RepositoryState,

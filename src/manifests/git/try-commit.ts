@@ -44,7 +44,10 @@ function listBrought({ resource: { plural }, object }: PlannedObject): readonly 
   return [`${plural} ${namespace}/${name}`, ...kinds, ...limits];
 }
 
-/** Returns what a refusal reports as missing. The API checks for these after it has validated the object itself. */
+/**
+ * Returns the objects that an API error reports as missing. The API checks for these after it has validated the object
+ * itself.
+ */
 function listLacking({ metadata: { namespace = '' } }: KubernetesObject, error: unknown): readonly string[] {
   if (!isApiError(error)) return [];
   const { kind = '', name = '', causes = [] } = error.status.details ?? {};

@@ -29,7 +29,8 @@ export interface ReplaceKeysDeps {
 const lookEveryMs = 600_000;
 const retryMs = 500;
 const attemptMs = 10_000;
-// Each leak adds an operation to one transaction. The next pass handles the rest.
+// The number of leaked keys per pass is limited, because each adds an operation to one transaction. The next pass
+// handles the rest.
 const maxLeaks = 50;
 
 /**

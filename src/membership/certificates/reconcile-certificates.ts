@@ -41,7 +41,8 @@ interface Shown {
 const memberCondition = 'CertificateValid';
 const customCondition = 'APICertificateValid';
 const fieldManager = 'muster-certificates';
-// Certificates are valid for months, and a change to the custom certificate's Secret wakes the loop.
+// The resync is slow, because certificates are valid for months, and a change to the custom certificate's Secret wakes
+// the loop.
 const lookEveryMs = 5 * 60_000;
 const retryMs = 1_000;
 

@@ -97,7 +97,8 @@ const exchangedAdvice =
   ': if that is the right cluster, its CA was rotated after the token was created, and you need a ' +
   'new token ("muster cluster add")';
 
-// Many hosts that join at once can keep a member busy for longer than the first attempt waits.
+// The retry has a longer timeout, because many hosts that join at once can keep a member busy for longer than the first
+// attempt waits.
 const retryTimeoutMs = 30_000;
 
 interface FoundMember {

@@ -21,6 +21,6 @@ export function readSuccessor(stored: ConfigMap | undefined, ownPem: string): st
     const isLater = offered.validToDate.getTime() > own.validToDate.getTime();
     return isOurs && isLater && offered.verify(own.publicKey) ? certPem : undefined;
   } catch {
-    return undefined; // Not a certificate.
+    return undefined; // The text is not a certificate.
   }
 }

@@ -98,7 +98,7 @@ function parseKey(pem: string): KeyObject | undefined {
   try {
     return createPrivateKey(pem);
   } catch {
-    return undefined; // The parser's error could quote the key.
+    return undefined; // The parser's error is dropped, because it could quote the key.
   }
 }
 

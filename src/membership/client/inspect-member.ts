@@ -66,7 +66,7 @@ async function fetchChain(
 
 function chainOf(socket: TLSSocket): X509Certificate[] {
   const chain = new Map<string, X509Certificate>();
-  // An empty object stands for "no certificate", and the last one names itself as its issuer.
+  // Node returns an empty object for "no certificate", and the last certificate of a chain names itself as its issuer.
   let next: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
   while (next?.raw !== undefined && !chain.has(next.raw.toString('base64'))) {
     chain.set(next.raw.toString('base64'), new X509Certificate(next.raw));

@@ -70,8 +70,8 @@ export async function issueJoinToken(
   try {
     await clusterApi.create(secrets, stored, signal).catch(async (error: unknown) => {
       if (isKept || !isApiError(error, 'AlreadyExists')) throw error;
-      // The controller creates a token for a Member without a host, as after a restore, whenever there is none. A user's
-      // token takes precedence, and replaces it without another gap.
+      // The controller creates a token whenever a Member without a host has none, as after a restore. A user's token
+      // takes precedence, and replaces the controller's token in one write.
       const { resourceVersion = '' } = (await clusterApi.get(secrets, place, signal))?.metadata ?? {};
       await clusterApi.update(
         secrets,

@@ -61,7 +61,7 @@ function isSameSubject(pem: string, other: string): boolean {
   try {
     return new X509Certificate(pem).subject === new X509Certificate(other).subject;
   } catch {
-    return false; // Not a valid certificate.
+    return false; // The text is not a valid certificate.
   }
 }
 

@@ -24,7 +24,8 @@ export interface JoinOptions extends JoiningHost {
   readonly report: (progress: string) => void;
 }
 
-// An election or a configuration change takes seconds, but when fifty hosts join at once, the last may wait for minutes.
+// The timeout of a join. An election or a configuration change takes seconds, but when fifty hosts join at once, the
+// last may wait for minutes.
 const patienceMs = 180_000;
 const retryMs = 1_000;
 const longestRetryMs = 5_000;

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { resolveName } from '../../base/net/resolve-name.ts';
 
-// Per address family. No more could be tried within the connect timeout.
+// The limit of addresses per address family. No more could be tried within the connect timeout.
 const maxPerFamily = 4;
 
 /** Resolves a name that another cluster sent, from /etc/hosts or else from DNS. Search domains are not used. */

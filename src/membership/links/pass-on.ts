@@ -12,7 +12,7 @@ import { headersBack, headersOn, pathBehind } from './proxied-head.ts';
 
 // The idle timeout, longer than the other cluster's request timeout. A request with a body has no limit on its total time.
 const silenceMs = 150_000;
-// Large enough for the longest lists. A watch that exceeds it is restarted.
+// The size limit of a buffered response, large enough for the longest lists. A watch that exceeds it is restarted.
 const maxKeptBytes = 64 * 2 ** 20;
 
 export interface Target {

@@ -45,7 +45,8 @@ export async function reconcileLinks(deps: LinksDeps, signal: AbortSignal): Prom
   const queue = createWorkQueue({
     ...common,
     name: 'links',
-    // Unlimited, because a pass mostly waits for another cluster, and one slow link must not delay the others.
+    // The workers are unlimited, because a pass mostly waits for another cluster, and one slow link must not delay the
+    // others.
     workers: Infinity,
     deadlineMs: passMs,
     handle: (name, until) => tend(links.get(name), { ...deps, events }, until),

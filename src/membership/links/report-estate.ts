@@ -22,8 +22,8 @@ type Reader = Pick<ClusterReader, 'get' | 'list'>;
 export async function reportEstate(api: Reader, link: string, signal: AbortSignal): Promise<Estate> {
   const names = await listNamespaces(api, (one) => findHeir(one) === link, signal);
   if (names.length === 0) return noEstate;
-  // List the members second. One that joins later already sees the failover target, and asks it before starting an
-  // instance.
+  // List the members after the namespaces. A member that joins later already sees the failover target, and asks it
+  // before starting an instance.
   const { items } = await api.list(members, {}, signal);
   const joined = items.filter(({ status }) => status?.id !== undefined);
   return { namespaces: names, members: joined.map(({ metadata }) => metadata.name) };

@@ -39,7 +39,8 @@ interface CertificateRequest {
 }
 
 const dayMs = 24 * 3_600_000;
-// Ten years. Members trust each other by key, so a shorter lifetime would only risk an outage.
+// Certificates are valid for ten years. Members trust each other by key, so a shorter lifetime would only risk an
+// outage.
 const validityMs = 3_650 * dayMs;
 // Certificates are backdated, because the clock of a joining host may differ from the cluster's.
 const clockSkewMs = 3_600_000;

@@ -73,7 +73,7 @@ interface NewName {
 }
 
 export const fieldManager = 'muster-rename';
-// Enough to keep the store busy without starving other writers.
+// This many concurrent writes keep the store busy without starving other writers.
 const maxAtOnce = 16;
 
 /**

@@ -6,7 +6,8 @@ import { standingPath, type StandingAnswer, type StandingRequest } from './stand
 
 export type AskDeps = Pick<OwnMember, 'config' | 'identity' | 'logger'>;
 
-// Short, because every start asks and an offline host must not delay it much. A running member answers from memory.
+// The timeouts are short, because every start asks and an offline host must not delay it much. A running member answers
+// from memory.
 const limits = { connectMs: 1_000, replyMs: 2_000 };
 
 /** Trusts the other members by key, because a member that was offline may not know their current CA. */

@@ -67,8 +67,8 @@ async function answerRejoin(deps: StandingRouteDeps, exchange: Exchange): Promis
   const peer = membership.peers.findByPublicKey(asker.publicKeySha256);
   if (peer === undefined)
     throw apiError('Forbidden', `this host is not a member of the cluster (${standing})`);
-  // Each new id changes the Raft configuration, which a removal waits for. A member could block its removal by asking
-  // repeatedly.
+  // Refuse a member that is being removed. Each new id changes the Raft configuration, which a removal waits for, so a
+  // member could block its removal by asking repeatedly.
   if (viewStore(store).get(members, { name: peer.name })?.metadata.deletionTimestamp !== undefined)
     throw apiError('Forbidden', `member ${peer.name} is being removed from the cluster`);
   logger.info({ member: peer.name, standing }, 'a member requested the database');

@@ -24,7 +24,7 @@ import type { Scenario } from '../scenario.ts';
 type AnyResource = Resource<KubernetesObject>;
 type Found = readonly (readonly [AnyResource, KubernetesObject])[];
 
-/** The kinds that hold data or own what does. A plan does not list other objects that a deletion takes along. */
+/** The kinds that hold data, or that own objects which do. A plan lists no other dependents of a deleted object. */
 const dataKinds: readonly AnyResource[] = [instanceSets, instances, storageVolumes, snapshots, images];
 
 /** Follows each deletion to the objects that are deleted with it, and records the data that is lost. */

@@ -11,7 +11,7 @@ interface DiskRequest {
   readonly effect: Effect;
 }
 
-/** A request that was waiting counts too, if the change removes what it waited for. */
+/** Compares the restore and rebuild requests. One that was already waiting counts too, if the change removes its obstacle. */
 export function compareDiskRequests(before: HostView, after: HostView): Effect | undefined {
   const [earlier, request] = [findDiskRequest(before), findDiskRequest(after)];
   const wasUnderway = earlier?.id === request?.id && earlier?.effect.type === request?.effect.type;

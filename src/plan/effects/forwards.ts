@@ -104,7 +104,7 @@ function keepsTarget(
   // The present targets are checked first, so that most writes need not read the whole namespace.
   const stays = listTargets(scenario, forward).some(({ instance: name, address }) => {
     const instance = view.get(instances, { namespace, name });
-    // Only a full plan creates the successor of a replica that a rollout replaces.
+    // Only a full plan creates the successor of a replica that a rollout replaces, so it may be missing here.
     if (instance === undefined)
       return scenario.effectsOf(instances, { namespace, name }).some(({ type }) => type === 'Restart');
     return serves(instance, [address]);

@@ -131,7 +131,10 @@ function trackWritten(scenario: Scenario, view: StoreView, written: KubernetesOb
   };
 }
 
-/** Every instance reads the Cluster, its Member and its Namespace, so they are the least likely causes. */
+/**
+ * Picks the changed object that most likely caused an effect. Every instance reads the Cluster, its Member and its
+ * Namespace, so those are the least likely causes.
+ */
 function pickCause(written: readonly KubernetesObject[]): KubernetesObject | undefined {
   const general = [kinds.clusters.kind, kinds.members.kind, namespaces.kind];
   return written.find(({ kind }) => !general.includes(kind)) ?? written[0];

@@ -64,8 +64,8 @@ export async function followSets(
 }
 
 /**
- * Plans a template change of a paused set as if it were resumed: the resume is often in no manifest, so no review would see
- * it.
+ * Plans a template change of a paused set as if the set were resumed. The resume is often in no manifest, so no plan
+ * would otherwise show the change's effects.
  */
 function asResumed({ before }: Scenario, set: InstanceSet): InstanceSet {
   const isKept = isDeepStrictEqual(before.get(instanceSets, set.metadata)?.spec.template, set.spec.template);
@@ -164,7 +164,7 @@ class ReplicaWriter {
   }
 
   async #remove(instance: Instance): Promise<boolean> {
-    // Without `send`, admission does not get to refuse this.
+    // Without `send` the write skips admission, so this case has to be checked here.
     if (this.#send === undefined && isProtectedFromDeletion(instance, this.#scenario.store)) return false;
     const isAccepted = await this.#try(instance, {
       method: 'DELETE',

@@ -52,7 +52,7 @@ interface PaneTabProps {
   readonly instance: Instance;
 }
 
-/** Opens the pane in the dock after a click: a link must not start a program. */
+/** Opens the pane in the dock only after a click, because following a link must not start a program. */
 function Opener({ kind, instance }: PaneTabProps) {
   const open = (): void => {
     openPane(kind, instance);

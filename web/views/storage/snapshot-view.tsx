@@ -73,7 +73,10 @@ function whyNotTaken({ status }: Snapshot): string | undefined {
   return isTrue(status, 'Ready') ? undefined : 'The snapshot is not ready yet.';
 }
 
-/** A request to restore a volume would wait for the next stop, which may be months away. */
+/**
+ * Returns why a volume cannot be restored now. A request for a volume in use would wait for the next stop, which may be
+ * months away.
+ */
 function whyInUse({ metadata: { namespace }, spec: { of } }: Snapshot): string | undefined {
   if (of.kind === 'Instance') return undefined;
   const { isLoaded, items } = listObjects(instances, namespace);

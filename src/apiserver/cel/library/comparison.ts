@@ -4,11 +4,11 @@ import { compareNumbers, isEqual } from '../equality.ts';
 import { type Overload, costing, overload } from '../overload.ts';
 
 const surrogate = /[\ud800-\udfff]/;
-/** Free for short strings. A long one must be scanned, and rules may ask for its size repeatedly. */
+/** Counting is free for short strings. A long one must be scanned, and rules may ask for its size repeatedly. */
 const countCost = { cost: ([size = 0]: readonly number[]): number => Math.floor(size / 200) };
 const cheapest = { cost: (sizes: readonly number[]): number => Math.ceil(Math.min(...sizes) * 0.1) };
 const free = { cost: (): number => 0 };
-/** One step per item of the second argument. */
+/** A search costs one step per item of the second argument. */
 const search = { cost: ([, size = 0]: readonly number[]): number => size };
 
 type Ordered = readonly [sign: string, holds: (order: number) => boolean];

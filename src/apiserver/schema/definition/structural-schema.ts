@@ -19,7 +19,7 @@ const shapeKeywords = [
   'type',
 ] as const;
 const types = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
-/** Recursion and compile time both grow with depth. */
+/** The depth is limited, because recursion and compile time both grow with it. */
 const maxDepth = 64;
 
 /** How error messages refer to each kind of child schema. */

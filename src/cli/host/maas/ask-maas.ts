@@ -39,7 +39,7 @@ async function exchange(server: MaasServer, { path, form }: MaasRequest, limitMs
   const response = await fetchOutbound(`${server.url.replace(/(\/api\/2\.0)?\/*$/, '')}/api/2.0/${path}`, {
     ...(form !== undefined && { method: 'POST', body }),
     headers: { accept: 'application/json', authorization: sign(server.key) },
-    // The signature is the secret itself, so neither a redirect nor a proxy may get it.
+    // The signature contains the secret itself, so neither a redirect nor a proxy may get it.
     redirect: 'manual',
     isDirect: true,
     signal: AbortSignal.timeout(limitMs),

@@ -28,7 +28,10 @@ interface Machine {
 const leaving = ['Releasing', 'Disk erasing', 'Ready'];
 const maxEvents = 15;
 
-/** Machines are allocated under the claim as `agent_name`, by which MAAS finds them again. */
+/**
+ * Opens MAAS as a host source. Machines are allocated with the record's claim as their `agent_name`, by which they are
+ * found again.
+ */
 export async function openMaasSource(
   server: MaasServer,
   requests: MaasOptions = { constraints: [] },

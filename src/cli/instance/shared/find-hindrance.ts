@@ -4,7 +4,7 @@ import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { evaluateChange } from '../../../api/instance/instance-progress.ts';
 import { watchUntil } from '../../../runtime/watch-until.ts';
 
-/** Short, because the change is stored either way: the user need not wait for a slow or offline member. */
+/** The wait is short, because the change is stored either way: the user need not wait for a slow or offline member. */
 const patienceMs = 3_000;
 
 /** Returns what keeps a stored change from taking effect, as far as is known within `waitMs`, or undefined if nothing does. */

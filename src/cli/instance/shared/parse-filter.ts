@@ -43,7 +43,7 @@ export function parseFilter(word: string): (instance: Instance) => boolean {
     throw new UsageError(
       `unknown filter "${key}"; use ${[...tests.keys()].join(', ')}, or an instance setting`,
     );
-  // Throws for an unknown key, also if there is no instance to test.
+  // This throws for an unknown key, even if there is no instance to test.
   readConfigKey({}, key);
   // A manifest may have 512MiB where "muster config set" has stored 512Mi.
   const spellings = values.flatMap((value) => [value, normalize(key, value)]);

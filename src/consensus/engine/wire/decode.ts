@@ -57,7 +57,7 @@ export class MessageReader {
 
   blob(): Uint8Array {
     const length = this.uint64();
-    // A copy: a view would keep the whole message in memory for as long as one value lives.
+    // Copy the bytes, because a view would keep the whole message in memory for as long as one value lives.
     const value = Uint8Array.prototype.slice.call(this.#body, this.#offset, this.#offset + length);
     this.#offset += alignToWord(length);
     return value;

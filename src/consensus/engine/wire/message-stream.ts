@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 
 import { wordBytes, type Message } from './message.ts';
 
-// Far more than a list of 100,000 objects of 2 kB. A greater length means that the stream is corrupt.
+// The limit is far above a list of 100,000 objects of 2 kB. A greater length means that the stream is corrupt.
 const maxMessageBytes = 1024 * 1024 * 1024;
 
 /** Splits a socket's byte stream into messages. */

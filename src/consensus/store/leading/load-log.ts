@@ -5,7 +5,7 @@ import { firstPosition, revisionOf } from './log-table.ts';
 import type { CommittedRevision, StateContent } from '../state/store-state.ts';
 import type { WriteOperation } from '../store.ts';
 
-// Values can be large, and several copies of a page must fit in memory.
+// Pages are small, because values can be large, and several copies of a page must fit in memory.
 const pageRows = 256;
 
 interface LogRow {

@@ -17,11 +17,11 @@ export type Run = readonly [first: number, last: number];
 
 // The positions per revision. Must exceed `operationLimit`, the maximum number of operations in one.
 const stride = 128;
-// Without a quorum dqlite fails a statement when the leader steps down, well before this.
+// The timeout of a statement. Without a quorum dqlite fails a statement well before this, when the leader steps down.
 const statementLimitMs = 5_000;
-// If no other member could take over, a short timeout would only make an overloaded host reload its log.
+// The timeout if no other member could take over. A short one would only make an overloaded host reload its log.
 const irreplaceableLimitMs = 60_000;
-// Short, because the release only saves the next term about 100 ms.
+// The timeout is short, because the release only saves the next term about 100 ms.
 const releaseLimitMs = 300;
 
 export function firstPosition(revision: number): number {

@@ -22,7 +22,7 @@ export interface TakenTerm {
 const statementLimitMs = 5_000;
 // A new leader waits this factor longer than the lease, which tolerates clock rates that differ by 25 %.
 const leaseMargin = 1.25;
-// A cold start reads the whole log: about 100,000 rows a second.
+// The timeout for a cold start, which reads the whole log at about 100,000 rows a second.
 const loadLimitMs = 120_000;
 const applyAtOnce = 1_024;
 

@@ -1,4 +1,4 @@
-// Half of a chunk moves on a split; small enough that inserting into one is a short memmove.
+// The size of a chunk is small enough that an insertion is a short memmove. A split moves half of a chunk.
 const chunkLimit = 512;
 
 /**

@@ -139,7 +139,7 @@ async function restore(
   await writePeersFile(dataDir.peers, [self]);
   await markDatabase(dataDir.root, dataDir.database, id);
   const config = {
-    // `isMoved`, because the backup holds the address that the member of this name had at that time.
+    // `isMoved` is set because the backup holds the address that the member of this name had at that time.
     clusterId: manifest.clusterId,
     id,
     name,

@@ -42,7 +42,10 @@ export function reviseObjects(
   ];
 }
 
-/** A running schedule's retention would delete the backups being restored from, or in a drill those of the real cluster. */
+/**
+ * Suspends a BackupSchedule, because its retention would delete the backups being restored from, or in a drill those of
+ * the real cluster.
+ */
 function suspend({ spec, status, ...rest }: BackupSchedule): BackupSchedule {
   return {
     ...rest,

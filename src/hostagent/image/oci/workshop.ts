@@ -17,7 +17,7 @@ export interface WorkshopDeps {
   readonly commands: CommandRunner;
   readonly sessions: SessionRunner;
   readonly clock: Clock;
-  /** Must be traversable by all users. */
+  /** The parent directory of the workspaces. It must be traversable by all users. */
   readonly directory: string;
   /** The space that one image may use, downloaded and unpacked. */
   readonly maxBytes?: number;
@@ -43,7 +43,7 @@ export interface Workshop extends AsyncDisposable {
   run(doing: string, command: Command, signal: AbortSignal): Promise<string>;
 }
 
-// Above the range that containers usually get, and below the users of the Git jails.
+// The IDs of workspaces lie above the range that containers usually get, and below the users of the Git jails.
 const idBlocks = { first: 23_000, end: 30_000, size: 65_536 };
 const authorities = '/etc/ssl/certs/ca-certificates.crt';
 const keptFreeBytes = 1024 ** 3;

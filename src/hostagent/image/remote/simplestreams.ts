@@ -78,7 +78,10 @@ export function readProducts(products: unknown, type: ImageType = 'container'): 
   });
 }
 
-/** Longer keys and values match no requirement that Muster knows, and would only bloat the Image. */
+/**
+ * Reads a product's requirements. Overlong keys and values are dropped, because they match no requirement that Muster
+ * knows, and would only bloat the Image.
+ */
 function readRequirements(requirements: unknown): Pick<RemoteImage, 'properties'> {
   const entries = Object.entries(fieldsOf(requirements))
     .map(([key, value]) => [key, typeof value === 'boolean' ? String(value) : asText(value)] as const)

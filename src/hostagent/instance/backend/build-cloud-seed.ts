@@ -2,7 +2,7 @@ import { toHostname } from '../../../api/formats/lxd-name.ts';
 import type { Instance, InstanceCloudInit } from '../../../api/generated/instance.ts';
 import { cloudInitIdAnnotation } from '../../../api/instance/adoption.ts';
 
-/** Where a container finds its seed. Image templates write to the same directory. */
+/** The directory in which a container finds its cloud-init seed. Image templates write to the same directory. */
 export const seedDirectory = '/var/lib/cloud/seed/nocloud-net';
 
 /**

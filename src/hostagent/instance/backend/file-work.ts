@@ -41,7 +41,7 @@ export function describeFileWork(work: FileWork): readonly string[] {
   }
 }
 
-/** A VM that was started by the previous release has an agent that knows only the two short forms. */
+/** A VM that was started by the previous release has a guest agent that knows only the two short forms of these arguments. */
 function describeOverrides({ user, group, mode }: Partial<FileOwner>): readonly string[] {
   if (mode === undefined && user === undefined && group === undefined) return [];
   if (mode === undefined && user !== undefined && group !== undefined) return [`${user}`, `${group}`];

@@ -29,7 +29,7 @@ export function planSeed({ requested, onDisk, defaults }: SeedSources): CloudSee
   };
 }
 
-/** Keeps Muster's instance ID. cloud-init may have seen the image's ID before, and would then ignore the user's data. */
+/** Keeps Muster's instance ID. cloud-init may have seen the image's instance ID before, and would then ignore the user's data. */
 function mergeMetaData(own: string, theirs: string): string {
   // A flow mapping, such as JSON, cannot be continued by further lines.
   if (theirs.trimStart().startsWith('{')) return own;

@@ -51,7 +51,8 @@ export async function prepareSeed(
 ): Promise<CloudSeed | undefined> {
   await assignCloudInitId(deps, pass, signal);
   const isRequested = cloudInit !== undefined || guestData !== undefined;
-  // Each read of the disk starts two processes, which a launch waits for.
+  // Skip reading a new disk that is known to have no cloud-init, because each read starts two processes, which a launch
+  // waits for.
   if (pass.isNewWithoutCloudInit === true && !isRequested) return undefined;
   using deadline = limit(deps, signal);
   const disk = open(deps, pass, deadline.signal);

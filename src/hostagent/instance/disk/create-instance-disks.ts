@@ -67,7 +67,7 @@ export function createInstanceDisks({
   /** The pool from which a volume's spare copy was removed. The entry stays until `removeSpare` has reported the removal. */
   const removedSpares = new Map<string, string>();
 
-  /** A raw disk stays raw, whether or not the receiver knows what the volume is for. */
+  /** A raw disk stays raw, whether or not the receiving member knows what the volume is for. */
   function withLayout({ disk, ...reception }: Reception): Reception {
     const { rawBytes: diskBytes } = reception.offer;
     const space = disk ?? (diskBytes === undefined ? undefined : { diskBytes });

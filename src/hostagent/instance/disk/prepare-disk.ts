@@ -174,8 +174,8 @@ interface PoolChoice {
 }
 
 /**
- * A disk stays in the pool where it was or is being created, even if a profile now names another: it would be
- * orphaned there.
+ * Chooses the disk's pool. A disk stays in the pool where it was or is being created, even if a profile now names
+ * another, because it would otherwise be orphaned.
  */
 async function choosePool(
   disks: InstanceDisks,
@@ -189,7 +189,10 @@ async function choosePool(
   return found === undefined ? named : known.pool;
 }
 
-/** A disk that cannot be resized now must not keep its instance from being stopped. */
+/**
+ * Waits for a resize, and tolerates some failures: a disk that cannot be resized now must not keep its instance from
+ * being stopped.
+ */
 async function trySizing(
   { events }: PrepareDiskDeps,
   stored: Instance,

@@ -15,7 +15,8 @@ export interface ResolvedInputs {
   readonly problem?: { readonly reason: string; readonly message: string };
 }
 
-// One variable fits Linux's limit of 128 KiB, and all fit one message to a VM's guest agent.
+// This limit keeps each variable within Linux's limit of 128 KiB, and all of them within one message to a VM's guest
+// agent.
 const maxEnvironmentBytes = 96 * 1_024;
 const maxFileBytes = 4 * mebibyte;
 const maxFileCount = 256;

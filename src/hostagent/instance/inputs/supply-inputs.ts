@@ -7,7 +7,8 @@ export type InputDeps = Uses<'driver' | 'inputSources'>;
 /** Sets `pass.inputs`. */
 export async function readInputs({ inputSources }: InputDeps, pass: Pass): Promise<void> {
   const { observed, resolution, stored, world } = pass;
-  // Without all of its profiles, the instance would lose their files.
+  // Leave the inputs unchanged while a profile is missing, because the instance would otherwise lose that profile's
+  // files.
   if (resolution.kind === 'blocked' && resolution.reason === 'ProfileNotFound') return;
   const inputs = await inputSources.resolve(stored, world.getProfile);
   const known = resolution.kind === 'resolved' ? resolution : resolution.meanwhile;

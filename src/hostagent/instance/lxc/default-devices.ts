@@ -3,7 +3,10 @@ import type { Attachment, Attachments, NodeAttachment } from '../../device/drive
 
 const miscMajor = 10;
 
-/** New nodes, not bind mounts: the host's own may be missing or be for root alone. Opening one loads its kernel module. */
+/**
+ * These are created as new nodes instead of bind mounts, because the host's own may be missing or accessible only to
+ * root. Opening one loads its kernel module.
+ */
 const nodes = [
   { target: '/dev/fuse', minor: 229 },
   { target: '/dev/net/tun', minor: 200 },

@@ -55,7 +55,7 @@ export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: L
     ['lxc.mount.auto', 'proc:mixed sys:mixed cgroup:mixed'],
     ['lxc.mount.entry', 'mqueue dev/mqueue mqueue nosuid,nodev,noexec,create=dir,optional 0 0'],
     ...lxcfsEntries(places),
-    // Most of these have no effect in a user namespace. Dropping them lets a program detect that up front.
+    // Most of these capabilities have no effect in a user namespace. Dropping them lets a program detect that up front.
     ['lxc.cap.drop', withheldCapabilities.join(' ').toLowerCase()],
     ...seccompEntries(host, places),
     ...(places.appArmorLabel === undefined ? [] : [['lxc.apparmor.profile', places.appArmorLabel] as const]),

@@ -23,7 +23,8 @@ export interface LxcTools {
 
 const program = join(findReleaseRoot(import.meta.url), 'build', 'muster-lxc');
 const startTimeoutMs = 60_000;
-// A container that has not exited by then is blocked on a hung disk. The kill is retried, so that it does not block others.
+// The timeout of a kill. A container that has not exited by then is blocked on a hung disk, and the kill is retried
+// later, so that it does not block other containers.
 const killTimeoutMs = 15_000;
 const logFileName = 'lxc.log';
 /** Receives the error output of `plugDevices`. */

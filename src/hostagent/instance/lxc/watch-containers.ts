@@ -12,7 +12,7 @@ export interface WatchContainersDeps {
   readonly states: LxcStates;
 }
 
-// A proxy that exits right after its start must not be restarted in a tight loop.
+// The pause before a restart, so that a proxy that exits right after its start is not restarted in a tight loop.
 const proxyPauseMs = 1_000;
 
 /** Calls back with a container's name when its init, its monitor or a proxy exits, or when it gets an address. */

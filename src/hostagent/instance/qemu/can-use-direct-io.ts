@@ -4,7 +4,7 @@ import type { CommandRunner } from '../../exec/command.ts';
 // The file systems that suit direct I/O. ZFS and FUSE cache the data themselves. btrfs reports checksum errors
 // if a guest changes a page that is being written, so only its NOCOW files qualify, which have no checksums.
 const directFileSystems = ['ext2/ext3', 'xfs'];
-// QEMU cannot write a file whose end is not aligned for direct I/O.
+// The alignment of a disk file's size. QEMU cannot write a file whose end is not aligned for direct I/O.
 const largestSectorBytes = 4_096;
 
 /**

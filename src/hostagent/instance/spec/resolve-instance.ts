@@ -108,7 +108,7 @@ export interface InstanceParts {
   readonly readiness: InstanceReadiness;
 }
 
-// Saving the memory takes as long as the disk needs, and the guest cannot delay it.
+// The grace period is long, because saving the memory takes as long as the disk needs, and the guest cannot delay it.
 const savingGraceMs = 3_600_000;
 const environmentPrefix = 'environment.';
 

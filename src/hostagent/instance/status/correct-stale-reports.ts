@@ -19,7 +19,7 @@ export interface StaleReportDeps extends Pick<AgentTools, 'clock' | 'clusterApi'
 
 const workerCount = 8;
 const limitMs = 60_000;
-// One hung instance must not delay the others.
+// The timeout for observing one instance, so that a hung one does not delay the others.
 const observeMs = 5_000;
 const retryMs = 200;
 

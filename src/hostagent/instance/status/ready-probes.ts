@@ -33,7 +33,7 @@ interface Probe {
 /** Stands in for the exit code of a command that hung or could not be run. */
 const noAnswer = -1;
 const pauseMs = 1_000;
-// A namespace with many hung probes delays only its own.
+// With spare workers, a namespace with many hung probes delays only its own.
 const limits = { workers: 8, spareWorkers: 8 };
 
 /** `wake` is called with an instance's name when the result of one of its probes changes. */

@@ -11,7 +11,7 @@ import type { Disk } from '../block/block-devices.ts';
 import { requireLostLocksStayLost } from './nfs-export.ts';
 import { answerMs, hasExitCode, nfsProgram, wholeDiskMs, type NfsTools } from './nfs-tools.ts';
 
-/** Longer than the usual lease of 90 s, plus the time that a server takes to notice its expiry. */
+/** The wait for a takeover is longer than the usual lease of 90 s, plus the time that a server takes to notice its expiry. */
 const takeoverSeconds = 150;
 
 /** Written before the disk is opened, so that an interrupted mapping can be undone. */

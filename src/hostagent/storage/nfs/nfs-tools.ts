@@ -11,7 +11,7 @@ const exitCodes = { locked: 3, changed: 4, exists: 5 } as const;
 
 /** The timeout of a listing, which shows whether the server responds. */
 export const probeMs = 15_000;
-/** A server that has restarted grants no locks during its grace period, which is usually 90 s. */
+/** The timeout of a command. A server that has restarted grants no locks during its grace period, which is usually 90 s. */
 export const answerMs = 120_000;
 export const wholeDiskMs = 12 * 60 * 60_000;
 

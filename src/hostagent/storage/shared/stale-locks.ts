@@ -9,7 +9,7 @@ import { isForsaken } from './find-orphans.ts';
 
 type Deps = Pick<AgentTools, 'clock' | 'clusterApi' | 'memberName'>;
 
-/** Longer than the source of a move needs to release a disk. */
+/** How long a lock must persist before it may be stale. That is longer than the source of a move needs to release a disk. */
 const patienceMs = 60_000;
 /** Longer than the pause between two retries. A failure to lock that is older than this does not count against a later lock. */
 const forgetMs = 10 * 60_000;

@@ -9,7 +9,7 @@ export interface ZfsWork {
   readonly signal: AbortSignal;
 }
 
-// Each change waits until all pending writes of the zpool are on its disks.
+// The timeout is long, because each change waits until all pending writes of the zpool are on its disks.
 export const changeMs = 10 * 60_000;
 const noModule = /ZFS modules|\/dev\/zfs/;
 export const needs = 'it needs the packages zfsutils-linux and zfs-dkms, 2.2 or later';

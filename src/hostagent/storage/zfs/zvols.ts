@@ -6,7 +6,7 @@ import { diskProgram } from '../disk-program.ts';
 import { createDisk, type DiskWork } from './zfs-disks.ts';
 import { changeMs, type ZfsWork } from './zfs-tools.ts';
 
-// After an import or a receive, ZFS creates devices in the background.
+// How long to wait for a device. After an import or a receive, ZFS creates devices in the background.
 const appearSeconds = 30;
 
 /** The zvol is sparse, because its clones cannot reserve space either. */

@@ -3,7 +3,7 @@ import type { InstanceSpec } from '../../driver.ts';
 import type { AppArmorSupport } from '../../instance-host.ts';
 
 export interface AppArmorProfile {
-  /** Changes with the rules, so that an upgrade leaves the profile of running containers alone. */
+  /** The profile's name changes with its rules, so that an upgrade leaves the profile of running containers alone. */
   readonly name: string;
   readonly text: string;
 }

@@ -13,7 +13,10 @@ export interface GuestRun {
   readonly seed: Readonly<Record<string, string>>;
 }
 
-/** Below the container's directory. It belongs to the host's root, so the container cannot put anything in it. */
+/**
+ * The socket's directory, below the container's directory. It belongs to the host's root, so the container cannot put
+ * anything in it.
+ */
 export const socketDirectory = 'guest';
 const runFile = 'guest.json';
 

@@ -54,7 +54,7 @@ export async function prepareRemappedRoot(
   return { path, hook };
 }
 
-/** Never recursive: a start that was killed may have left the root file system mounted there. */
+/** Removes the mount point, but never recursively: a start that was killed may have left the root file system mounted there. */
 export async function removeRemappedRoot(directory: string): Promise<void> {
   const { parent, path } = placesOf(directory);
   for (const empty of [path, parent]) await rmdir(empty).catch(() => undefined);

@@ -10,7 +10,7 @@ import type { MachineTools } from '../machine-tools.ts';
 import type { Monitor } from '../monitor.ts';
 import { isPlugged, removeDevice } from './plugging.ts';
 
-// Linux processes a loss of carrier at most once a second.
+// How long the link stays down. Linux processes a loss of carrier at most once a second.
 const cableMs = 1_100;
 const releaseMs = 3_000;
 const maxDescriptors = 8;

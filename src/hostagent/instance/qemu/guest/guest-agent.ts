@@ -23,7 +23,7 @@ const silentMs = 10_000;
 const usageMs = 1_000;
 // The guest has to write out its page cache.
 const freezeMs = 20_000;
-// Listening sockets come first in the kernel's tables.
+// Reading a socket table stops at this size. Listening sockets come first in the kernel's tables.
 const maxTableBytes = 256 * 1024;
 
 /** The client for Muster's guest agent in one VM, which may not have one. */

@@ -9,7 +9,7 @@ import { readText } from '../../../exec/read-text.ts';
 import type { MachineTools } from '../machine-tools.ts';
 
 export const lookMs = 20;
-// Effectively unlimited. QEMU's default is 128 MiB/s.
+// The migration bandwidth is effectively unlimited. QEMU's default is 128 MiB/s.
 const bytesPerSecond = 100 * 1024 ** 3;
 // QEMU's downtime limit. The handover adds to the pause.
 const pauseMs = 100;
