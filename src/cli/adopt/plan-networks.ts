@@ -30,7 +30,7 @@ export function planNetworks(planning: Planning): NetworkPlan {
   const bridges = [];
   const others = [];
   const keyOf = (project: OldProject, name: string): string => `${project.name}/${name}`;
-  // An OVN network needs its uplink.
+  // The networks of all projects are listed, because an OVN network needs its uplink.
   const all = planning.inventory.projects.flatMap((project) =>
     project.networks.map((network) => ({ project, network })),
   );

@@ -100,7 +100,7 @@ async function findInRemote(
       digest: current,
       open: () => Promise.reject(new Error(`${name} has no newer version`)),
     };
-  // The cached list may predate the image.
+  // The cached list of the remote's images may predate this image, so a miss fetches the list again.
   const image = choose(images, wanted) ?? choose(await list(true), wanted);
   if (image === undefined)
     throw describeMissing(wanted, await list(false, type === 'container' ? 'virtual-machine' : 'container'));

@@ -23,7 +23,10 @@ export function decideExit(instance: Instance, facts: ExitFacts): InstanceStatus
   return facts.isAutostarted || isOverruled(instance, exit) ? { ...exit, released: true } : exit;
 }
 
-/** Whether a start, or a stop that a start may follow, overrides the exit. A hold does not. */
+/**
+ * Whether the exit no longer decides that the instance is stopped: a user has started it, or it would be stopped even
+ * without the exit. `spec.hold` does not count as such a stop.
+ */
 function isOverruled({ metadata, spec, status }: Instance, exit: InstanceStatusExit): boolean {
   const unheld = { metadata, spec: { ...spec, hold: undefined } };
   return (
