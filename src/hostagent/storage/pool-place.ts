@@ -23,7 +23,7 @@ cd -- "$1" || exit
 [ ! -e ${volumesDirectory} ] || rmdir ${volumesDirectory} || { mv ${claimFile} ${markFile}; exit 1; }
 rm -f ${claimFile}
 cd /
-# It stays when somebody put something into it, or when it is where a disk is mounted.
+# The directory is kept if it has other content, or if it is a mount point.
 rmdir -- "$1" 2>/dev/null || :
 `;
 
