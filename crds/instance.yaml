@@ -524,7 +524,8 @@ spec:
                     schedule:
                       description: >-
                         The schedule in UTC: five cron fields (minute, hour, day of the month, month, day of the week), or
-                        @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly; separate several with ", ". LXD:
+                        @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly, or @startup for soon after each
+                        start; separate several with ", ". LXD:
                         snapshots.schedule.
                       type: string
                       maxLength: 256
@@ -1911,7 +1912,8 @@ spec:
                           nat:
                             description: >-
                               Forwards traffic from other hosts with kernel NAT, so that the instance sees the client's address.
-                              connect must be the ipv4Address or ipv6Address of one of the instance's NICs. Default false. LXD:
+                              connect must be the ipv4Address or ipv6Address of one of the instance's NICs, or 0.0.0.0 or [::] for the
+                              first of those. Default false. LXD:
                               nat.
                             type: boolean
                           proxyProtocol:
@@ -2169,10 +2171,10 @@ spec:
                             maximum: 10000
                           hostName:
                             description: >-
-                              An alternative name for the host side of a container's NIC. It must begin with "veth-", so that it
+                              An alternative name for the host side of a container's NIC. It must begin with "veth", so that it
                               cannot be confused with a host interface. LXD: host_name.
                             type: string
-                            pattern: ^veth-[a-z0-9-]{1,10}$
+                            pattern: ^veth[a-z0-9-]{1,11}$
                           priority:
                             description: >-
                               The priority of the NIC's packets in the host's queues. Requires a grant in the Network. LXD:

@@ -103,6 +103,8 @@ spec:
                   message: an OVN network is announced to the peers of its uplink; set bgp there
                 - rule: self.type != 'routed' || !has(self.vlan)
                   message: a routed network has no vlan; use the host's VLAN interface as its parent
+                - rule: self.type != 'p2p' || !(has(self.parent) || has(self.vlan) || has(self.members))
+                  message: a p2p network has no parent, vlan or members
                 - rule: self.type == 'ovn' || !has(self.ovn)
                   message: ovn is for the type ovn
                 - rule: self.type in ['bridge', 'host-bridge', 'physical'] || !has(self.uplink)
@@ -126,10 +128,11 @@ spec:
                     bridge: a managed bridge on each member. ovn: a virtual network that spans all members. The other types attach
                     NICs to a parent, an existing host interface. host-bridge: as ports of an existing bridge. macvlan: each with
                     its own MAC address. ipvlan: with the parent's MAC address. physical: one container gets the parent itself.
-                    routed: the host routes fixed addresses to the NICs. Cannot be changed.
+                    routed: the host routes fixed addresses to the NICs. p2p: each NIC is a bare link to its host, without a
+                    parent. Cannot be changed.
                   type: string
-                  enum: [bridge, ovn, macvlan, sriov, physical, host-bridge, ipvlan, routed]
-                  x-muster-served: [bridge, ovn, macvlan, physical, host-bridge, ipvlan, routed]
+                  enum: [bridge, ovn, macvlan, sriov, physical, host-bridge, ipvlan, routed, p2p]
+                  x-muster-served: [bridge, ovn, macvlan, physical, host-bridge, ipvlan, routed, p2p]
                   x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: the type of a network cannot be changed; create a new network

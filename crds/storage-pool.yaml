@@ -94,6 +94,9 @@ spec:
                   messageExpression: >-
                     'with the driver %s a source must be an absolute path, not "%s"'.format([self.driver,
                     self.members.filter(m, has(m.source) && !m.source.startsWith('/'))[0].source])
+                - rule: self.driver == 'dir' || !has(self.dir)
+                  fieldPath: .dir
+                  message: only for a pool with the driver dir
                 - rule: self.driver == 'btrfs' || !has(self.btrfs)
                   fieldPath: .btrfs
                   message: only for a pool with the driver btrfs
@@ -186,6 +189,15 @@ spec:
                     Allows the use of an existing volume group, zpool or Ceph pool. Its existing content is never changed, and it
                     is kept when this object is deleted. LXD: lvm.vg.force_reuse.
                   type: boolean
+                dir:
+                  description: For the driver dir.
+                  type: object
+                  properties:
+                    optionalQuotas:
+                      description: >-
+                        Accepts the size of a disk without enforcing it if the file system has no project quotas, as LXD does.
+                        Pools that are created through LXD's API have it. Default false: such a disk is not created.
+                      type: boolean
                 btrfs:
                   description: For the driver btrfs. Cannot be changed.
                   type: object

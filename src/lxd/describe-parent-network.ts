@@ -10,6 +10,7 @@ const types: ReadonlyMap<string, Spec['type']> = new Map([
   ['bridged', 'host-bridge'],
   ['ipvlan', 'ipvlan'],
   ['macvlan', 'macvlan'],
+  ['p2p', 'p2p'],
   ['physical', 'physical'],
   ['routed', 'routed'],
 ] as const);
@@ -22,7 +23,8 @@ export function describeParentNetwork(device: Values, namespace: string, where: 
     throw new UsageError(
       `${where}: the nictype "${nictype}" is not supported by this release; use one of ${[...types.keys()].join(', ')}`,
     );
-  if (parent === undefined && type !== 'routed') throw new UsageError(`${where}: parent is missing`);
+  if (parent === undefined && type !== 'routed' && type !== 'p2p')
+    throw new UsageError(`${where}: parent is missing`);
   if (vlan !== undefined && integer().read(vlan) === undefined)
     throw new UsageError(`${where}: vlan: "${vlan}" is not an integer`);
   return {
@@ -52,7 +54,9 @@ function grantTo(device: Values, type: Spec['type'], instances: string[]): Parti
   const listOf = (...keys: readonly string[]): string[] =>
     keys.flatMap((key) => device[key]?.match(/[^\s,]+/g) ?? []);
   const routes = (
-    type === 'routed' ? listOf('ipv4.address', 'ipv6.address', 'ipv4.routes', 'ipv6.routes') : []
+    type === 'routed' || type === 'p2p'
+      ? listOf('ipv4.address', 'ipv6.address', 'ipv4.routes', 'ipv6.routes')
+      : []
   ).map((one) => (one.includes('/') ? one : `${one}/${one.includes(':') ? 128 : 32}`));
   const vlans = listOf('vlan.tagged');
   return {

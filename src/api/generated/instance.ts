@@ -408,7 +408,7 @@ export interface InstanceRestore {
  */
 export interface InstanceSnapshots {
   /**
-   * The schedule in UTC: five cron fields (minute, hour, day of the month, month, day of the week), or @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly; separate several with ", ". LXD: snapshots.schedule.
+   * The schedule in UTC: five cron fields (minute, hour, day of the month, month, day of the week), or @hourly, @daily, @midnight, @weekly, @monthly, @annually, @yearly, or @startup for soon after each start; separate several with ", ". LXD: snapshots.schedule.
    */
   schedule?: string | undefined;
   /**
@@ -1094,7 +1094,7 @@ export interface InstanceDeviceProxy {
    */
   connect: string;
   /**
-   * Forwards traffic from other hosts with kernel NAT, so that the instance sees the client's address. connect must be the ipv4Address or ipv6Address of one of the instance's NICs. Default false. LXD: nat.
+   * Forwards traffic from other hosts with kernel NAT, so that the instance sees the client's address. connect must be the ipv4Address or ipv6Address of one of the instance's NICs, or 0.0.0.0 or [::] for the first of those. Default false. LXD: nat.
    */
   nat?: boolean | undefined;
   /**
@@ -1272,7 +1272,7 @@ export interface InstanceDeviceNic {
    */
   queueLength?: number | undefined;
   /**
-   * An alternative name for the host side of a container's NIC. It must begin with "veth-", so that it cannot be confused with a host interface. LXD: host_name.
+   * An alternative name for the host side of a container's NIC. It must begin with "veth", so that it cannot be confused with a host interface. LXD: host_name.
    */
   hostName?: string | undefined;
   /**

@@ -16,9 +16,9 @@ export interface Network {
  */
 export interface NetworkSpec {
   /**
-   * bridge: a managed bridge on each member. ovn: a virtual network that spans all members. The other types attach NICs to a parent, an existing host interface. host-bridge: as ports of an existing bridge. macvlan: each with its own MAC address. ipvlan: with the parent's MAC address. physical: one container gets the parent itself. routed: the host routes fixed addresses to the NICs. Cannot be changed.
+   * bridge: a managed bridge on each member. ovn: a virtual network that spans all members. The other types attach NICs to a parent, an existing host interface. host-bridge: as ports of an existing bridge. macvlan: each with its own MAC address. ipvlan: with the parent's MAC address. physical: one container gets the parent itself. routed: the host routes fixed addresses to the NICs. p2p: each NIC is a bare link to its host, without a parent. Cannot be changed.
    */
-  type: 'bridge' | 'ovn' | 'macvlan' | 'sriov' | 'physical' | 'host-bridge' | 'ipvlan' | 'routed';
+  type: 'bridge' | 'ovn' | 'macvlan' | 'sriov' | 'physical' | 'host-bridge' | 'ipvlan' | 'routed' | 'p2p';
   /**
    * A free-form description.
    */

@@ -45,6 +45,7 @@ export interface StoragePoolSpec {
    * Allows the use of an existing volume group, zpool or Ceph pool. Its existing content is never changed, and it is kept when this object is deleted. LXD: lvm.vg.force_reuse.
    */
   takeOver?: boolean | undefined;
+  dir?: StoragePoolDir | undefined;
   btrfs?: StoragePoolBtrfs | undefined;
   lvm?: StoragePoolLvm | undefined;
   zfs?: StoragePoolZfs | undefined;
@@ -73,6 +74,15 @@ export interface StoragePoolSpec {
    * @maxItems 1000
    */
   members?: StoragePoolMember[] | undefined;
+}
+/**
+ * For the driver dir.
+ */
+export interface StoragePoolDir {
+  /**
+   * Accepts the size of a disk without enforcing it if the file system has no project quotas, as LXD does. Pools that are created through LXD's API have it. Default false: such a disk is not created.
+   */
+  optionalQuotas?: boolean | undefined;
 }
 /**
  * For the driver btrfs. Cannot be changed.

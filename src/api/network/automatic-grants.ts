@@ -42,9 +42,19 @@ export function withAutomaticGrant(network: Network, need: NetworkNeed): Network
   return { ...network, spec: { ...network.spec, grants: [...(network.spec.grants ?? []), grant] } };
 }
 
-export function withoutAutomaticGrants(network: Network, key: string, field: NetworkNeed['field']): Network {
+export function withoutAutomaticGrants(
+  network: Network,
+  key: string,
+  field: NetworkNeed['field'],
+  subnet?: string,
+): Network {
   const grants = network.spec.grants?.filter(
-    (one) => !(one.automatic && one[field] && isDeepStrictEqual(one.instances, [key])),
+    (one) =>
+      !(
+        one.automatic &&
+        one[field]?.some((own) => own === (subnet ?? own)) &&
+        isDeepStrictEqual(one.instances, [key])
+      ),
   );
   return { ...network, spec: { ...network.spec, grants } };
 }

@@ -2,11 +2,13 @@ import type { InstanceDeviceNic } from '../generated/instance.ts';
 import type { Network } from '../generated/network.ts';
 import { namesInstance } from '../instance/host-access.ts';
 import type { ObjectName } from '../resource.ts';
-import { canonicalSubnet, containsSubnet } from '../../base/net/subnets.ts';
+import { canonicalSubnet, containsSubnet, hostOfCidr } from '../../base/net/subnets.ts';
+import { spansMembers } from './network.ts';
 
 interface Verdict {
   readonly granted: {
     readonly isUnfiltered: boolean;
+    readonly onLink?: readonly string[];
     readonly priority?: number;
     readonly routes?: readonly string[];
   };
@@ -21,17 +23,23 @@ interface Verdict {
 export function validateNicRequests(
   instance: ObjectName,
   { ipv4Routes = [], ipv6Routes = [], priority = 0 }: InstanceDeviceNic,
-  { spec: { grants = [], unfilteredInstances = [] } }: Network,
+  network: Network,
 ): Verdict {
+  const { grants = [], unfilteredInstances = [] } = network.spec;
   const own = grants.filter(({ instances }) => namesInstance(instances, instance));
   const subnets = own.flatMap(({ routes = [] }) => routes);
   const asked = [...ipv4Routes, ...ipv6Routes];
   const allowed = asked.filter((route) => subnets.some((subnet) => containsSubnet(subnet, route)));
+  // Such an address could be another NIC's, so a grant of a wider subnet is not enough.
+  const onLink = allowed
+    .filter((route) => subnets.includes(route) && isOnLink(route, network))
+    .map(hostOfCidr);
   const isTooHigh = priority > Math.max(0, ...own.map(({ maxPriority = 0 }) => maxPriority));
   return {
     granted: {
       isUnfiltered: namesInstance(unfilteredInstances, instance),
       ...(allowed.length === 0 ? {} : { routes: allowed.map(canonicalSubnet) }),
+      ...(onLink.length === 0 ? {} : { onLink }),
       ...(priority === 0 || isTooHigh ? {} : { priority }),
     },
     denied: [
@@ -39,4 +47,14 @@ export function validateNicRequests(
       ...(isTooHigh ? [`the priority ${priority}`] : []),
     ],
   };
+}
+
+/** Whether the route is a single address in the subnet of a bridge that does not span members, other than the gateway's. */
+function isOnLink(route: string, network: Network): boolean {
+  const [subnet = '', suffix] = route.includes(':')
+    ? [network.status?.ipv6Address, '/128']
+    : [network.status?.ipv4Address, '/32'];
+  const isInside =
+    route.endsWith(suffix) && containsSubnet(subnet, route) && !containsSubnet(route, hostOfCidr(subnet));
+  return isInside && network.spec.type === 'bridge' && !spansMembers(network);
 }

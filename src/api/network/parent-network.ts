@@ -1,7 +1,7 @@
 import type { Network } from '../generated/network.ts';
 
 /** Network types that attach NICs to an existing host interface, without a subnet, DHCP or DNS from Muster. */
-export const parentTypes = ['host-bridge', 'ipvlan', 'macvlan', 'physical', 'routed'] as const;
+export const parentTypes = ['host-bridge', 'ipvlan', 'macvlan', 'p2p', 'physical', 'routed'] as const;
 export type ParentType = (typeof parentTypes)[number];
 
 export function isParentType(type: string): type is ParentType {
@@ -18,6 +18,6 @@ export function parentOn({ spec }: Network, member: string): string | undefined 
  */
 export function lacksParent(network: Network, member: string): boolean {
   const { type, members = [] } = network.spec;
-  if (!isParentType(type) || parentOn(network, member) !== undefined) return false;
+  if (!isParentType(type) || type === 'p2p' || parentOn(network, member) !== undefined) return false;
   return type !== 'routed' || members.some(({ parent }) => parent !== undefined);
 }

@@ -13,16 +13,25 @@ export function buildNatRules(
   id: string,
   proxy: Pick<InstanceDeviceProxy, 'connect' | 'listen'>,
   nics: readonly Nic[],
-): { readonly natRules: string; readonly nic: Nic } | { readonly problem: string } {
+):
+  { readonly connect: string; readonly natRules?: string; readonly nic: Nic } | { readonly problem: string } {
   const ends = parseNatEnds(proxy);
   if ('problem' in ends) return ends;
-  const { from, to } = ends;
-  if (['127.0.0.0/8', '::1'].some((loopback) => containsSubnet(loopback, from.host)))
-    return { problem: 'nat is for clients on other hosts, so it cannot listen on loopback' };
+  const { from } = ends;
+  const field = ends.to.host.includes(':') ? 'ipv6Address' : 'ipv4Address';
+  const first = nics.map(({ host }) => host[field]).find((one) => one !== undefined);
+  const to = isWildcard(ends.to) && first !== undefined ? { ...ends.to, host: first } : ends.to;
   const nic = nics.find((one) => reserves(one, to.host));
   if (nic === undefined)
     return { problem: "nat must connect to the ipv4Address or ipv6Address of one of the instance's NICs" };
-  return { natRules: render(id, from, to, networkInterfaceName(nic.network.metadata.name)), nic };
+  const connect = proxy.connect.replace(ends.to.host, to.host);
+  // A loopback address has only the host's own clients, which the proxy process serves.
+  if (['127.0.0.0/8', '::1'].some((loopback) => containsSubnet(loopback, from.host))) return { connect, nic };
+  return { connect, natRules: render(id, from, to, networkInterfaceName(nic.network.metadata.name)), nic };
+}
+
+function isWildcard({ host }: ProxyAddress): boolean {
+  return host === '0.0.0.0' || host === '::';
 }
 
 function reserves({ host, network }: Nic, address: string): boolean {
@@ -48,7 +57,7 @@ function render(id: string, from: ProxyAddress, to: ProxyAddress, bridge: string
     `iifname != "${bridge}"`,
     // Traffic that is only routed through this host must not be translated.
     'fib daddr type local',
-    ...(['0.0.0.0', '::'].includes(from.host) ? [] : [`${family} daddr ${from.host}`]),
+    ...(isWildcard(from) ? [] : [`${family} daddr ${from.host}`]),
     `dnat ${family} addr . port to ${from.protocol} dport map { ${pairs.join(', ')} }`,
   ].join(' ');
   return `table ${family} muster.${id} { flags owner; chain prerouting { type nat hook prerouting priority dstnat; ${rule}; }; }`;

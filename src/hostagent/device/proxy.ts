@@ -29,11 +29,11 @@ export function resolveProxy(
     id,
     side: bind ?? 'host',
     listen,
-    connect,
+    connect: translation?.connect ?? connect,
     ...(mode === undefined ? {} : { mode }),
     ...(proxyProtocol === true ? { namesClient: true } : {}),
   };
-  if (translation === undefined) return { type: 'proxy', spec };
+  if (translation?.natRules === undefined) return { type: 'proxy', spec };
   const { nic, natRules } = translation;
   return { type: 'proxy', nic, spec: { ...spec, natRules, natCard: nic.host.id } };
 }

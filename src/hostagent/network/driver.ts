@@ -148,6 +148,8 @@ export interface NetworkHost {
   readonly egressRate?: number;
   /** The priority of its packets in the host's queues. */
   readonly priority?: number;
+  /** The addresses of those `routes` that lie in the bridge's own subnet. The NIC answers for them itself. */
+  readonly onLink?: readonly string[];
   /** Subnets that are routed to the NIC, and that the NIC may send from. */
   readonly routes?: readonly string[];
   /** Whether the NIC may use other addresses and act as a gateway. */

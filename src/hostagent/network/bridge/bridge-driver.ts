@@ -34,6 +34,7 @@ import { readBridgeState } from './read-state.ts';
 import { digestOf, isForwarded, pieceIds, renderBridge } from './render-bridge.ts';
 import { trunkTable } from './trunk-rules.ts';
 import { findTunnels, putTunnel, removeTunnel, tunnelPiece } from './tunnels.ts';
+import { containsSubnet } from '../../../base/net/subnets.ts';
 
 export interface BridgeDriverDeps {
   readonly commands: CommandRunner;
@@ -249,7 +250,8 @@ async function putHost(
   signal: AbortSignal,
 ): Promise<void> {
   const { dnsmasq, openBook, policies, ports, routing } = tools;
-  const { id, isUnfiltered, routes: wanted = [] } = host;
+  const { id, isUnfiltered, onLink = [] } = host;
+  const wanted = host.routes?.filter((route) => !onLink.some((one) => containsSubnet(one, route))) ?? [];
   policies.note(id, host.owner);
   if (host.isBarred === true) return barHost(tools, spec, id, signal);
   if (!isUnfiltered) await ports.checkKernel(signal);
@@ -263,8 +265,11 @@ async function putHost(
   }
   const leases = book.get(id) === undefined ? await dnsmasq.readLeases() : new Map<string, string>();
   const guard = (held: Seat, routes: readonly string[]): Promise<void> => {
-    policies.note(id, host.owner, routes);
-    const addresses = { ...addressesOf(spec, held), routes };
+    policies.note(id, host.owner, [
+      ...routes,
+      ...(host.routes?.filter((route) => !wanted.includes(route)) ?? []),
+    ]);
+    const addresses = { ...addressesOf(spec, held, onLink), routes };
     const rules = isUnfiltered ? buildOpenPort(id, host) : buildPortRules(id, addresses, host);
     return ports.put(spec, id, rules, signal);
   };
@@ -305,12 +310,14 @@ function namesOf({ dns, isJoined }: NetworkSpec, { name }: NetworkHost) {
 function addressesOf(
   { ipv4, ipv6 }: NetworkSpec,
   { hwaddr, ipv4Address, ipv6Addresses }: Seat,
+  onLink: readonly string[],
 ): PortAddresses {
+  const { true: more6 = [], false: more4 = [] } = Object.groupBy(onLink, (one) => String(one.includes(':')));
   return {
     hwaddr,
     linkLocal: linkLocalAddress(hwaddr),
-    ipv4: ipv4 === undefined ? 'any' : ipv4Address === undefined ? [] : [ipv4Address],
-    ipv6: ipv6 === undefined ? 'any' : ipv6Addresses,
+    ipv4: ipv4 === undefined ? 'any' : [...new Set([ipv4Address ?? [], more4].flat())],
+    ipv6: ipv6 === undefined ? 'any' : [...new Set([...ipv6Addresses, ...more6])],
   };
 }
 

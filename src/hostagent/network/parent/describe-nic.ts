@@ -30,6 +30,7 @@ const unserved: Readonly<Record<ParentType, readonly Field[]>> = {
   'host-bridge': routes,
   macvlan: [...routes, ...ofBridges],
   ipvlan: [...routes, ...ofBridges, ...addresses, ...onHostEnd, 'hwaddr'],
+  p2p: [...ofBridges, ...addresses, 'vlan'],
   physical: [...routes, ...ofBridges, ...addresses, ...onHostEnd],
   routed: [...ofBridges, 'vlan'],
 };

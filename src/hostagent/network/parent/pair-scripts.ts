@@ -5,6 +5,12 @@ import { begin, inheritMtu, requireParent, silence, stack, type Lines, type Wiri
 const protocol = routeProtocols.routedNic;
 const gateways = { ipv4: '169.254.0.1', ipv6: 'fe80::1' } as const;
 const answerSeconds = 0.3;
+const flushRoutes = `ip route flush dev "$id" proto ${protocol}; ip -6 route flush dev "$id" proto ${protocol}`;
+const raiseHostEnd: Lines = [
+  '[ ! -d "/proc/sys/net/ipv6/conf/$id" ] || echo 0 >"/proc/sys/net/ipv6/conf/$id/accept_ra"',
+  // Private networks reject traffic from this group.
+  `ip link set dev "$id" group ${bridgeGroup} up`,
+];
 
 /** A bridge adopts the lowest MAC address and MTU of its ports, so this port is set up to change neither. */
 export function wireToBridge(wiring: Wiring): Lines {
@@ -74,22 +80,38 @@ export function wireRouted(wiring: Wiring): Lines {
       proxied.map((address) => `ip neigh delete proxy ${address} dev "$parent" 2>/dev/null || true`),
     ),
     ...(parent === '' ? [] : requireParent),
-    `ip route flush dev "$id" proto ${protocol}; ip -6 route flush dev "$id" proto ${protocol}`,
+    flushRoutes,
     ...own.flatMap((address) => [
       `[ -z "$(ip -o addr show to ${address})" ] || refuse "${address} is an address of the member"`,
       `[ -z "$(ip ${familyOf(address)} route show exact ${address})" ] || refuse "this member has a route to ${address} already"`,
     ]),
     ...probe(proxied),
     'note',
-    '[ ! -d "/proc/sys/net/ipv6/conf/$id" ] || echo 0 >"/proc/sys/net/ipv6/conf/$id/accept_ra"',
-    // Private networks reject traffic from this group.
-    `ip link set dev "$id" group ${bridgeGroup} up`,
+    ...raiseHostEnd,
     ...own.flatMap((address) => route(address, host.routes ?? [])),
     ...proxied.flatMap((address) => [
       ...(address.includes(':') ? ['echo 1 >"/proc/sys/net/ipv6/conf/$parent/proxy_ndp"'] : []),
       `ip neigh replace proxy ${address} dev "$parent"`,
     ]),
   ];
+}
+
+/** Neither end gets an address. The member only routes the NIC's subnets to the link. */
+export function wirePointToPoint(wiring: Wiring): Lines {
+  return [
+    ...begin(wiring, []),
+    flushRoutes,
+    'note',
+    ...raiseHostEnd,
+    ...(wiring.host.routes ?? []).flatMap((subnet) => [
+      requireUnrouted(subnet),
+      `ip route add ${subnet} dev "$id" proto ${protocol}`,
+    ]),
+  ];
+}
+
+function requireUnrouted(subnet: string): string {
+  return `[ -z "$(ip ${familyOf(subnet)} route show root ${subnet} | grep -v " dev $id ")" ] || refuse "this member has a route into ${subnet} already"`;
 }
 
 /** Detects duplicate addresses, by making the kernel resolve each one as it would before a first packet. */
@@ -117,10 +139,7 @@ function route(address: string, routes: Lines): Lines {
     `ip route add ${address}/${bits} ${way}`,
     ...routes
       .filter((subnet) => familyOf(subnet) === family)
-      .flatMap((subnet) => [
-        `[ -z "$(ip ${family} route show root ${subnet} | grep -v " dev $id ")" ] || refuse "this member has a route into ${subnet} already"`,
-        `ip route add ${subnet} via ${address} ${way} onlink`,
-      ]),
+      .flatMap((subnet) => [requireUnrouted(subnet), `ip route add ${subnet} via ${address} ${way} onlink`]),
     'if [ -n "$pid" ]; then',
     `  inside ip addr replace ${address}/${bits} dev "$name"${flag}`,
     // Another NIC may already provide the default route.

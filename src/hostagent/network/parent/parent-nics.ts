@@ -21,7 +21,7 @@ import {
 } from '../port-script.ts';
 import { listLinks } from '../list-links.ts';
 import { wirePhysical, wireStacked } from './direct-scripts.ts';
-import { relayOf, wireRouted, wireToBridge, wireToMacvlan } from './pair-scripts.ts';
+import { relayOf, wireRouted, wireToBridge, wireToMacvlan, wirePointToPoint } from './pair-scripts.ts';
 import { ifEnded, type Lines, type Wiring } from './script-parts.ts';
 
 interface Deps {
@@ -139,6 +139,8 @@ function wire(type: ParentType, wiring: Wiring): Lines {
       return wireStacked(wiring, type);
     case 'macvlan':
       return wiring.nic.isDirect ? wireStacked(wiring, type) : wireToMacvlan(wiring);
+    case 'p2p':
+      return wirePointToPoint(wiring);
     case 'physical':
       return wiring.nic.vlan === undefined ? wirePhysical(wiring) : wireStacked(wiring, 'vlan');
     case 'routed':
@@ -153,7 +155,7 @@ function buildRules(type: ParentType, host: NetworkHost): RenderedText {
   if (nic?.refusal !== undefined) return buildBarredPort(id);
   if (host.isUnfiltered) return buildOpenPort(id, host);
   const own = (address: string | undefined) =>
-    address === undefined ? (type === 'routed' ? [] : 'any') : [address];
+    address === undefined ? (type === 'routed' || type === 'p2p' ? [] : 'any') : [address];
   return buildPortRules(id, { ...link, ipv4: own(ipv4Address), ipv6: own(ipv6Address), routes }, host);
 }
 
