@@ -46,6 +46,16 @@ export function parseSchedule(text: string, seed: string): Schedule {
   return (atMs) => patterns.some((isDue) => isDue(atMs));
 }
 
+/** Parses an instance's schedule, which may also have `@startup`. Throws a ScheduleError. */
+export function parseInstanceSchedule(
+  text: string,
+  seed: string,
+): { readonly isDue: Schedule; readonly isDueAtStart: boolean } {
+  const patterns = text.split(', ');
+  const timed = patterns.filter((pattern) => pattern.trim() !== '@startup');
+  return { isDue: parseSchedule(timed.join(', '), seed), isDueAtStart: timed.length < patterns.length };
+}
+
 /**
  * Returns the nearest due minute after `fromMs`, or at or before it if `direction` is -1. Returns undefined if there is
  * none within a year.

@@ -1,4 +1,4 @@
-import { parseSchedule, ScheduleError } from '../../api/formats/schedule.ts';
+import { ScheduleError, parseInstanceSchedule } from '../../api/formats/schedule.ts';
 import { instances, instanceSets, networks, profiles } from '../../api/generated/resources.ts';
 import { parseRawIdmap } from '../../api/instance/raw-idmap.ts';
 import { findRawDnsmasqProblem, findRawLxcProblem } from '../../api/instance/raw-lines.ts';
@@ -38,7 +38,7 @@ export const admitSettingTexts: ObjectRule = ({ kind: { served }, object, place 
 
 function findScheduleProblem(schedule: string): string | undefined {
   try {
-    parseSchedule(schedule, '');
+    parseInstanceSchedule(schedule, '');
     return undefined;
   } catch (error) {
     if (!(error instanceof ScheduleError)) throw error;

@@ -13,7 +13,7 @@ import { describeWithheld } from '../../api/instance/withheld-profile.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { admitsNamespace, describeNotAdmitted } from '../../api/network/network.ts';
 import { isClosedTo } from '../../api/pending-deletion.ts';
-import { parseSchedule, ScheduleError } from '../../api/formats/schedule.ts';
+import { ScheduleError, parseInstanceSchedule } from '../../api/formats/schedule.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { describeNoRootPool } from '../../api/storage/describe-no-root-pool.ts';
@@ -132,7 +132,7 @@ function checkRequirements(
 
 function checkSchedule({ spec: { snapshots } }: Instance): Blocked | undefined {
   try {
-    parseSchedule(snapshots?.schedule ?? '', '');
+    parseInstanceSchedule(snapshots?.schedule ?? '', '');
     return undefined;
   } catch (error) {
     if (!(error instanceof ScheduleError)) throw error;

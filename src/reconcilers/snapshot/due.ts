@@ -1,13 +1,13 @@
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { cannotMoveReason } from '../../api/placement/move.ts';
 import { addDuration } from '../../api/formats/duration.ts';
-import { parseSchedule } from '../../api/formats/schedule.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots, storageVolumes } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { nameSnapshotOf } from '../../api/storage/snapshot-names.ts';
+import { parseInstanceSchedule } from '../../api/formats/schedule.ts';
 
 const minuteMs = 60_000;
 // A snapshot missed during a leader change is still taken. After a longer outage, a late one would only be surprising.
@@ -20,21 +20,26 @@ export function findDue(source: Scheduled, nowMs: number): number | undefined {
   const { metadata, spec } = source;
   const schedule = spec.snapshots?.schedule;
   if (schedule === undefined || !isWorthKeeping(source)) return undefined;
-  const isDue = parseSchedule(schedule, metadata.uid ?? '');
+  const { isDue, isDueAtStart } = parseInstanceSchedule(schedule, metadata.uid ?? '');
   const beginMs = Math.max(nowMs - graceMs, Date.parse(metadata.creationTimestamp ?? ''));
-  for (let ms = Math.floor(nowMs / minuteMs) * minuteMs; ms > beginMs; ms -= minuteMs) {
+  const startMs = (isDueAtStart && !isVolume(source) && Date.parse(source.status?.startedAt ?? '')) || 0;
+  for (let ms = Math.floor(nowMs / minuteMs) * minuteMs; ms > Math.max(beginMs, startMs); ms -= minuteMs) {
     if (isDue(ms)) return ms;
   }
-  return undefined;
+  return startMs >= beginMs ? startMs : undefined;
 }
 
-/** The name contains the due minute, so that no second snapshot can be created for the same minute. */
+/** The name contains the due time, so that no second snapshot can be created for it. */
 export function buildScheduled(source: Scheduled, dueMs: number): Snapshot {
   const { metadata, spec } = source;
   const { name, namespace = '' } = metadata;
   const of = { kind: isVolume(source) ? 'StorageVolume' : 'Instance', name } as const;
   const endMs = addDuration(dueMs, spec.snapshots?.expiry ?? '');
-  const stamp = formatTimestamp(dueMs).slice(0, 16).replaceAll(/[-:]/g, '').replace('T', '-');
+  // Only a start is due within a minute.
+  const stamp = formatTimestamp(dueMs)
+    .slice(0, dueMs % minuteMs === 0 ? 16 : 19)
+    .replaceAll(/[-:]/g, '')
+    .replace('T', '-');
   return {
     apiVersion: snapshots.apiVersion,
     kind: snapshots.kind,
