@@ -283,10 +283,10 @@ function roundUsage(usage: PoolUsage, told: StoragePoolStatusMember | undefined)
 }
 
 function settingsOf({ spec }: StoragePool, { ceph: { configFile } }: PoolAgentDeps): PoolSettings {
-  const { btrfs, lvm, nfs, takeOver, volumeSize, zfs } = spec;
+  const { btrfs, dir, lvm, nfs, takeOver, volumeSize, zfs } = spec;
   const ceph = withManagedConfig(spec.ceph, configFile);
   const cephfs = withManagedConfig(spec.cephfs, configFile);
-  return { btrfs, ceph, cephfs, lvm, nfs, takeOver, volumeSize, zfs };
+  return { btrfs, ceph, cephfs, dir, lvm, nfs, takeOver, volumeSize, zfs };
 }
 
 function findDriver(drivers: StorageDrivers, { metadata, spec }: StoragePool): StorageDriver {

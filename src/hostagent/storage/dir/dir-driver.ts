@@ -6,13 +6,14 @@ import { copyFiles, copyMs, copyState, flushFiles } from '../content/copy-files.
 import { extractTree } from '../content/extract-archive.ts';
 import { archiveTree } from '../content/pack-tree.ts';
 import { allowanceOf, equip, equipReader, rightsFor } from '../content/tree-rights.ts';
-import type { StorageDriver } from '../driver.ts';
+import type { StorageDriver, PoolRef } from '../driver.ts';
 import { receiveTree } from '../../transfer/receive-tree.ts';
 import { sendTree } from '../../transfer/send-tree.ts';
 import { diskProgram } from '../disk-program.ts';
 import { createTreeDriver } from '../tree-driver.ts';
 import { giveTo, readOwned, workerOf } from '../content/tree-owners.ts';
 import type { TreeDriverDeps, Trees } from '../content/trees.ts';
+import { isWithin } from '../../../api/instance/device-paths.ts';
 
 interface DirDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
   /** The member's own directory for pools. */
@@ -21,27 +22,35 @@ interface DirDriverDeps extends Omit<TreeDriverDeps, 'trees'> {
 
 const removalMs = 10 * 60_000;
 const noQuotas =
-  'the file system of this dir pool has no project quotas; mount it (ext4 or XFS) with prjquota, omit the size, or use a btrfs pool';
+  'the file system of this dir pool has no project quotas; mount it (ext4 or XFS) with prjquota, omit the size, use a btrfs pool, or set spec.dir.optionalQuotas of the pool to leave sizes unenforced';
 const noProject =
   'it was created without its own project quota; take a snapshot and restore it to add one. The pool itself must not be in a project';
 
 /** Plain directories: each volume and each snapshot is a full copy, stored with its container's shifted IDs. */
 export function createDirDriver(deps: DirDriverDeps): StorageDriver {
-  const tools = { ...deps, trees: createDirectories(deps) };
+  // `Trees` gets only paths, so each call records whether its pool has `optionalQuotas`.
+  const isOptionalIn = new Map<string, boolean>();
+  const note = (pool: PoolRef): PoolRef => {
+    isOptionalIn.set(pool.source, pool.settings?.dir?.optionalQuotas === true);
+    return pool;
+  };
+  const mayLackQuota = (directory: string): boolean =>
+    [...isOptionalIn].some(([source, isOptional]) => isOptional && isWithin(directory, source));
+  const tools = { ...deps, trees: createDirectories(deps, mayLackQuota) };
   const driver = createTreeDriver(tools);
   return {
     name: 'dir',
     defaultSource: join,
     ...driver,
     async apply(pool, step, signal, report) {
-      await driver.apply(pool, step, signal, report);
+      await driver.apply(note(pool), step, signal, report);
       // A removal that is interrupted at its very end leaves an empty directory without a marker. It is removed only at the
       // default location, which certainly belongs to Muster.
       if (step.action === 'deletePool' && pool.source === join(deps.directory, pool.name))
         await deps.files.run('sh', ['-c', 'rmdir -- "$1" 2>/dev/null || :', 'remove', pool.source], signal);
     },
     send: (pool, sending, signal) => sendTree(tools, pool, sending, signal),
-    receive: (pool, reception, signal, report) => receiveTree(tools, pool, reception, signal, report),
+    receive: (pool, reception, signal, report) => receiveTree(tools, note(pool), reception, signal, report),
   };
 }
 
@@ -73,7 +82,7 @@ async function copyTree(
   await flushFiles(files, directory, signal);
 }
 
-function createDirectories(deps: DirDriverDeps): Trees {
+function createDirectories(deps: DirDriverDeps, mayLackQuota: (directory: string) => boolean): Trees {
   const { files } = deps;
   const make: Trees['make'] = async (directory, signal) => {
     await files.run(diskProgram, ['project', directory], signal);
@@ -82,7 +91,8 @@ function createDirectories(deps: DirDriverDeps): Trees {
     // The kernel treats 0 as no limit.
     const bytes = sizeBytes === undefined ? 0 : Math.max(1, sizeBytes);
     const answer = (await files.run(diskProgram, ['limit', directory, `${bytes}`], signal)).trim();
-    if (answer === '' || sizeBytes === undefined) return;
+    if (answer === '' || sizeBytes === undefined || (answer !== 'no-project' && mayLackQuota(directory)))
+      return;
     throw new HostError(
       'NotSupported',
       `limiting ${directory}: ${answer === 'no-project' ? noProject : noQuotas}`,
