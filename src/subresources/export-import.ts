@@ -126,9 +126,10 @@ const serveImport: Serve = async ({ clock, memberName }, of, asked, client) => {
 
 function readImportOrder({ kind, name }: SnapshotOf, { query, request }: SubresourceRequest) {
   const ofVolume =
-    kind === 'StorageVolume' ? { pool: objectName, type: /^(backup|iso)$/, sizeBytes: /^\d{1,15}$/ } : {};
+    kind === 'StorageVolume' ? { type: /^(backup|iso)$/, sizeBytes: /^\d{1,15}$/ } : {};
   const { target, pool, type, sizeBytes, prepared, atomic } = readQuery(query, {
     target: objectName,
+    pool: objectName,
     prepared: flag,
     atomic: flag,
     ...ofVolume,

@@ -15,6 +15,7 @@ import { pathOf } from '../collection.ts';
 import { checkName } from '../objects.ts';
 import { LxdError, notFound, notSupported, sync, type Reply } from '../reply.ts';
 import { readHeader } from './subresource.ts';
+import { toObjectName } from '../../api/formats/lxd-name.ts';
 
 /** No backup is stored: its name holds its options, and the archive is written while it is downloaded. */
 const backupName = /^export-(all|instance)-(gzip|none)$/;
@@ -106,11 +107,13 @@ function readOptions(
 
 /** `POST /instances` with an archive as its body. */
 export async function importBackup(call: Call): Promise<Reply> {
-  for (const header of ['pool', 'devices', 'config'])
+  for (const header of ['devices', 'config'])
     if (readHeader(call, header) !== undefined) throw notSupported(`Overriding the ${header} of a backup`);
   const given = readHeader(call, 'name');
   const name = given === undefined ? '-' : checkName('instance', given);
-  return importArchive(call, instances, { name }, (imported) => ({
+  const pool = readHeader(call, 'pool');
+  const query = pool === undefined ? {} : { query: { pool: toObjectName(pool) } };
+  return importArchive(call, instances, { name, ...query }, (imported) => ({
     instances: [pathOf(['instances', imported], call.namespace)],
   }));
 }

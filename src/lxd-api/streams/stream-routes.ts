@@ -27,6 +27,7 @@ export const streamRoutes: RouteGroup = {
     ],
     ...[
       'container_backup',
+      'container_backup_override_pool',
       'backup_compression_algorithm',
       'backup_override_name',
       'image_compression_algorithm',

@@ -8,7 +8,7 @@ import {
   type ExportIndex,
 } from '../../api/formats/export-index.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
-import { instances, snapshots, storageVolumes } from '../../api/generated/resources.ts';
+import { instances, snapshots, storageVolumes, storagePools } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { withoutHistory } from '../../api/instance/without-history.ts';
 import { buildNewVolume } from '../../api/storage/new-volume.ts';
@@ -24,7 +24,7 @@ export interface ImportOrder {
   readonly name?: string | undefined;
   /** The member that gets the instance or volume. */
   readonly target?: string | undefined;
-  /** The pool of an imported volume. The default is the pool in the file. */
+  /** The pool of the volume, or of the instance's root disk. The default is the pool in the file. */
   readonly pool?: string | undefined;
   /**
    * Whether the sender has already adapted the spec in the export's index to this cluster. If so, only the fields that
@@ -98,8 +98,32 @@ async function draftInstance(client: Client, order: ImportOrder, { instance }: E
   const placement = target === undefined ? spec.placement : { member: target };
   const { apiVersion, kind } = instances;
   const metadata = { name, namespace: client.namespace, ...carryMarks(instance) };
-  const subject = { apiVersion, kind, metadata, spec: { ...spec, placement } };
+  const subject = {
+    apiVersion,
+    kind,
+    metadata,
+    spec: { ...(await withRootPool(client, spec, order)), placement },
+  };
   return { subject, member: placement?.member, notes };
+}
+
+/** An atomic import cannot wait for a missing pool, so it leaves the choice to the profiles, as LXD does. */
+async function withRootPool(
+  client: Client,
+  spec: InstanceSpec,
+  { pool, isAtomic }: ImportOrder,
+): Promise<InstanceSpec> {
+  const [name = 'root', root] =
+    Object.entries(spec.devices ?? {}).find(([, { disk }]) => disk?.path === '/') ?? [];
+  const wanted = pool ?? (isAtomic === true ? root?.disk?.pool : undefined);
+  if (wanted === undefined) return spec;
+  const isMissing = await client.clusterApi
+    .get(storagePools, { name: wanted }, client.signal)
+    .then((found) => found === undefined, ignoreReasons('Forbidden'));
+  if (isMissing === true && pool !== undefined) throw apiError('BadRequest', `pool ${pool} does not exist`);
+  const { [name]: _replaced, ...others } = spec.devices ?? {};
+  const device = { type: 'disk', ...root, disk: { ...root?.disk, path: '/', pool: wanted } } as const;
+  return { ...spec, devices: isMissing === true ? others : { ...others, [name]: device } };
 }
 
 /**
