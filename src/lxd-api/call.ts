@@ -9,6 +9,7 @@ import type { JsonObject } from '../base/json-object.ts';
 import type { Client } from '../restore/client.ts';
 import type { Body } from './body.ts';
 import type { Reply } from './reply.ts';
+import type { Instance } from '../api/generated/instance.ts';
 
 /** The client that sent a request. */
 export interface Caller {
@@ -17,6 +18,7 @@ export interface Caller {
   readonly uid?: string | undefined;
   readonly groups: readonly string[];
   readonly protocol: 'tls' | 'unix';
+  readonly address?: string | undefined;
   /** Opens a connection to this member's Kubernetes API as this caller. */
   readonly connect: () => Duplex;
   /** Returns the PEM of the client's certificate. */
@@ -41,15 +43,22 @@ export interface ServerFacts {
   readonly listNetworks: () => readonly Network[];
   readonly listPools: () => readonly StoragePool[];
   readonly findRestriction: (namespace: string) => RestrictionSpec | undefined;
+  /** Whether the Cluster grants all the host access that the instance asks for. */
+  readonly isGranted: (instance: Instance) => boolean;
   /** `spec.lxdAPI.grantIn` of the Cluster, from a cache, because every write needs it. */
   readonly listGrantingNamespaces: () => readonly string[];
   /** Returns undefined while HTTPS is disabled for LXD's API. */
   readonly describeHttps: () => Promise<HttpsFacts | undefined>;
   /**
-   * Adds the certificate to the Identity that holds this secret, and returns false if none does. This is the only write that
-   * is not made as the caller.
+   * Adds the certificate to the Identity that holds this secret, and returns false if none does. This and `trustByPassword`
+   * are the only writes that are not made as the caller.
    */
   readonly redeemToken: (secret: string, certificatePem: string, signal: AbortSignal) => Promise<boolean>;
+  /** Trusts the certificate as an administrator's, or throws if the password is wrong. */
+  readonly trustByPassword: (
+    login: Pick<Caller, 'address'> & Readonly<Record<'certificate' | 'name' | 'password', string>>,
+    signal: AbortSignal,
+  ) => Promise<void>;
 }
 
 export interface HttpsFacts {
@@ -81,6 +90,8 @@ export interface Call extends Client {
   readonly operations: OperationRegistry;
   /** Reads the JSON body. */
   readonly readBody: () => Promise<Body>;
+  /** Registers a cleanup that runs if the request or its operation fails. */
+  readonly onFailure: (cleanUp: (call: Call) => Promise<void>) => void;
   /** Starts work that outlives the request. `run` gets a `Call` whose signal aborts if the operation is cancelled. */
   readonly startOperation: (order: OperationOrder) => Reply;
 }

@@ -79,6 +79,13 @@ async function answer(
     extraHeaders: { 'user-agent': 'lxd-api' },
   });
   const started: Promise<void>[] = [];
+  const cleanUps: Parameters<Call['onFailure']>[0][] = [];
+  const fail = async (error: unknown): Promise<never> => {
+    // The first error is the one to report.
+    for (const cleanUp of cleanUps.splice(0))
+      await cleanUp({ ...call, signal: stopping }).catch(() => undefined);
+    throw error;
+  };
   const call: Call = {
     ...exchange,
     ...scope,
@@ -94,15 +101,18 @@ async function answer(
     collection: found.collection,
     param: (name) => found.params.get(name) ?? '',
     readBody: () => readBody(request, clock, caller.readBytes),
+    onFailure: (cleanUp) => void cleanUps.push(cleanUp),
     startOperation(order) {
-      const { shown, finished } = operations.start(call, order);
+      const run = async (...given: Parameters<typeof order.run>) =>
+        (await order.run(...given).catch(fail)) ?? undefined;
+      const { shown, finished } = operations.start(call, { ...order, run });
       started.push(finished);
       const location = `/1.0/operations/${shown.id}`;
       return { code: 202, metadata: shown, operation: location, headers: { location } };
     },
   };
   try {
-    return await found.route.handle(await followSharing(call, found.route));
+    return await found.route.handle(await followSharing(call, found.route)).catch(fail);
   } finally {
     void Promise.all(started).then(() => clusterApi.close());
   }

@@ -8,6 +8,7 @@ import type { Call } from './call.ts';
 import { isSet, listPossibleProjects } from './collection.ts';
 import { findObject } from './objects.ts';
 import { LxdError } from './reply.ts';
+import type { RestrictionSpec } from '../api/generated/restriction.ts';
 
 /** The API does not list a tenant's namespaces, so this reads those in which the caller has a RoleBinding. */
 export async function findOwnNamespaces(call: Call): Promise<readonly Namespace[]> {
@@ -23,11 +24,13 @@ export async function listUsableNetworks(call: Call): Promise<readonly Network[]
   return call.server
     .listNetworks()
     .filter((network) =>
-      projects.some(
-        ({ name, allowed }) =>
-          admitsNamespace(network, name) && (allowed?.networks?.includes(network.metadata.name) ?? true),
-      ),
+      projects.some(({ name, allowed }) => admitsNamespace(network, name) && allowsNetwork(allowed, network)),
     );
+}
+
+/** As in LXD, a project does not show the networks that it may not use, even to an administrator. */
+export function allowsNetwork(allowed: RestrictionSpec | undefined, { metadata }: Network): boolean {
+  return allowed?.devices?.includes('nic') !== false && allowed?.networks?.includes(metadata.name) !== false;
 }
 
 /** For a caller who may not read StoragePools. The objects are whole, so only their public fields may be shown. */

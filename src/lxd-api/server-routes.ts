@@ -4,15 +4,20 @@ import type { Cluster } from '../api/generated/cluster.ts';
 import { clusters } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
 import { clusterRules } from '../lxd/cluster-settings.ts';
-import type { Values } from '../lxd/lxd-objects.ts';
 import { showConfig, writeConfig } from '../lxd/views/config-view.ts';
 import { isTrusted, type Call, type RouteGroup } from './call.ts';
 import { checkEtag, etagOf } from './etag.ts';
 import { changeObject, findObject, getObject } from './objects.ts';
-import { sync, type Reply } from './reply.ts';
+import { sync, type Reply, LxdError } from './reply.ts';
+import { Body } from './body.ts';
+import { asText } from '../base/json-object.ts';
+import { findPasswordProblem, trustPasswordPlace } from '../membership/client/trust-password.ts';
+import { secrets } from '../api/builtin.ts';
+import { storeTrustPassword } from '../membership/client/store-trust-password.ts';
 
 /** The release whose behavior the routes follow. Terraform refuses a server below 5.0.0. */
 const lxdVersion = '5.0.2';
+const passwordKey = 'core.trust_password';
 const readOnly = [
   'api_extensions',
   'api_status',
@@ -43,7 +48,10 @@ async function describeServer(call: Call): Promise<Reply> {
     auth_methods: ['tls'],
   };
   if (!isTrusted(call)) return sync({ ...common, auth: 'untrusted' });
-  const config = showCluster(await findObject(call, clusters, clusterName).catch(ignoreReasons('Forbidden')));
+  const config = await showServer(
+    call,
+    await findObject(call, clusters, clusterName).catch(ignoreReasons('Forbidden')),
+  );
   const { caller, server, namespace } = call;
   const { addresses = [], certificate = '', fingerprint = '' } = (await server.describeHttps()) ?? {};
   const environment = {
@@ -69,22 +77,38 @@ async function describeServer(call: Call): Promise<Reply> {
   return sync({ config, ...common, ...auth, environment }, etagOf(config));
 }
 
-function showCluster(cluster: Cluster | undefined): Values {
-  return cluster === undefined ? {} : showConfig(clusterRules, cluster);
+/** As in LXD, a trust password is shown as `true`, and sending that back keeps it. */
+async function showServer(
+  call: Call,
+  cluster: Cluster | undefined,
+): Promise<Readonly<Record<string, string | true>>> {
+  if (cluster === undefined) return {};
+  const secret = await call.clusterApi
+    .get(secrets, trustPasswordPlace, call.signal)
+    .catch(ignoreReasons('Forbidden'));
+  return { ...showConfig(clusterRules, cluster), ...(secret && { [passwordKey]: true }) };
 }
 
 async function changeServer(call: Call): Promise<Reply> {
   const body = await call.readBody();
-  const config = body.values('config') ?? {};
+  const isPatch = call.request.method === 'PATCH';
+  const { [passwordKey]: password = isPatch ? true : '', ...others } = body.object('config').json;
+  const config = new Body({ config: others }).values('config') ?? {};
   body.finish(readOnly);
-  await changeObject(call, clusters, await getObject(call, clusters, clusterName), (stored) => {
-    const shown = showCluster(stored);
+  const problem = password === true || password === '' ? undefined : findPasswordProblem(asText(password));
+  if (problem !== undefined) throw new LxdError(400, problem);
+  let hadPassword = false;
+  await changeObject(call, clusters, await getObject(call, clusters, clusterName), async (stored) => {
+    const shown = await showServer(call, stored);
     checkEtag(call, etagOf(shown));
+    hadPassword = passwordKey in shown;
     return writeConfig(
       clusterRules,
       stored,
-      call.request.method === 'PATCH' ? { ...shown, ...config } : config,
+      isPatch ? { ...showConfig(clusterRules, stored), ...config } : config,
     );
   });
+  if (password !== true && (password !== '' || hadPassword))
+    await storeTrustPassword(call.clusterApi, asText(password), call.signal);
   return sync();
 }

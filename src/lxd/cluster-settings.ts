@@ -29,10 +29,6 @@ export const clusterRules: ConfigRules = {
       format: (isOn) => (isOn === true ? '[::]' : ''),
     },
   },
-  explain: (key) =>
-    key === 'core.trust_password'
-      ? 'clients cannot log in with a password; create a token with "lxc config trust add"'
-      : settingRules.explain?.(key),
 };
 
 /** Whether an argument in the position of a member's name is a cluster-wide key instead. */

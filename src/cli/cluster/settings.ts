@@ -13,8 +13,8 @@ import { readKeyValues } from '../../lxd/words/key-values.ts';
 import { changeMember, getMember } from './shared/member-access.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { changeForAll, readSetting, readSettings } from '../../lxd/member-settings.ts';
-import { storeTrustPassword } from './shared/store-trust-password.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { storeTrustPassword } from '../../membership/client/store-trust-password.ts';
 
 type Values = ReadonlyMap<string, string | undefined>;
 

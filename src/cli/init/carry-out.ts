@@ -11,7 +11,6 @@ import { describeError } from '../../base/describe-error.ts';
 import { fetchToken } from '../../membership/client/fetch-token.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
 import { maasMachineAnnotation, storeMaasServer } from '../host/maas/maas-server.ts';
-import { storeTrustPassword } from '../cluster/shared/store-trust-password.ts';
 import { findListeningProblem } from './find-listening-problem.ts';
 import { putObject } from './put-object.ts';
 import { readHeldMember } from './read-held-member.ts';
@@ -20,6 +19,7 @@ import type { Daemon } from './daemon.ts';
 import type { BootstrapPlan, InitPlan, JoinPlan } from './plan.ts';
 import { waitUntilOnline, type StartupProbe } from './wait-until-online.ts';
 import { addHostGrants } from '../cluster/shared/add-host-grants.ts';
+import { storeTrustPassword } from '../../membership/client/store-trust-password.ts';
 
 export interface CarryOutDeps {
   readonly daemon: Daemon;

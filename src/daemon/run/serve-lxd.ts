@@ -10,6 +10,7 @@ import {
   networks,
   restrictions,
   storagePools,
+  profiles,
 } from '../../api/generated/resources.ts';
 import { clusterName, mastersGroup, restrictionName } from '../../api/names.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
@@ -27,8 +28,11 @@ import type { Caller, HttpsFacts, ServerFacts } from '../../lxd-api/call.ts';
 import type { LxdApi } from '../../lxd-api/create-lxd-api.ts';
 import { followPinned } from '../../membership/certificates/follow-pinned.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
-import { redeemTrustToken } from '../../runtime/trusted-clients.ts';
+import { redeemTrustToken, addTrustedClient } from '../../runtime/trusted-clients.ts';
 import type { MemberContext } from './member-context.ts';
+import { createPasswordCheck } from '../../membership/trust/password-check.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import { findHostAccess, listDenied } from '../../api/instance/host-access.ts';
 
 export interface ServeLxdDeps {
   readonly context: MemberContext;
@@ -53,6 +57,7 @@ export async function serveLxd(deps: ServeLxdDeps, starting: AsyncDisposableStac
     (loading ??= import('../../lxd-api/create-lxd-api.ts').then(({ createLxdApi }) =>
       createLxdApi({ server, clock, logger, stopping: stopping.signal }),
     ));
+  const checkPassword = createPasswordCheck({ clusterApi, clock, logger });
   const server: ServerFacts = {
     memberName: config.name,
     version,
@@ -60,12 +65,25 @@ export async function serveLxd(deps: ServeLxdDeps, starting: AsyncDisposableStac
     listImageRemotes: () => viewStore(deps.store).list(imageRemotes),
     listNetworks: () => viewStore(deps.store).list(networks),
     listPools: () => viewStore(deps.store).list(storagePools),
+    isGranted(instance) {
+      const { get } = viewStore(deps.store);
+      const expanded = expandPresent(instance, (name) => get(profiles, { ...instance.metadata, name }));
+      return (
+        listDenied(expanded, findHostAccess(get(clusters, { name: clusterName }), instance.metadata))
+          .length === 0
+      );
+    },
     listGrantingNamespaces: () =>
       viewStore(deps.store).get(clusters, { name: clusterName })?.spec?.lxdAPI?.grantIn ?? [],
     findRestriction: (namespace) =>
       viewStore(deps.store).get(restrictions, { namespace, name: restrictionName })?.spec,
     redeemToken: (secret, certificate, signal) =>
       redeemTrustToken({ clusterApi, signal }, { secret, certificate }, clock.now()),
+    async trustByPassword({ address, certificate, name, password }, signal) {
+      await checkPassword(password, address, signal);
+      const client = { name, isRestricted: false, projects: [] };
+      await addTrustedClient({ clusterApi, signal }, client, { certificates: [{ name, certificate }] });
+    },
   };
   const caller: Caller = {
     ...socketUser,
@@ -134,6 +152,7 @@ function describeCaller({ apiServer, store }: ServeLxdDeps, exchange: Exchange, 
     uid: user.uid,
     groups: user.groups,
     protocol: 'tls',
+    address: exchange.log.address,
     connect: () => apiServer.connectInside(user, exchange.log.address),
     readCertificate: () => readPeerCertificate(connectionOf(exchange.request))?.toString(),
     readBytes: () => readBody(exchange),

@@ -20,7 +20,7 @@ import { pathOf, replyWithList } from '../collection.ts';
 import { checkEtag, etagOf } from '../etag.ts';
 import { changeObject, listObjects } from '../objects.ts';
 import { created, LxdError, notFound, notSupported, sync, type Reply } from '../reply.ts';
-import { dropCredential, issueToken, redeemToken, trustTokens } from './trust-tokens.ts';
+import { dropCredential, issueToken, trustTokens, logIn } from './trust-tokens.ts';
 
 interface CertificateView {
   readonly name: string;
@@ -91,7 +91,7 @@ async function showCertificate(call: Call): Promise<Reply> {
 async function addCertificate(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const token = body.text('trust_token') ?? body.text('password');
-  if (!isTrusted(call)) return redeemToken(call, token ?? '');
+  if (!isTrusted(call)) return logIn(call, token ?? '', body.text('name'));
   const client = readClient(body);
   const [certificate, wantsToken] = [readCertificate(body), body.flag('token') === true];
   body.finish(['password']);

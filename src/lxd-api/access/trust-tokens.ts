@@ -13,6 +13,7 @@ import {
 import type { Call, HttpsFacts, RouteGroup, LxdOperation } from '../call.ts';
 import { changeObject, listIfAllowed, listObjects } from '../objects.ts';
 import { LxdError, notFound, sync, type Reply } from '../reply.ts';
+import { briefLine } from '../../base/plain-line.ts';
 
 const lifeMs = 24 * 3_600_000;
 
@@ -47,11 +48,20 @@ export async function issueToken(call: Call, client: TrustedClient): Promise<Rep
 }
 
 /** The certificate is the one of the TLS handshake, which has proven that the client holds its key. */
-export async function redeemToken({ caller, server, signal }: Call, token: string): Promise<Reply> {
-  const { secret } = asObject(parseJson(Buffer.from(token, 'base64').toString()));
+export async function logIn(
+  { caller, server, signal }: Call,
+  password: string,
+  given?: string,
+): Promise<Reply> {
+  const { secret } = asObject(parseJson(Buffer.from(password, 'base64').toString()));
   const certificate = caller.readCertificate?.();
-  if (typeof secret !== 'string') throw new LxdError(403, 'not authorized');
+  if (password === '') throw new LxdError(403, 'not authorized');
   if (certificate === undefined) throw new LxdError(400, 'No client certificate provided');
+  if (typeof secret !== 'string') {
+    const name = briefLine(given ?? caller.address ?? 'client', 63);
+    await server.trustByPassword({ address: caller.address, certificate, name, password }, signal);
+    return sync();
+  }
   if (await server.redeemToken(secret, certificate, signal)) return sync();
   throw new LxdError(403, 'No matching certificate add operation found: the token is wrong, used or expired');
 }

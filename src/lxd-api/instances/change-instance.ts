@@ -35,7 +35,7 @@ import {
   readLayer,
   readOnlyFields,
   readProfiles,
-  refuseVolatileHwaddr,
+  refuseVolatile,
   writeInstance,
 } from './write-layer.ts';
 
@@ -48,10 +48,11 @@ export async function changeInstance(call: Call): Promise<Reply> {
   if (restore !== undefined) return restoreInstance(call, instance, restore);
   const isPatch = call.request.method === 'PATCH';
   let before = instance;
-  const changed = await changeObject(call, instances, instance, (stored) =>
-    applyBody(call, (before = stored), body, isPatch),
-  );
-  await grantNew(call, [[before, changed]]);
+  const changed = await changeObject(call, instances, instance, async (stored) => {
+    const wanted = await applyBody(call, (before = stored), body, isPatch);
+    await grantNew(call, [[stored, wanted]]);
+    return wanted;
+  });
   const run = (waiting: Call): Promise<void> => followChange(waiting, before, changed);
   if (!isPatch)
     return call.startOperation({
@@ -80,7 +81,7 @@ async function applyBody(call: Call, stored: Instance, body: Body, isPatch: bool
   if ((body.text('architecture') ?? shown.architecture) !== shown.architecture)
     throw notSupported('A change of the architecture');
   body.finish(readOnlyFields);
-  refuseVolatileHwaddr(wanted.config, showInstance(stored, around).config);
+  refuseVolatile(call, wanted.config, showInstance(stored, around).config);
   const changed = await writeInstance(call, stored, wanted, { around, shown });
   if (around === nothingAround) return changed;
   // Muster's own API allows such NICs, so admission cannot refuse them.
@@ -117,7 +118,7 @@ export async function followChange(
   const after = await followInstance(call, changed, evaluateApplied, patienceMs).catch(
     async (error: unknown) => {
       const current = await getObject(call, instances, changed.metadata.name);
-      if (findNewFailure(current) === undefined) throw error;
+      if ((findNewFailure(current) ?? findUnresolved(current)) === undefined) throw error;
       return current;
     },
   );

@@ -20,9 +20,10 @@ import { resolveImage } from '../resources/resolve-image.ts';
 import { importBackup } from '../streams/backups.ts';
 import { copyInstance } from './copy-instance.ts';
 import { diskPatienceMs, followInstance, resourcesOf } from './follow.ts';
-import { grantNew, revokeAutomatic } from './grants.ts';
+import { grantNew } from './grants.ts';
 import { readSurroundings } from './read-surroundings.ts';
-import { readLayer, readProfiles, refuseVolatileHwaddr, writeInstance } from './write-layer.ts';
+import { readLayer, readProfiles, refuseVolatile, writeInstance } from './write-layer.ts';
+import { readInstanceType } from '../../lxd/read-instance-type.ts';
 
 const cleanUpMs = 5_000;
 
@@ -72,12 +73,13 @@ async function createFromImage(call: Call, body: Body, empty: Instance): Promise
   const shown = { profiles: [defaultProfile] };
   const wanted = {
     ...readLayer(body),
+    config: { ...readInstanceType(body.text('instance_type')), ...body.values('config') },
     ephemeral: body.flag('ephemeral') ?? false,
     profiles: readProfiles(body) ?? shown.profiles,
   };
   const architecture = body.text('architecture') as InstanceSpec['architecture']; // the API checks it
   body.finish();
-  refuseVolatileHwaddr(wanted.config, {});
+  refuseVolatile(call, wanted.config, {});
   const draft = stayStoppedAfterPoweroff(await writeInstance(call, empty, wanted, { around, shown }), around);
   return call.startOperation({
     description: 'Creating instance',
@@ -132,7 +134,6 @@ async function followCreation(call: Call, created: Instance): Promise<void> {
         .delete(instances, left.metadata, { uid, resourceVersion }, lasting)
         .catch(ignoreReasons('Forbidden', 'Conflict'));
       await waitFor(call, instances, left, () => 'deleting', cleanUpMs).catch(() => undefined);
-      await revokeAutomatic({ ...call, signal: lasting }, left);
     }
     throw error;
   }

@@ -29,13 +29,17 @@ export function hideDevices(profile: Profile, names: readonly string[]): Profile
 }
 
 /** A device that has been changed in another way is shown again. */
-export function splitDevices(
+export function splitDevices<T>(
   profile: Profile,
-  all: LxdDevices,
-): Readonly<Record<'hidden' | 'shown', LxdDevices>> {
+  all: Readonly<Record<string, T>>,
+): Readonly<Record<'hidden' | 'shown', Record<string, T>>> {
   const marks = readSpellings(profile, section);
   const { hidden = [], shown = [] } = Object.groupBy(Object.entries(all), ([name]) =>
     marks.get(name)?.[0] === guardOf(profile.spec.devices?.[name]) ? 'hidden' : 'shown',
   );
   return { hidden: Object.fromEntries(hidden), shown: Object.fromEntries(shown) };
+}
+
+export function withoutHidden(profile: Profile): Profile {
+  return { ...profile, spec: { ...profile.spec, devices: splitDevices(profile, profile.spec.devices ?? {}).shown } };
 }

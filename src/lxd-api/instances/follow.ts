@@ -4,7 +4,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
 import { instances, operations } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { findUnplaced, type Progress } from '../../api/instance/instance-progress.ts';
+import { findUnplaced, type Progress, findUnresolved } from '../../api/instance/instance-progress.ts';
 import { buildOperation, type OperationRequest } from '../../api/operation.ts';
 import { hasFinished } from '../../operations/advance-operation.ts';
 import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
@@ -32,7 +32,11 @@ export function followInstance(
   evaluate: (current: Instance) => Progress,
   patienceMs?: number,
 ): Promise<Instance | undefined> {
+  // A refusal is not final while the controller may not have seen the grant that the instance has.
+  const isAwaitingGrant = (current: Instance): boolean =>
+    hasReason(current, 'NotAllowed', 'Resolved') && call.server.isGranted(current);
   const check = (current: Instance): string | true => {
+    if (isAwaitingGrant(current)) return findUnresolved(current) ?? '';
     const progress = evaluate(current);
     if (progress.kind === 'done') return true;
     if (progress.isMemberOffline)
@@ -41,6 +45,7 @@ export function followInstance(
     return findUnplaced(current) ?? progress.message;
   };
   const patience = (current: Instance): number | undefined => {
+    if (isAwaitingGrant(current)) return troublePatienceMs;
     if (isRefused(current)) return grantPatienceMs;
     return findUnplaced(current) !== undefined || hasReason(current, 'Failed')
       ? troublePatienceMs
@@ -53,8 +58,8 @@ function isRefused(instance: Instance): boolean {
   return hasReason(instance, 'NotAllowed');
 }
 
-function hasReason({ metadata, status }: Instance, wanted: string): boolean {
-  const { reason, observedGeneration } = findCondition(status, 'Ready') ?? {};
+function hasReason({ metadata, status }: Instance, wanted: string, type = 'Ready'): boolean {
+  const { reason, observedGeneration } = findCondition(status, type) ?? {};
   return reason === wanted && observedGeneration === metadata.generation;
 }
 

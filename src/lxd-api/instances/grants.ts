@@ -23,6 +23,8 @@ import { keyOf } from '../../api/resource.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { Call } from '../call.ts';
 import { changeObject, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
+import { isSharing } from '../../api/sharing.ts';
+import { namespaces } from '../../api/builtin.ts';
 
 type Change = readonly [before: Instance | undefined, after: Instance];
 
@@ -37,15 +39,15 @@ export function isGranting({ caller, server }: Call, namespace: string): boolean
   );
 }
 
-/** `formerProfile` replaces the profile of its name in each `before`. */
+/** Call this before a change is written, so that no member sees it without its grant. `profile` is the one that changes. */
 export async function grantNew(
   call: Call,
   changes: readonly Change[],
-  formerProfile?: Profile,
+  profile?: readonly [Profile, Profile],
 ): Promise<void> {
   if (!isGranting(call, call.namespace)) return;
-  const known = await listObjects(call, profiles);
-  const formerly = formerProfile === undefined ? known : [formerProfile, ...known];
+  const stored = await listObjects(call, profiles);
+  const [formerly = stored, known = stored] = profile?.map((one) => [one, ...stored]) ?? [];
   await addGrants(call, (cluster) =>
     changes.map(([before, after]) => {
       const old = before === undefined ? [] : listLacking(cluster, before, formerly);
@@ -55,20 +57,26 @@ export async function grantNew(
   for (const [before, after] of changes) {
     const old = before === undefined ? [] : listRouteNeeds(before, formerly);
     for (const need of listRouteNeeds(after, known))
-      if (!old.some((one) => isDeepStrictEqual(one, need))) await grantOnNetwork(call, need);
+      if (!old.some((one) => isDeepStrictEqual(one, need))) await grantRoute(call, after, need);
   }
 }
 
-export async function grantForProfile(call: Call, before: Profile): Promise<void> {
+/** Also grants to the instances of the projects that share the profile. */
+export async function grantForProfile(call: Call, before: Profile, after: Profile): Promise<void> {
   if (!isGranting(call, call.namespace)) return;
-  const users = (await listObjects(call, instances)).filter(({ spec }) =>
-    instanceProfiles(spec).includes(before.metadata.name),
-  );
-  await grantNew(
-    call,
-    users.map((one) => [one, one]),
-    before,
-  );
+  const sharing = call.namespace === defaultNamespace ? await listObjects(call, namespaces) : [];
+  const names = sharing.filter((one) => isSharing(one, 'profiles')).map(({ metadata }) => metadata.name);
+  for (const inside of [call.namespace, ...names].map((namespace) => ({ ...call, namespace }))) {
+    const users = (await listObjects(inside, instances)).filter(({ spec }) =>
+      instanceProfiles(spec).includes(before.metadata.name),
+    );
+    if (users.length > 0)
+      await grantNew(
+        inside,
+        users.map((one) => [one, one]),
+        [before, after],
+      );
+  }
 }
 
 /** Grants a copy, or the instance under a new name, what it asks for, except what the original was refused. */
@@ -85,7 +93,7 @@ export async function grantLike(call: Call, original: Instance, copy: Instance):
     return [[copy, listLacking(cluster, copy, there).filter((one) => !isAmong(one, refused))]];
   });
   for (const need of listRouteNeeds(copy, there))
-    await grantOnNetwork(call, need, (network) => isMet({ ...need, key: keyOf(original) }, network));
+    await grantRoute(call, copy, need, (network) => isMet({ ...need, key: keyOf(original) }, network));
 }
 
 /** Removes the automatic grant of an instance that is gone, so that a later one of that name does not inherit it. */
@@ -101,6 +109,58 @@ export async function grantOnNetwork(call: Call, need: NetworkNeed, isDue = (_: 
   const network = await findObject(call, networks, need.network);
   if (network !== undefined && isDue(network))
     await changeObject(call, networks, network, (stored) => withAutomaticGrant(stored, need));
+}
+
+async function grantRoute(
+  call: Call,
+  owner: Instance,
+  need: NetworkNeed,
+  isDue?: (network: Network) => boolean,
+): Promise<void> {
+  await grantOnNetwork(call, need, isDue);
+  call.onFailure(async (lasting) => {
+    const [instance, known] = await readUser(lasting, owner);
+    if (instance && listRouteNeeds(instance, known).some((one) => isDeepStrictEqual(one, need))) return;
+    await changeObject(lasting, networks, await getObject(lasting, networks, need.network), (stored) =>
+      withoutAutomaticGrants(stored, need.key, need.field, need.subnet),
+    );
+  });
+}
+
+/** Returns the instance as it is now, unless it is being deleted or another has its name, and the profiles beside it. */
+async function readUser(
+  call: Call,
+  { metadata }: Instance,
+): Promise<readonly [Instance | undefined, readonly Profile[]]> {
+  const inside = { ...call, namespace: metadata.namespace ?? '' };
+  const found = await findObject(inside, instances, metadata.name);
+  const isSame = found?.metadata.uid === metadata.uid && found?.metadata.deletionTimestamp === undefined;
+  return [isSame ? found : undefined, await listObjects(inside, profiles)];
+}
+
+/** Takes back what a failed request has granted, unless its change has stayed. */
+async function withdraw(call: Call, owner: Instance, granted: readonly Denial[]): Promise<void> {
+  const [key, [instance, known]] = [keyOf(owner), await readUser(call, owner)];
+  await changeGrants(call, (cluster) => {
+    const needed = instance === undefined ? [] : listLacking({ ...cluster, spec: {} }, instance, known);
+    const unused = granted.filter((one) => !isAmong(one, needed));
+    return (cluster.spec?.hostAccess ?? []).flatMap((grant) =>
+      isAutomaticFor(grant, key) ? (withoutEntries(grant, unused) ?? []) : grant,
+    );
+  });
+}
+
+/** Returns undefined if nothing is left. */
+function withoutEntries(
+  { instances: named, automaticSince, ...rights }: HostGrant,
+  unused: readonly Denial[],
+): HostGrant | undefined {
+  const kept = Object.entries(rights).flatMap(([name, value]: [string, unknown]) => {
+    const gone = unused.filter(({ field }) => field === name).map(({ entry }) => entry ?? true);
+    const left = [value].flat().filter((one) => !gone.some((entry) => entry === one));
+    return left.length === 0 ? [] : [[name, Array.isArray(value) ? left : value] as const];
+  });
+  return kept.length === 0 ? undefined : { instances: named, automaticSince, ...Object.fromEntries(kept) };
 }
 
 export async function revokeOnNetworks(call: Call, key: string, field: NetworkNeed['field']): Promise<void> {
@@ -134,6 +194,7 @@ async function addGrants(
     grants = grants.filter((grant) => !isOrphan(grant));
     for (const [instance, denied] of wanted) {
       const key = keyOf(instance);
+      call.onFailure((lasting) => withdraw(lasting, instance, denied));
       const grant: JsonObject = {
         ...grants.find((one) => isAutomaticFor(one, key)),
         instances: [key],

@@ -104,9 +104,7 @@ async function createProfile(call: Call): Promise<Reply> {
 
 async function changeProfile(call: Call): Promise<Reply> {
   const [profile, body] = await Promise.all([getObject(call, profiles, call.param('name')), call.readBody()]);
-  let before = profile;
   await changeObject(call, profiles, profile, async (stored) => {
-    before = stored;
     const around = { poolsOfVolumes: await readPoolsOfVolumes(call, [stored]) };
     const shown = viewProfile(stored, around);
     checkEtag(call, etagOf(shown));
@@ -120,12 +118,12 @@ async function changeProfile(call: Call): Promise<Reply> {
       { ...layer, devices: { ...hidden, ...layer.devices } },
       around,
     );
+    await grantForProfile(call, stored, written);
     return hideDevices(
       written,
       Object.keys(hidden).filter((name) => !Object.hasOwn(layer.devices, name)),
     );
   });
-  await grantForProfile(call, before);
   return sync();
 }
 

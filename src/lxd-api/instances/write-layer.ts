@@ -1,8 +1,9 @@
+import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { toObjectName } from '../../api/formats/lxd-name.ts';
-import type { Instance } from '../../api/generated/instance.ts';
+import type { Instance, InstanceDeviceNic } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
-import { profiles } from '../../api/generated/resources.ts';
+import { profiles, networks } from '../../api/generated/resources.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { instanceRules, profileRules } from '../../lxd/instance-settings.ts';
 import type { Values } from '../../lxd/lxd-objects.ts';
@@ -19,6 +20,9 @@ import type { Call } from '../call.ts';
 import { findObject } from '../objects.ts';
 import { LxdError } from '../reply.ts';
 import { readSite } from './read-surroundings.ts';
+import { create } from '../resources/writes.ts';
+import { ignoreReasons } from '../../api/api-error.ts';
+import { containsSubnet } from '../../base/net/subnets.ts';
 
 /** Read-only fields that clients send back after a GET. */
 export const readOnlyFields = [
@@ -70,7 +74,38 @@ export async function writeLayer<T extends Instance | Profile>(
   );
   const findPool = findPoolFor(object, around);
   if (isDeepStrictEqual(showDevices(object, findPool), devices)) return configured;
-  return writeDevices(configured, devices, findPool, await readSite(call));
+  await providePointToPoint(call, devices);
+  const written = writeDevices(configured, devices, findPool, await readSite(call));
+  for (const [name, { nic }] of Object.entries(written.spec.devices ?? {}))
+    if (nic && !isDeepStrictEqual(nic, object.spec.devices?.[name]?.nic)) await checkAddresses(call, nic);
+  return written;
+}
+
+/** Muster's own API accepts such an address, because the same commit may change the subnet. */
+async function checkAddresses(call: Call, nic: InstanceDeviceNic): Promise<void> {
+  const { status } = (await findObject(call, networks, nic.network).catch(ignoreReasons('Forbidden'))) ?? {};
+  for (const field of ['ipv4Address', 'ipv6Address'] as const) {
+    const [address, subnet] = [nic[field], status?.[field]];
+    if (
+      address !== undefined &&
+      subnet !== undefined &&
+      isIP(address) !== 0 &&
+      !containsSubnet(subnet, address)
+    )
+      throw new LxdError(
+        400,
+        `Device IP address "${address}" not within network "${nic.network}" subnet ${subnet}`,
+      );
+  }
+}
+
+/** LXD's p2p NIC names no network. Muster's needs one, which has no settings, so the first such NIC creates it. */
+async function providePointToPoint(call: Call, devices: Layer['devices']): Promise<void> {
+  if (!Object.values(devices).some(({ nictype }) => nictype === 'p2p')) return;
+  if (call.server.listNetworks().some(({ spec }) => spec.type === 'p2p')) return;
+  await create(call, networks, { name: 'p2p' }, { spec: { type: 'p2p' } }).catch(
+    ignoreReasons('AlreadyExists'),
+  );
 }
 
 /** `shown` is absent for a new instance. Fields that equal it are not written, so they stay unset. */
@@ -94,11 +129,13 @@ export async function writeInstance(
   return { ...rest, spec: { ...spec, ephemeral, ...(hasNewProfiles && { profiles: [...wanted.profiles] }) } };
 }
 
-/** Other `volatile.*` keys are dropped, but a client that sets this one expects an effect. */
-export function refuseVolatileHwaddr(given: Layer['config'], shown: Layer['config']): void {
-  const key = Object.keys(given).find(
-    (one) => /^volatile\..*\.hwaddr$/.test(one) && ![shown[one], ''].includes(given[one]),
-  );
+/** Other `volatile.*` keys are dropped. A client that sets a MAC address expects an effect, and a restricted project a refusal. */
+export function refuseVolatile(call: Call, given: Layer['config'], shown: Layer['config']): void {
+  const changed = Object.keys(given).filter((one) => ![shown[one], ''].includes(given[one]));
+  const key = changed.find((one) => /^volatile\..*\.hwaddr$/.test(one));
   if (key !== undefined)
     throw new LxdError(400, `The key "${key}" cannot be set in Muster; set hwaddr on the NIC`);
+  const allowed = call.server.findRestriction(call.namespace);
+  if (allowed !== undefined && allowed.lowLevel !== true && changed.includes('volatile.uuid'))
+    throw new LxdError(403, 'The key "volatile.uuid" cannot be set in a restricted project');
 }

@@ -1,3 +1,4 @@
+import { networkInterfaces } from 'node:os';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { networkSettings } from '../../api/defaults.ts';
 import { toObjectName } from '../../api/formats/lxd-name.ts';
@@ -37,6 +38,22 @@ function showChosen(network: Network): Values {
     });
   });
   return Object.fromEntries(entries);
+}
+
+/** As in LXD, a new bridge gets an IPv6 subnet unless the host has IPv6 turned off. */
+export function withUsualIPv6(type: string, config: Values): Values {
+  const hasIPv6 = Object.values(networkInterfaces()).some((all) =>
+    all?.some(({ family }) => family === 'IPv6'),
+  );
+  return type === 'bridge' && hasIPv6 && config['bridge.mode'] !== 'fan'
+    ? { 'ipv6.address': 'auto', ...config }
+    : config;
+}
+
+export function withChosenSubnets(network: Network): Network {
+  const patches = families.map((family) => ({ [family]: { address: network.status?.[`${family}Address`] } }));
+  const chosen = patches.filter((patch) => Object.values(patch)[0]?.address !== undefined);
+  return { ...network, spec: chosen.reduce(patchSpec<Network['spec']>, network.spec) };
 }
 
 function showOwn({ spec }: Network, member: string | undefined): Values {

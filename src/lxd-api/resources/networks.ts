@@ -16,16 +16,18 @@ import type { Call, RouteGroup } from '../call.ts';
 import { isSet, pathOf, replyWithList } from '../collection.ts';
 import { grantDnsmasq, isGranting } from '../instances/grants.ts';
 import { checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
-import { listUsableNetworks } from '../own-projects.ts';
+import { listUsableNetworks, allowsNetwork } from '../own-projects.ts';
 import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { show, updateRoutes } from './requests.ts';
-import { build, changeOrRevert, removeAndWait, waitUntilReady } from './writes.ts';
+import { build, changeOrRevert, removeAndWait, waitUntilReady, copyAs } from './writes.ts';
 import {
   buildNetwork,
   ownNetworkKeys,
   resolveAcls,
   showNetworkConfig,
   writeNetworkConfig,
+  withChosenSubnets,
+  withUsualIPv6,
 } from './network-config.ts';
 import {
   clearPending,
@@ -74,6 +76,7 @@ export const networkRoutes: RouteGroup = {
       });
       return sync();
     }),
+    { method: 'POST', path, handle: renameNetwork },
     { method: 'DELETE', path, handle: deleteNetwork },
     { method: 'GET', path: `${path}/state`, handle: showState },
     { method: 'GET', path: `${path}/leases`, handle: listLeases },
@@ -104,8 +107,16 @@ async function settle(call: Call, network: Network, before?: Network): Promise<v
   }
 }
 
-function getNetwork(call: Call): Promise<Network> {
-  return getObject(call, networks, call.param('name'));
+async function getNetwork(call: Call): Promise<Network> {
+  const network = await getObject(call, networks, call.param('name'));
+  if (isShown(call, network)) return network;
+  throw notFound('Network');
+}
+
+/** LXD has no network behind a p2p NIC. */
+function isShown({ namespace, server }: Call, network: Network): boolean {
+  const allowed = namespace === defaultNamespace ? undefined : server.findRestriction(namespace);
+  return network.spec.type !== 'p2p' && allowsNetwork(allowed, network);
 }
 
 function viewNetwork(call: Call, network: Network, users: readonly User[]) {
@@ -140,7 +151,8 @@ async function showNetwork(call: Call): Promise<Reply> {
   const name = call.param('name');
   try {
     const network = await findObject(call, networks, name);
-    if (network !== undefined) return show(viewNetwork(call, network, await listUsers(call)));
+    if (network !== undefined && isShown(call, network))
+      return show(viewNetwork(call, network, await listUsers(call)));
   } catch (error) {
     if (!isApiError(error, 'Forbidden')) throw error;
     const usable = (await listUsableNetworks(call)).find(({ metadata }) => metadata.name === name);
@@ -167,7 +179,9 @@ async function listNetworks(call: Call): Promise<Reply> {
   );
   const views = [
     ...all
-      .filter((one) => isSet(call, 'all-projects') || admitsNamespace(one, call.namespace))
+      .filter(
+        (one) => isShown(call, one) && (isSet(call, 'all-projects') || admitsNamespace(one, call.namespace)),
+      )
       .map((one) => viewNetwork(call, one, users)),
     ...pending.map((one) => viewPendingNetwork(call, one)),
   ];
@@ -191,12 +205,8 @@ async function createNetwork(call: Call): Promise<Reply> {
   const blank = build(call, networks, { name }, { spec: { type, description } });
   if (call.target === undefined) {
     const { shared, configs } = await gatherConfigs(call, 'Network', { name, type, config }, ownNetworkKeys);
-    const draft = buildNetwork(blank, await resolveAcls(call, shared, blank), configs);
-    const network = await call.clusterApi.create(networks, draft, call.signal);
-    await settle(call, network).catch(async (error: unknown) => {
-      await removeAndWait({ ...call, signal: call.lasting }, networks, network);
-      throw error;
-    });
+    const draft = buildNetwork(blank, await resolveAcls(call, withUsualIPv6(type, shared), blank), configs);
+    await establish(call, draft);
     await clearPending(call, 'Network', name);
   } else {
     // Checks the name, the values and the caller's permission.
@@ -207,15 +217,51 @@ async function createNetwork(call: Call): Promise<Reply> {
   return created(pathOf(['networks', name]));
 }
 
+async function establish(call: Call, draft: Network): Promise<void> {
+  const network = await call.clusterApi.create(networks, draft, call.signal);
+  await settle(call, network).catch(async (error: unknown) => {
+    await removeAndWait({ ...call, signal: call.lasting }, networks, network);
+    throw error;
+  });
+}
+
+async function requireUnused(call: Call, network: Network): Promise<void> {
+  const isUplink = (await listObjects(call, networks)).some(
+    ({ spec }) => spec.ovn?.uplink === network.metadata.name,
+  );
+  if (isUplink || viewNetwork(call, network, await listUsers(call)).used_by.length > 0)
+    throw new LxdError(400, 'The network is currently in use');
+}
+
+/** Replaces an unused network. The old one goes first, because two cannot have the same subnet. */
+async function renameNetwork(given: Call): Promise<Reply> {
+  const call = { ...given, signal: given.lasting };
+  const [network, body] = await Promise.all([getNetwork(call), call.readBody()]);
+  const [before, name] = [network.metadata.name, checkName('network', body.text('name'))];
+  body.finish();
+  if ((await findObject(call, networks, name)) !== undefined)
+    throw new LxdError(409, `Network "${name}" already exists`);
+  await requireUnused(call, network);
+  const hasForward = (await listVisible(call, networkForwards)).some(({ spec }) => spec.network === before);
+  if (hasForward || network.spec.peers !== undefined || network.spec.raw !== undefined)
+    throw new LxdError(400, 'A network with forwards, peers or raw.dnsmasq cannot be renamed');
+  const named = (one: string): Network => copyAs(one, withChosenSubnets(network));
+  await call.clusterApi.create(networks, named(name), call.signal, { isDryRun: true });
+  await removeAndWait(call, networks, network);
+  await establish(call, named(name)).catch(async (error: unknown) => {
+    await establish(call, named(before));
+    throw error;
+  });
+  return created(pathOf(['networks', name]));
+}
+
 /** The API would accept the deletion of a network that is in use, and carry it out later. LXD refuses. */
 async function deleteNetwork(call: Call): Promise<Reply> {
   const name = call.param('name');
   if ((await clearPending(call, 'Network', name)) && (await findObject(call, networks, name)) === undefined)
     return sync();
   const network = await getNetwork(call);
-  const isUplink = (await listObjects(call, networks)).some(({ spec }) => spec.ovn?.uplink === name);
-  if (isUplink || viewNetwork(call, network, await listUsers(call)).used_by.length > 0)
-    throw new LxdError(400, 'The network is currently in use');
+  await requireUnused(call, network);
   await removeAndWait(call, networks, network);
   for (const forward of await listVisible(call, networkForwards))
     if (forward.spec.network === name) await removeAndWait(call, networkForwards, forward);

@@ -15,6 +15,8 @@ import type { Values } from '../../lxd/lxd-objects.ts';
 import { patchConfig, patchSpec, type ConfigRules } from '../../lxd/translate-config.ts';
 import { rememberConfig, showConfig } from '../../lxd/views/config-view.ts';
 import { LxdError } from '../reply.ts';
+import { findViolations } from '../../api/access/restriction.ts';
+import { withoutHidden } from '../instances/first-profile.ts';
 
 /** The objects behind one LXD project. */
 export interface Project {
@@ -59,6 +61,12 @@ const permit = (path: readonly string[], off = 'block') => ({
   expects: `allow or ${off}`,
 });
 
+const block = (type: string) => ({
+  path: ['blocked', type],
+  read: (value: string) => (value === 'block' ? value : undefined),
+  expects: 'allow, managed or block',
+});
+
 const rules: ConfigRules = {
   owner: 'a project',
   keys: {
@@ -77,6 +85,8 @@ const rules: ConfigRules = {
         (key === 'disk' || key === 'memory' ? size : count)(name),
       ]),
     ),
+    // A project has no networks of its own, so it meets any limit.
+    'limits.networks': { ...count(''), path: ['other', 'maxNetworks'] },
     restricted: flag('restricted'),
     'restricted.backups': permit(['restriction', 'backups']),
     'restricted.cluster.groups': list('restriction', 'clusterGroups'),
@@ -85,7 +95,17 @@ const rules: ConfigRules = {
     'restricted.containers.lowlevel': permit(['restriction', 'lowLevel']),
     'restricted.containers.nesting': permit(['restriction', 'nesting']),
     'restricted.containers.privilege': permit(['restriction', 'privileged'], 'unprivileged'),
-    'restricted.devices.disk': permit(['restriction', 'hostPaths'], 'managed'),
+    'restricted.devices.disk': {
+      ...permit(['restriction', 'hostPaths'], 'managed'),
+      expects: 'allow, managed or block',
+      format: (value) => (typeof value === 'string' ? value : value === true ? 'allow' : 'managed'),
+      or: block('disk'),
+    },
+    // Every NIC of Muster is on a managed network, so `allow` adds nothing.
+    'restricted.devices.nic': {
+      ...block('nic'),
+      or: { ...block('nic'), path: ['other', 'nic'], read: (value) => /^(allow|managed)$/.exec(value)?.[0] },
+    },
     ...Object.fromEntries(
       otherDevices.map((type) => [`restricted.devices.${type}`, permit(['devices', type])]),
     ),
@@ -93,7 +113,6 @@ const rules: ConfigRules = {
     'restricted.snapshots': permit(['restriction', 'snapshots']),
     'user.*': text('user'),
   },
-  needless: /^restricted\.devices\.nic=managed$/,
 };
 
 /** Combines the settings of a project's Namespace, ResourceQuota and Restriction in one spec, so that the key tables apply. */
@@ -101,13 +120,19 @@ interface Flat extends Pick<Project, 'hard' | 'restriction'> {
   readonly restricted?: boolean | undefined;
   readonly features?: Partial<Record<SharedKind, boolean>>;
   readonly devices?: Readonly<Record<string, boolean>>;
+  readonly blocked?: Values;
 }
 
 function flatten({ namespace: { metadata }, hard, restriction }: Project) {
   const allowed = otherDevices.filter((type) => restriction?.devices?.includes(type) === true);
   const devices = Object.fromEntries(allowed.map((type) => [type, true]));
   const own = Object.fromEntries(sharedKinds.map((kind) => [kind, !isSharing({ metadata }, kind)]));
-  return { metadata, spec: { hard, restriction, restricted: restriction && true, devices, features: own } };
+  const lacking = (['disk', 'nic'] as const).filter((type) => restriction?.devices?.includes(type) === false);
+  const blocked = Object.fromEntries(lacking.map((type) => [type, 'block']));
+  return {
+    metadata,
+    spec: { hard, restriction, restricted: restriction && true, devices, blocked, features: own },
+  };
 }
 
 export function sharesVolumes(namespace: Namespace): boolean {
@@ -132,9 +157,9 @@ export function translateProject(stored: Project, description: string | undefine
     ...Object.fromEntries(given),
   };
   const isSwitched = shown['restricted'] !== config['restricted'];
-  const changed = Object.keys({ ...shown, ...config })
-    .filter((key) => rules.needless?.test(`${key}=${config[key] || shown[key] || ''}`) !== true)
-    .filter((key) => shown[key] !== config[key] || (isSwitched && key.startsWith('restricted.')));
+  const changed = Object.keys({ ...shown, ...config }).filter(
+    (key) => shown[key] !== config[key] || (isSwitched && key.startsWith('restricted.')),
+  );
   const before: Flat = flatten(stored).spec;
   const flat = patchSpec(
     before,
@@ -160,12 +185,15 @@ export function translateProject(stored: Project, description: string | undefine
 /** As in LXD, `restricted.*` has no effect without `restricted`. */
 function buildRestriction(
   before: Flat,
-  { restricted, restriction = {}, devices = {} }: Flat,
+  { restricted, restriction = {}, devices = {}, blocked = {} }: Flat,
 ): RestrictionSpec | undefined {
   if (restricted !== true) return undefined;
   const allowed = otherDevices.filter((type) => devices[type]);
-  if (isDeepStrictEqual(allowed, Object.keys(before.devices ?? {}))) return restriction;
-  const usual = usualDevices.filter((type) => restriction.devices?.includes(type) ?? true);
+  if (isDeepStrictEqual([allowed, blocked], [Object.keys(before.devices ?? {}), before.blocked]))
+    return restriction;
+  const usual = usualDevices.filter((type) =>
+    type === 'tpm' ? (restriction.devices?.includes(type) ?? true) : !blocked[type],
+  );
   return { ...restriction, devices: [...usual, ...allowed] };
 }
 
@@ -224,7 +252,13 @@ export function showUsage(project: Project, contents: Contents) {
   const sums = listUsage(project, contents).map(
     ({ key, limit = -1, usage }) => [key, { Limit: limit, Usage: usage }] as const,
   );
-  return { resources: { ...Object.fromEntries(sums), networks: { Limit: -1, Usage: 0 } } };
+  const config: Values = showProject(project).config;
+  return {
+    resources: {
+      ...Object.fromEntries(sums),
+      networks: { Limit: Number(config['limits.networks'] ?? -1), Usage: 0 },
+    },
+  };
 }
 
 /** LXD refuses a new limit that the project already breaks. A ResourceQuota accepts it, to stop further growth. */
@@ -237,4 +271,22 @@ export function checkLimits(before: Project, wanted: Project, contents: Contents
     if (usage > limit)
       throw new LxdError(400, `${start}: ${limit} is too low, the current total is ${usage}`);
   }
+}
+
+/** LXD also refuses a restriction that the project's instances and profiles already violate. */
+export function checkRestriction(before: Project, wanted: Project, { instances, profiles }: Contents): void {
+  const list = ({ restriction: allowed }: Project): readonly string[] =>
+    [...profiles.map(withoutHidden), ...instances].flatMap((one) =>
+      (allowed
+        ? findViolations(one, { allowed, getProfile: () => undefined, getMember: () => undefined })
+        : []
+      )
+        // An administrator may have chosen the member.
+        .filter(({ rule }) => rule !== 'targets' && rule !== 'clusterGroups')
+        .map(({ asked }) => `${one.kind} "${one.metadata.name}" has ${asked}`),
+    );
+  const known = list(before);
+  const added = list(wanted).find((text) => !known.includes(text));
+  if (added !== undefined)
+    throw new LxdError(400, `Conflict detected when changing the project's restrictions: ${added}`);
 }

@@ -1,6 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ignoreReasons } from '../../api/api-error.ts';
-import { configMaps, namespaces, resourceQuotas, secrets, type Namespace } from '../../api/builtin.ts';
+import {
+  configMaps,
+  namespaces,
+  resourceQuotas,
+  secrets,
+  type Namespace,
+  limitRanges,
+  roleBindings,
+  roles,
+} from '../../api/builtin.ts';
 import {
   gitRepositories,
   images,
@@ -23,11 +32,11 @@ import { mergeDiff } from '../../runtime/commit.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
 import { blankFirstProfile } from '../instances/first-profile.ts';
-import { checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
+import { checkName, findObject, getObject, listIfAllowed, listObjects, changeObject } from '../objects.ts';
 import { findOwnNamespaces } from '../own-projects.ts';
 import { created, LxdError, sync, type Reply } from '../reply.ts';
 import { show, updateRoutes } from './requests.ts';
-import { build, discard, removeAndWait } from './writes.ts';
+import { build, discard, removeAndWait, copyAs } from './writes.ts';
 import { buildCatalog } from './images/catalog.ts';
 import {
   checkLimits,
@@ -37,6 +46,7 @@ import {
   translateProject,
   type Contents,
   type Project,
+  checkRestriction,
 } from './project-config.ts';
 import { waitForCopies } from './sharing.ts';
 
@@ -72,6 +82,8 @@ export const projectRoutes: RouteGroup = {
       const inside = within(call, project.namespace);
       if (!isDeepStrictEqual(project.hard, wanted.hard))
         checkLimits(project, wanted, await readContents(inside));
+      if (!isDeepStrictEqual(project.restriction, wanted.restriction))
+        checkRestriction(project, wanted, await readContents(inside));
       const isSwitched = !isDeepStrictEqual(listShared(project), listShared(wanted));
       if (isSwitched && inside.namespace === defaultNamespace)
         throw new LxdError(400, "You can't change the features of the default project");
@@ -82,6 +94,7 @@ export const projectRoutes: RouteGroup = {
       if (isSwitched) await settleProfiles(inside, wanted, isSharing(project.namespace, 'profiles'));
       return sync();
     }),
+    { method: 'POST', path, handle: renameProject },
     { method: 'DELETE', path, handle: deleteProject },
     {
       method: 'GET',
@@ -192,6 +205,12 @@ async function createProject(call: Call): Promise<Reply> {
   const blank = { namespace: build(call, namespaces, { name }, {}) };
   const wanted = translateProject(blank, body.text('description'), body.values('config') ?? {});
   body.finish();
+  await establish(call, wanted);
+  return created(pathOf(['projects', name]));
+}
+
+async function establish(call: Call, wanted: Project): Promise<void> {
+  const { name } = wanted.namespace.metadata;
   if ((await findObject(call, namespaces, name)) !== undefined)
     throw new LxdError(409, `Project "${name}" already exists`);
   const namespace = await call.clusterApi.create(namespaces, wanted.namespace, call.signal);
@@ -201,7 +220,34 @@ async function createProject(call: Call): Promise<Reply> {
     throw error;
   });
   await settleProfiles(within(call, namespace), wanted, true);
-  return created(pathOf(['projects', name]));
+}
+
+/** Replaces an empty project. Rights are bound to a namespace's name, so one in which users have roles is refused. */
+async function renameProject(call: Call): Promise<Reply> {
+  const [project, body] = await Promise.all([getProject(call), call.readBody()]);
+  const name = checkName('project', body.text('name'));
+  body.finish();
+  await requireEmpty(call, project.namespace, 'renamed', [roleBindings, roles, limitRanges]);
+  const [from, to] = [within(call, project.namespace), { ...call, namespace: name }];
+  const profile = await findObject(from, profiles, defaultProfile);
+  await establish(call, { ...project, namespace: copyAs(name, project.namespace) });
+  return call.startOperation({
+    description: 'Renaming project',
+    async run({ signal }) {
+      if (profile !== undefined && originalOf(profile) === undefined)
+        await changeObject(
+          { ...to, signal },
+          profiles,
+          await getObject({ ...to, signal }, profiles, defaultProfile),
+          (stored) => ({
+            ...stored,
+            metadata: { ...stored.metadata, annotations: { ...profile.metadata.annotations } },
+            spec: profile.spec,
+          }),
+        );
+      await removeAndWait({ ...call, signal }, namespaces, project.namespace);
+    },
+  });
 }
 
 /** These are up to three writes, so a dry run first keeps a refusal from leaving some of them. */
@@ -247,16 +293,25 @@ async function writeSpec<T extends KubernetesObject>(
 /** Deletes only an empty project, as LXD does. The API would delete a namespace with all its objects. */
 async function deleteProject(call: Call): Promise<Reply> {
   const namespace = await getObject(call, namespaces, call.param('name'), 'Project');
-  const { name } = namespace.metadata;
-  if (name === defaultNamespace) throw new LxdError(403, "The 'default' project cannot be deleted");
+  await requireEmpty(call, namespace, 'removed');
+  await removeAndWait(call, namespaces, namespace);
+  return sync();
+}
+
+async function requireEmpty(
+  call: Call,
+  namespace: Namespace,
+  verb: 'removed' | 'renamed',
+  moreKinds: typeof unseenKinds = [],
+): Promise<void> {
+  if (namespace.metadata.name === defaultNamespace)
+    throw new LxdError(403, `The 'default' project cannot be ${verb === 'removed' ? 'deleted' : verb}`);
   const inside = within(call, namespace);
-  if (!(await isEmpty(inside, namespace))) throw new LxdError(400, 'Only empty projects can be removed');
-  for (const resource of unseenKinds) {
+  if (!(await isEmpty(inside, namespace))) throw new LxdError(400, `Only empty projects can be ${verb}`);
+  for (const resource of [...unseenKinds, ...moreKinds]) {
     const all = await listObjects(inside, resource);
     const held = all.find(({ metadata }) => metadata.deletionTimestamp === undefined)?.metadata.name;
     if (held !== undefined)
-      throw new LxdError(400, `Only empty projects can be removed: it has the ${resource.kind} ${held}`);
+      throw new LxdError(400, `Only empty projects can be ${verb}: it has the ${resource.kind} ${held}`);
   }
-  await removeAndWait(call, namespaces, namespace);
-  return sync();
 }

@@ -110,3 +110,9 @@ export async function changeOrRevert<T extends Conditioned & { readonly spec: ob
     throw error;
   });
 }
+
+/** Returns the object as a new one, without its identity and status. */
+export function copyAs<T extends KubernetesObject>(name: string, object: T, namespace?: string): T {
+  const { labels, annotations } = object.metadata;
+  return { ...object, metadata: { name, namespace, labels, annotations }, status: undefined };
+}

@@ -1,5 +1,4 @@
 import { apiError } from '../../api/api-error.ts';
-import { secrets } from '../../api/builtin.ts';
 import { encodeJoinToken, JoinTokenError } from '../../api/formats/join-token.ts';
 import { jsonAnswer, type Answer } from '../../apiserver/http/answer.ts';
 import type { Exchange } from '../../apiserver/http/exchange.ts';
@@ -8,10 +7,9 @@ import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { issueJoinToken } from '../client/issue-join-token.ts';
-import { isTrustPassword, trustPasswordPlace } from '../client/trust-password.ts';
 import { trustPath, type TrustAnswer, type TrustRequest } from '../client/fetch-token.ts';
 import { answerElsewhere, readPosted, type LedDeps } from '../member-routes.ts';
-import { createAttemptLimit, type AttemptLimit } from './attempt-limit.ts';
+import { type PasswordCheck, createPasswordCheck } from './password-check.ts';
 
 export interface TrustRouteDeps extends LedDeps {
   readonly clusterApi: Pick<ClusterApi, 'create' | 'delete' | 'get' | 'list' | 'update'>;
@@ -20,27 +18,29 @@ export interface TrustRouteDeps extends LedDeps {
   readonly logger: Logger;
 }
 
-interface Attempts {
-  readonly limit: AttemptLimit;
-  /** Only one password is checked at a time, because each check takes 16 MiB and a CPU core. */
-  isLooking: boolean;
-}
-
 /**
  * Creates the route that exchanges the trust password for a join token. Only the leader answers, so that attempts are
  * counted in one place.
  */
 export function createTrustRoute(deps: TrustRouteDeps): ExtraRoute {
-  const attempts: Attempts = { limit: createAttemptLimit(deps.clock), isLooking: false };
-  return { prefix: trustPath, isPublic: true, handle: (exchange) => answerTrust(deps, attempts, exchange) };
+  const checkPassword = createPasswordCheck(deps);
+  return {
+    prefix: trustPath,
+    isPublic: true,
+    handle: (exchange) => answerTrust(deps, checkPassword, exchange),
+  };
 }
 
-async function answerTrust(deps: TrustRouteDeps, attempts: Attempts, exchange: Exchange): Promise<Answer> {
+async function answerTrust(
+  deps: TrustRouteDeps,
+  checkPassword: PasswordCheck,
+  exchange: Exchange,
+): Promise<Answer> {
   const { authority, clusterApi, clock } = deps;
   const { name, password } = parseTrustRequest(await readPosted(exchange));
   const elsewhere = answerElsewhere(deps, exchange);
   if (elsewhere !== undefined) return elsewhere;
-  await checkPassword(deps, attempts, password, exchange);
+  await checkPassword(password, exchange.log.address, exchange.signal);
   try {
     const token = await issueJoinToken(
       { clusterApi, caPem: authority.certPem, clock },
@@ -54,38 +54,6 @@ async function answerTrust(deps: TrustRouteDeps, attempts: Attempts, exchange: E
     if (error instanceof JoinTokenError) throw apiError('Conflict', error.message);
     throw error;
   }
-}
-
-async function checkPassword(
-  { clusterApi, logger }: TrustRouteDeps,
-  attempts: Attempts,
-  password: string,
-  { log: { address = 'unknown' }, signal }: Exchange,
-): Promise<void> {
-  const { limit } = attempts;
-  const waitMs = limit.waitMs(address);
-  if (waitMs > 0) {
-    const retryAfterSeconds = Math.ceil(waitMs / 1_000);
-    const message = `too many wrong passwords: try again in ${retryAfterSeconds} s`;
-    throw apiError('TooManyRequests', message, { retryAfterSeconds });
-  }
-  if (attempts.isLooking) {
-    throw apiError('TooManyRequests', 'another password is being checked', { retryAfterSeconds: 1 });
-  }
-  attempts.isLooking = true;
-  try {
-    const secret = await clusterApi.get(secrets, trustPasswordPlace, signal);
-    if (await isTrustPassword(secret, password)) {
-      limit.succeeded(address);
-      return;
-    }
-  } finally {
-    attempts.isLooking = false;
-  }
-  limit.failed(address);
-  logger.warn({ from: address }, 'a host sent a wrong trust password');
-  // The message is the same if no password is set, so that an attacker learns nothing.
-  throw apiError('Forbidden', 'the cluster rejected this password');
 }
 
 function parseTrustRequest(body: unknown): TrustRequest {

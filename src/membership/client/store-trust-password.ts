@@ -1,10 +1,6 @@
-import { secrets } from '../../../api/builtin.ts';
-import type { ClusterApi } from '../../../runtime/cluster-api.ts';
-import {
-  buildTrustPasswordSecret,
-  isTrustPassword,
-  trustPasswordPlace,
-} from '../../../membership/client/trust-password.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
+import { buildTrustPasswordSecret, isTrustPassword, trustPasswordPlace } from './trust-password.ts';
+import { secrets } from '../../api/builtin.ts';
 
 /** Sets the password with which hosts can join. As in LXD, an empty one disables joining by password. */
 export async function storeTrustPassword(
