@@ -49,7 +49,7 @@ describe('host: what is forwarded to an instance', function () {
   before(async () => {
     const grants = [
       { instances: ['*'], routes: ['192.0.2.0/24', '2001:db8::/32', '10.0.0.0/8'] },
-      { instances: ['blue/web'], maxPriority: 20 },
+      { instances: ['blue/web'], maxPriority: 20, routes: ['10.91.172.222/32'] },
     ];
     const status = { ipv4Address: '10.91.172.1/24', ipv6Address: 'fd42:172::1/64' };
     tenants = await openTenants('forward', ['blue', 'red'], {
@@ -60,7 +60,13 @@ describe('host: what is forwarded to an instance', function () {
       spec: { type: 'bridge', ipv4: { nat: false } },
       status: { ipv4Address: '10.91.173.1/24' },
     });
-    const addresses = ['tcp:0.0.0.0:8000-8999', 'udp:0.0.0.0:53', 'udp:0.0.0.0:5000-5001', 'tcp:[::]:8000'];
+    const addresses = [
+      'tcp:0.0.0.0:8000-8999',
+      'udp:0.0.0.0:53',
+      'udp:0.0.0.0:5000-5001',
+      'tcp:[::]:8000',
+      'tcp:127.0.0.1:8000',
+    ];
     await tenants.create(clusters, 'cluster', {
       spec: { hostAccess: [{ instances: ['*'], addresses }] },
       status: { featureLevel: claimsLevel },
@@ -68,7 +74,7 @@ describe('host: what is forwarded to an instance', function () {
     const eth0 = nicInfo({
       ipv4Address: address,
       ipv6Address: 'fd42:172::10',
-      ipv4Routes: ['192.0.2.0/28'],
+      ipv4Routes: ['192.0.2.0/28', '10.91.172.222/32'],
       ipv6Routes: ['2001:db8:1::/64'],
       hostName: 'veth-web',
       priority: 17,
@@ -105,6 +111,11 @@ describe('host: what is forwarded to an instance', function () {
     assert.throws(() => tenants.host.run('busybox', 'ping', '-c1', '-W1', '192.0.2.99'));
   });
 
+  it('lets a NIC answer for an address of its own subnet that is granted by itself', async () => {
+    tenants.within(web, 'ip', 'addr', 'add', '10.91.172.222/32', 'dev', 'eth0');
+    await untilFetches(far, '10.91.172.222', `80 ${far.address}`);
+  });
+
   it('gives the host’s end its name, and packets their priority', () => {
     assert.match(tenants.host.run('ip', 'link', 'show', 'veth-web'), /master muster0/);
     tenants.host.run(
@@ -122,6 +133,11 @@ describe('host: what is forwarded to an instance', function () {
       'a part of the host’s subnets',
       { ipv4Routes: ['10.91.173.128/26'] },
       /already has a route to 10.91.173.0\/24/,
+    ],
+    [
+      'an address of its own subnet that only a wider grant covers',
+      { ipv4Routes: ['10.91.172.10/32'] },
+      /already has a route to 10.91.172.0\/24/,
     ],
     ['a priority that is not granted', { priority: 1 }, /not grant it the priority 1/],
     ['another’s name', { hostName: 'veth-web' }, /another interface of this member is called veth-web/],
@@ -143,6 +159,15 @@ describe('host: what is forwarded to an instance', function () {
     await untilFetches(far, '10.91.173.1:8001', '81 127.0.0.1');
     await plug(proxy('tcp:0.0.0.0:8000-8255', 'tcp:127.0.0.1:80'));
     await untilFetches(far, '10.91.173.1:8255', '80 127.0.0.1');
+  });
+
+  it('takes a wildcard for the address of the NIC with nat, and serves loopback', async () => {
+    await plug(proxy('tcp:0.0.0.0:8000', 'tcp:0.0.0.0:80', true));
+    await untilFetches(far, '10.91.173.1:8000', `80 ${far.address}`);
+    await plug(proxy('tcp:127.0.0.1:8000', 'tcp:0.0.0.0:81', true));
+    await untilHost('busybox wget -qO- http://127.0.0.1:8000/cgi-bin/who; true', (said) =>
+      said.includes(`81 ${address}`),
+    );
   });
 
   it('keeps the client’s address with nat, and takes nothing that only passes through', async () => {

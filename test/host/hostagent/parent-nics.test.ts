@@ -183,6 +183,26 @@ describe('host: cards on a parent', function () {
     }
   });
 
+  it('links a p2p NIC to its member, and routes only its granted subnet', async () => {
+    const network = await make('p2p', {
+      type: 'p2p',
+      grants: [{ instances: ['*'], routes: ['10.8.0.0/24'] }],
+    });
+    await lab.start('solo', buildNic('solo', network, { ipv4Routes: ['10.8.0.0/28'] }));
+    await lab.inside(
+      'solo',
+      'ip addr add 10.8.0.3/32 dev eth0; ip addr add 10.8.0.99/32 dev eth0; ip link set eth0 up; ip route add default dev eth0',
+    );
+    lab.run('echo 0 >/proc/sys/net/ipv4/conf/all/arp_ignore');
+    await eventually(
+      () => lab.run(ping('10.8.0.3', '-I 10.7.0.1')),
+      (said) => said === 'yes',
+    );
+    assert.equal(await lab.inside('solo', ping('10.7.0.1', '-W0.5 -I 10.8.0.99')), 'no');
+    lab.run('echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore');
+    await lab.kill('solo');
+  });
+
   describe('routed:', () => {
     const grants = [{ instances: ['*'], routes: ['10.7.0.0/24', '10.8.0.0/24', 'fd07::/64'] }];
     const makeRouted = () => make('near', { type: 'routed', parent: 'wire0', grants });

@@ -193,6 +193,30 @@ describe("LXD's API: access", function () {
     await succeed('tenant', 'list', 'prod:');
   });
 
+  it('adds a remote with the trust password, which it never shows, and delays guesses', async () => {
+    const guess = async (password: string) =>
+      (await ask('POST /1.0/certificates', await createLogin(), { password })).code;
+    assert.match((await lxc('admin', 'config', 'set', 'core.trust_password=short')).stderr, /at least 8/);
+    await succeed('admin', 'config', 'set', 'core.trust_password=long enough');
+    await succeed('admin', 'config', 'set', 'images.auto_update_interval=3');
+    assert.equal(await succeed('admin', 'config', 'get', 'core.trust_password'), 'true');
+    await succeed(
+      'known',
+      'remote',
+      'add',
+      'prod',
+      address,
+      '--accept-certificate',
+      '--password',
+      'long enough',
+    );
+    await succeed('known', 'cluster', 'list', 'prod:');
+    await succeed('admin', 'config', 'unset', 'core.trust_password');
+    const codes = [];
+    while (codes.at(-1) !== 429 && codes.length < 8) codes.push(await guess('long enough'));
+    assert.deepEqual([...new Set(codes)], [403, 429]);
+  });
+
   it('refuses a revoked and an expired token', async () => {
     const [revoked, expired] = [await issueToken('revoked'), await issueToken('expired')];
     await succeed('admin', 'config', 'trust', 'revoke-token', 'revoked');

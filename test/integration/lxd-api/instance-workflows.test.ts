@@ -140,4 +140,40 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     await fails('lxc copy m2 m3', /to be privileged/);
     assert.deepEqual(await listGrants(), []);
   });
+
+  it('takes back the grant of a request that fails, and keeps the earlier ones', async () => {
+    await run('lxc init box g3 -c security.nesting=true');
+    await fails('lxc config set g3 security.privileged=true limits.cpu.priority=99', /cpuPriority/);
+    await fails('lxc copy g3 g4 -c limits.cpu.priority=99', /cpuPriority/);
+    assert.deepEqual(await listGrants(), [{ instances: ['default/g3'], nesting: true }]);
+  });
+
+  it('grants what an imported instance asks for, or fails and leaves nothing', async () => {
+    await run('lxc export -q g3 g3.tar.gz && lxc import -q g3.tar.gz g5 && lxc start g5');
+    await patchCluster({ lxdAPI: { grantIn: [] } });
+    await fails('lxc import -q g3.tar.gz g6', /muster cluster grant/);
+    await fails('lxc info g6', /not found/);
+  });
+
+  it('grants a change of a profile to the instances of the projects that share it', async () => {
+    await patchCluster({ lxdAPI: { grantIn: ['*'] } });
+    await run(
+      'lxc profile create deep && lxc project create near -c features.profiles=false -c features.images=false',
+    );
+    await run(
+      'lxc init box n1 -p default -p deep --project near && lxc profile set deep security.nesting=true',
+    );
+    await run('lxc start n1 --project near');
+    assert.deepEqual((await listGrants()).at(-1), { instances: ['near/n1'], nesting: true });
+  });
+
+  it('takes limits from an instance type', async () => {
+    await run('lxc init box t1 -t c1.5-m2 -c limits.memory=1GiB');
+    const { config } = await show('t1');
+    assert.deepEqual(
+      [config['limits.cpu'], config['limits.cpu.allowance'], config['limits.memory']],
+      ['2', '75%', '1GiB'],
+    );
+    await fails('lxc init box t2 -t t2.micro', /no named instance types/);
+  });
 });

@@ -158,4 +158,32 @@ describe('lxd-api: networks, ACLs and forwards with the real lxc', function () {
     assert.deepEqual((await member().api.list(networkForwards, {}, signal)).items, []);
     assert.deepEqual((await member().api.get(clusters, { name: 'cluster' }, signal))?.spec?.hostAccess, []);
   });
+
+  it('renames an unused network, which keeps its subnet and keys', async () => {
+    const subnet = await run('lxc network create -q early user.a=b && lxc network get early ipv4.address');
+    await fails('lxc network rename early other', /already exists/);
+    await run('lxc network rename early late');
+    assert.equal(await run('lxc network get late ipv4.address; lxc network get late user.a'), `${subnet}\nb`);
+    await fails('lxc network show early', /not found/);
+    await run('lxc init box r1 -n late');
+    await fails('lxc network rename late later', /in use/);
+  });
+
+  it("refuses a NIC's address outside its subnet", async () => {
+    await fails('lxc config device set r1 eth0 ipv4.address=203.0.113.7', /not within network "late"/);
+  });
+
+  it('takes back a device that its member cannot attach', async () => {
+    await fails('lxc config device add r1 eth1 nic network=other vlan=7', /does not support VLANs/);
+    await run('lxc config device add r1 eth1 nic network=other vlan=1');
+  });
+
+  it('creates a hidden network for the first p2p NIC', async () => {
+    await run(
+      'lxc profile create wired && lxc profile device add wired eth1 nic nictype=p2p host_name=veth7',
+    );
+    assert.equal((await member().api.get(networks, { name: 'p2p' }, signal))?.spec.type, 'p2p');
+    assert.equal(await run('lxc profile device get wired eth1 nictype'), 'p2p');
+    assert.doesNotMatch(await run('lxc network list -f csv'), /p2p/);
+  });
 });

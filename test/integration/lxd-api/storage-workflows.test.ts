@@ -142,4 +142,46 @@ describe('lxd-api: projects, volumes and images with the real lxc', function () 
       );
     });
   });
+
+  it('renames an empty project with its limits, restrictions and profile', async () => {
+    await run('lxc project create early -c limits.instances=3 -c limits.networks=2 -c restricted=true');
+    await run('lxc profile set default user.a=b --project early');
+    await fails('lxc project rename early tight', /already exists/);
+    await fails('lxc project rename tight other', /Only empty projects/);
+    await run('lxc project rename early late');
+    assert.match(await run('lxc project info late -f csv'), /INSTANCES,3,0[^]*NETWORKS,2,0/);
+    assert.equal(
+      await run('lxc project get late restricted; lxc profile get default user.a --project late'),
+      'true\nb',
+    );
+    await fails('lxc project show early', /not found/);
+  });
+
+  it('blocks NICs and disks in a restricted project, unless it already has some', async () => {
+    const lxc = 'lxc --project late';
+    await run('lxc network create wan');
+    await run(
+      `${lxc} profile device add default root disk path=/ pool=local && lxc project set late restricted.devices.nic=block restricted.devices.disk=block`,
+    );
+    assert.equal(
+      await run(`${lxc} network list -f csv; lxc project get late restricted.devices.disk`),
+      'block',
+    );
+    await fails(`${lxc} network show wan`, /not found/);
+    await fails(`${lxc} profile device add default eth0 nic network=wan`, /does not allow nic device/);
+    await run(
+      `lxc project set late restricted.devices.nic=managed && ${lxc} profile device add default eth0 nic network=wan`,
+    );
+    await fails('lxc project set late restricted.devices.nic=block', /Profile "default" has nic device eth0/);
+    assert.equal(await run('lxc project get late restricted.devices.nic'), 'managed');
+  });
+
+  it("imports into the pool that is named, and into the profile's if its own is gone", async () => {
+    const poolOf = (name: string) => run(`lxc config show ${name} --expanded | grep pool:`);
+    await run('lxc storage create gone dir && lxc storage create next dir && lxc init box i1 -s gone');
+    await run('lxc export -q i1 i1.tar.gz && lxc delete i1 && lxc storage delete gone');
+    await fails('lxc import -q i1.tar.gz -s gone', /pool gone does not exist/);
+    await run('lxc import -q i1.tar.gz && lxc import -q i1.tar.gz i2 -s next');
+    assert.deepEqual([await poolOf('i1'), await poolOf('i2')], ['pool: $POOL', 'pool: next']);
+  });
 });

@@ -104,6 +104,18 @@ await test('a size is refused without project quotas', async () => {
   );
 });
 
+await test('a size is left unenforced in a pool with optionalQuotas', async () => {
+  const pool = {
+    name: 'plain',
+    uid: 'plain',
+    source: '/run/plain/pool',
+    settings: { dir: { optionalQuotas: true } },
+  };
+  await storage.dir.apply(pool, { action: 'limitVolume', name, sizeBytes: 1 }, signal);
+  execFileSync('fallocate', ['-l', '4M', `${rootfsOf('plain', name)}/big`]);
+  execFileSync('rm', [`${rootfsOf('plain', name)}/big`]);
+});
+
 await test('a graphics card can be opened inside', async () => {
   await plugNodes({ type: 'gpu', gpu: { vendorId: '1234', gid: 44 } });
   assert.equal(await inside('stat -c "%t:%T %g" /dev/dri/card0 <>/dev/dri/card0'), 'e2:0 44');

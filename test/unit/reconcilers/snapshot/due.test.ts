@@ -81,4 +81,14 @@ describe('reconcilers/snapshot/due', () => {
       ],
     );
   });
+
+  it('is due after each start with @startup, and then by the rest of the schedule', () => {
+    const instance = build({ schedule: '@startup, 0 3 * * *' });
+    const started = { ...instance, status: { ...instance.status, startedAt: '2026-12-21T02:58:07Z' } };
+    assert.deepEqual(
+      ['02:58:30', '03:00:10', '03:20:00'].map((now) => findDue(started, at(now))),
+      [at('02:58:07'), at('03:00:00'), undefined],
+    );
+    assert.equal(buildScheduled(started, at('02:58:07')).metadata.name, 'web.auto-20261221-025807');
+  });
 });
