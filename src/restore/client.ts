@@ -30,7 +30,7 @@ export interface Client {
 export const temporaryMs = 24 * 3_600_000;
 /** The timeout for copying a disk, during which a member reports no progress. */
 const copyLimitMs = 12 * 3_600_000;
-const troubleReasons = ['Failed', 'MemberOffline', 'NoSuitableMember'];
+const troubleReasons = ['Failed', 'MemberOffline', 'NoSuitableMember', 'NotAllowed'];
 const pollMs = 300;
 
 export function read<T extends KubernetesObject>(

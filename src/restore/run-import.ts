@@ -24,11 +24,15 @@ export async function importArchive(
 ): Promise<void> {
   const receiving = startJob(client, 'import');
   const job = ignoreCancellation(receiving);
-  const accepted: { about?: Pick<ImportStatus, 'name' | 'notes'>; member?: string | undefined } = {};
+  const accepted: { about?: Pick<ImportStatus, 'name' | 'notes' | 'uid'>; member?: string | undefined } = {};
   try {
     const plan = await receiveExport(receiving, order, upload);
     const follow: Source['follow'] = (seen) => {
-      const about = (accepted.about ??= { name: seen.metadata.name, notes: plan.notes });
+      const about = (accepted.about ??= {
+        name: seen.metadata.name,
+        uid: seen.metadata.uid,
+        notes: plan.notes,
+      });
       accepted.member ??= seen.status?.member;
       if (!isReady(seen)) report({ phase: 'Running', ...about, message: describeState(seen) });
     };

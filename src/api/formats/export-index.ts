@@ -44,6 +44,7 @@ export interface ImportStatus {
   readonly phase: 'Failed' | 'Running' | 'Succeeded';
   /** The name of the Instance or StorageVolume. */
   readonly name: string;
+  readonly uid?: string | undefined;
   /** How the imported object differs from the file. */
   readonly notes: readonly string[];
   readonly message?: string;

@@ -52,7 +52,8 @@ export function resolveNic(
 }
 
 function findUnserved(nic: InstanceDeviceNic, network: Network): DeviceTrouble | undefined {
-  if (nic.vlan !== undefined || (nic.taggedVlans ?? []).length > 0) {
+  // VLAN 1 is the untagged one.
+  if ((nic.vlan ?? 1) !== 1 || (nic.taggedVlans ?? []).length > 0) {
     const message = `network ${nic.network} does not support VLANs: its gateway, DHCP and DNS are untagged; use a network of type host-bridge or macvlan`;
     return { reason: 'NotServed', message };
   }

@@ -31,14 +31,10 @@ import {
 import { grantNew, revokeAutomatic } from './grants.ts';
 import { getInstance, readSurroundings } from './read-surroundings.ts';
 import { getSnapshot } from './snapshot-routes.ts';
-import {
-  readLayer,
-  readOnlyFields,
-  readProfiles,
-  refuseVolatile,
-  writeInstance,
-} from './write-layer.ts';
+import { readLayer, readOnlyFields, readProfiles, refuseVolatile, writeInstance } from './write-layer.ts';
 
+/** The reasons of `Ready` for a device that no retry can attach. */
+const deviceFaults = ['AddressTaken', 'DeviceNotHere', 'InvalidProxy', 'NotServed', 'WrongContentType'];
 const nothingAround: Surroundings = { profiles: new Map(), images: new Map(), poolsOfVolumes: new Map() };
 
 /** Handles PUT, which replies with an operation, and PATCH, which replies once the change is done. */
@@ -136,13 +132,15 @@ export async function followChange(
 /** As in LXD, this does not wait for an address: most guests do not configure a NIC that is added. */
 function evaluateApplied(current: Instance): Progress {
   const { reason, observedGeneration } = findCondition(current.status, 'Ready') ?? {};
-  const isApplied = reason === 'NoAddress' && observedGeneration === current.metadata.generation;
-  return isApplied ? { kind: 'done' } : evaluateChange(current);
+  const isOver =
+    ['NoAddress', ...deviceFaults].includes(reason ?? '') &&
+    observedGeneration === current.metadata.generation;
+  return isOver ? { kind: 'done' } : evaluateChange(current);
 }
 
 function findFailure({ status }: Instance): string | undefined {
   const { reason, message } = findCondition(status, 'Ready') ?? {};
-  return reason === 'Failed' || reason === 'NotAllowed' ? message : undefined;
+  return ['Failed', 'NotAllowed', ...deviceFaults].includes(reason ?? '') ? message : undefined;
 }
 
 async function restoreInstance(call: Call, instance: Instance, name: string): Promise<Reply> {

@@ -12,11 +12,12 @@ import { isSharing, sharedKinds, sharingAnnotation, type SharedKind } from '../.
 import { asText } from '../../base/json-object.ts';
 import { flag, list, profileKeys, text } from '../../lxd/key-tables.ts';
 import type { Values } from '../../lxd/lxd-objects.ts';
-import { patchConfig, patchSpec, type ConfigRules } from '../../lxd/translate-config.ts';
+import { patchSpec, type ConfigRules } from '../../lxd/translate-config.ts';
 import { rememberConfig, showConfig } from '../../lxd/views/config-view.ts';
 import { LxdError } from '../reply.ts';
 import { findViolations } from '../../api/access/restriction.ts';
 import { withoutHidden } from '../instances/first-profile.ts';
+import { configPatchFor } from '../../lxd/instance-settings.ts';
 
 /** The objects behind one LXD project. */
 export interface Project {
@@ -161,13 +162,7 @@ export function translateProject(stored: Project, description: string | undefine
     (key) => shown[key] !== config[key] || (isSwitched && key.startsWith('restricted.')),
   );
   const before: Flat = flatten(stored).spec;
-  const flat = patchSpec(
-    before,
-    patchConfig(
-      rules,
-      changed.map((key) => [key, config[key]]),
-    ),
-  );
+  const flat = patchSpec(before, configPatchFor(new Map(changed.map((key) => [key, config[key]])), rules));
   const marks = sharedKinds.map(
     (kind) => [sharingAnnotation(kind), flat.features?.[kind] === false ? 'true' : null] as const,
   );

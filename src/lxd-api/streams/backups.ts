@@ -12,10 +12,11 @@ import { withQuery } from '../../runtime/request.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { Call, OperationOrder, Route } from '../call.ts';
 import { pathOf } from '../collection.ts';
-import { checkName } from '../objects.ts';
+import { checkName, findObject } from '../objects.ts';
 import { LxdError, notFound, notSupported, sync, type Reply } from '../reply.ts';
 import { readHeader } from './subresource.ts';
 import { toObjectName } from '../../api/formats/lxd-name.ts';
+import { grantNew } from '../instances/grants.ts';
 
 /** No backup is stored: its name holds its options, and the archive is written while it is downloaded. */
 const backupName = /^export-(all|instance)-(gzip|none)$/;
@@ -137,7 +138,11 @@ export async function importArchive<T extends KubernetesObject>(
     return call.startOperation({
       description: 'Restoring backup',
       resources: locate(first.name),
-      async run() {
+      async run(lasting) {
+        const made =
+          resource.kind === instances.kind ? await findObject(lasting, instances, first.name) : undefined;
+        if (made !== undefined && made.metadata.uid === first.uid)
+          await grantNew(lasting, [[undefined, made]]);
         let last = first;
         for await (const status of statuses) last = status;
         if (last.phase !== 'Succeeded') throw new Error(last.message ?? 'The import ended without a result');

@@ -37,6 +37,7 @@ export async function createVolume(call: Call): Promise<Reply> {
     throw new LxdError(400, 'Only volumes of type "custom" can be created');
   body.finish();
   await requirePool(call, pool);
+  requireUsable(call, pool);
   await requireFreeName(call, name, pool);
   if (call.target !== undefined)
     await getObject(call, members, call.target, 'Cluster member').catch(ignoreReasons('Forbidden'));
@@ -57,6 +58,13 @@ export async function createVolume(call: Call): Promise<Reply> {
       throw error;
     });
   return created(locateVolume(volume));
+}
+
+/** The volume would wait for the pool, and its deletion too. */
+function requireUsable({ server, target = server.memberName }: Call, pool: string): void {
+  const { status } = server.listPools().find(({ metadata }) => metadata.name === toObjectName(pool)) ?? {};
+  if (['Errored', 'Unavailable'].includes(status?.members?.find(({ name }) => name === target)?.state ?? ''))
+    throw new LxdError(400, `Storage pool "${pool}" is unavailable on member "${target}"`);
 }
 
 async function importVolume(call: Call): Promise<Reply> {
