@@ -331,7 +331,7 @@ spec:
                   description: The release of its kernel.
                   type: string
                 addresses:
-                  description: The host's IP addresses, except those of loopback and managed networks.
+                  description: The host's IP addresses, except those of loopback, managed networks and interfaces that are down.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:

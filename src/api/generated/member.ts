@@ -165,7 +165,7 @@ export interface MemberStatus {
    */
   kernel?: string | undefined;
   /**
-   * The host's IP addresses, except those of loopback and managed networks.
+   * The host's IP addresses, except those of loopback, managed networks and interfaces that are down.
    */
   addresses?: string[] | undefined;
   capacity?: MemberStatusCapacity | undefined;

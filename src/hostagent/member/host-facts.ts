@@ -31,11 +31,15 @@ async function listHardware(): Promise<HostFacts['hardware']> {
   return found.length === 0 ? undefined : found.map(({ nodes: _nodes, ...marks }) => marks);
 }
 
-/** Returns the reachable addresses in `ip -j addr`. Managed bridges are omitted: their address is the same on every member. */
+/**
+ * Returns the addresses of the interfaces in `ip -j addr` that are up. Managed bridges are omitted: their address is the same on
+ * every member.
+ */
 export function parseHostAddresses(text: string): readonly string[] {
   const links = JSON.parse(text) as readonly Partial<Link>[]; // the format is defined by iproute2
   const outside = links.filter(
-    ({ ifname, ifalias }) => ifname !== 'lo' && ifalias?.startsWith('muster:') !== true,
+    ({ ifname, ifalias, flags }) =>
+      ifname !== 'lo' && flags?.includes('UP') !== false && ifalias?.startsWith('muster:') !== true,
   );
   const addresses = outside.flatMap(({ addr_info: entries = [] }) =>
     entries.flatMap(({ local, scope }) => (local !== undefined && scope === 'global' ? [local] : [])),

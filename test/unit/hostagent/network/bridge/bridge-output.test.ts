@@ -50,6 +50,16 @@ describe('hostagent/network/bridge/bridge-output', () => {
 
 describe('hostagent/member/host-facts', () => {
   it('leaves out loopback and the bridges of our own networks', () => {
-    assert.deepEqual(parseHostAddresses(details), ['192.0.2.7']);
+    const allUp = (JSON.parse(details) as readonly object[]).map((link) => ({ ...link, flags: ['UP'] }));
+    assert.deepEqual(parseHostAddresses(JSON.stringify(allUp)), ['192.0.2.7']);
+  });
+
+  it('leaves out an interface that is switched off, but not one that has lost its carrier', () => {
+    const link = (local: string, flags: readonly string[]) => ({
+      flags,
+      addr_info: [{ local, scope: 'global' }],
+    });
+    const links = [link('192.0.2.1', ['BROADCAST']), link('192.0.2.2', ['NO-CARRIER', 'UP'])];
+    assert.deepEqual(parseHostAddresses(JSON.stringify(links)), ['192.0.2.2']);
   });
 });
