@@ -184,6 +184,13 @@ spec:
                   type: string
                   maxLength: 32
                   pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]iB?|[kKMGTPE]B?|B)?$
+                rsyncKiBPerSecond:
+                  description: >-
+                    Limits how fast rsync sends the files of each instance or volume from this pool to another member or pool.
+                    VM disks and the native streams of drivers are not limited. Default 0, no limit. LXD: rsync.bwlimit.
+                  type: integer
+                  format: int32
+                  minimum: 0
                 takeOver:
                   description: >-
                     Allows the use of an existing volume group, zpool or Ceph pool. Its existing content is never changed, and it
@@ -197,6 +204,11 @@ spec:
                       description: >-
                         Accepts the size of a disk without enforcing it if the file system has no project quotas, as LXD does.
                         Pools that are created through LXD's API have it. Default false: such a disk is not created.
+                      type: boolean
+                    requiresSource:
+                      description: >-
+                        A source in members must already exist, and stays when the pool is deleted. LXD's API sets it for a
+                        new pool that has a source. Default false: a missing directory is created.
                       type: boolean
                 btrfs:
                   description: For the driver btrfs. Cannot be changed.

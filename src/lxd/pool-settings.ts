@@ -1,3 +1,4 @@
+import { parseBytes } from '../api/formats/quantity.ts';
 import { asObject, asText } from '../base/json-object.ts';
 import { nameKnown } from '../base/name-known.ts';
 import { UsageError } from '../base/usage-error.ts';
@@ -40,6 +41,7 @@ const poolKeys: KeyTable['keys'] = {
     expects: 'SERVER:/PATH or [IPV6]:/PATH',
   },
   'nfs.mount_options': list('nfs', 'mountOptions'),
+  'rsync.bwlimit': { path: ['rsyncKiBPerSecond'], read: readKibibytes, expects: 'a size' },
   'zfs.pool_name': text('zfs', 'poolName'),
   'volume.zfs.block_mode': flag('zfs', 'blockMode'),
   'volume.zfs.blocksize': text('zfs', 'recordSize'),
@@ -65,6 +67,12 @@ export function readPoolSettings(settings: Readonly<Record<string, string>>): ob
   });
   // Some keys stand for several fields of a section that other keys also write to.
   return patches.reduce<object>(patchSpec, {});
+}
+
+/** As for rsync, a number without a unit counts KiB. */
+function readKibibytes(value: string): number | undefined {
+  if (/^\d+$/.test(value)) return Number(value);
+  return /^\d{1,6}([kMG]|[KMG]i)?B$/.test(value) ? Math.ceil(parseBytes(value) / 1024) : undefined;
 }
 
 function readCephfsPath(value: string): object {

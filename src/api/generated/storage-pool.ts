@@ -42,6 +42,10 @@ export interface StoragePoolSpec {
    */
   volumeSize?: string | undefined;
   /**
+   * Limits how fast rsync sends the files of each instance or volume from this pool to another member or pool. VM disks and the native streams of drivers are not limited. Default 0, no limit. LXD: rsync.bwlimit.
+   */
+  rsyncKiBPerSecond?: number | undefined;
+  /**
    * Allows the use of an existing volume group, zpool or Ceph pool. Its existing content is never changed, and it is kept when this object is deleted. LXD: lvm.vg.force_reuse.
    */
   takeOver?: boolean | undefined;
@@ -83,6 +87,10 @@ export interface StoragePoolDir {
    * Accepts the size of a disk without enforcing it if the file system has no project quotas, as LXD does. Pools that are created through LXD's API have it. Default false: such a disk is not created.
    */
   optionalQuotas?: boolean | undefined;
+  /**
+   * A source in members must already exist, and stays when the pool is deleted. LXD's API sets it for a new pool that has a source. Default false: a missing directory is created.
+   */
+  requiresSource?: boolean | undefined;
 }
 /**
  * For the driver btrfs. Cannot be changed.

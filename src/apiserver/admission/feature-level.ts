@@ -172,6 +172,8 @@ const novelties: readonly Novelty[] = [
   [5, instances, 'metadata', 'annotations', hwaddrsAnnotation],
   [5, instances, 'spec', 'from', 'kind', /^Empty$/],
   [5, storageVolumes, 'spec', 'config'],
+  [5, storagePools, 'spec', 'dir', 'requiresSource'],
+  [5, storagePools, 'spec', 'rsyncKiBPerSecond'],
   [5, images, 'spec', 'source', 'compression'],
   [5, operations, 'spec', 'to', 'compression'],
   [5, resourceQuotas, 'spec', 'hard', /^muster\.dev\/(containers|processes|virtual-machines)$/],

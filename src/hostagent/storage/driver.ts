@@ -79,7 +79,17 @@ export interface PoolRef {
 
 /** The driver settings from the pool's spec. */
 export type PoolSettings = { readonly [Key in SettingKey]?: StoragePoolSpec[Key] };
-type SettingKey = 'btrfs' | 'ceph' | 'cephfs' | 'dir' | 'lvm' | 'nfs' | 'takeOver' | 'volumeSize' | 'zfs';
+type SettingKey =
+  | 'btrfs'
+  | 'ceph'
+  | 'cephfs'
+  | 'dir'
+  | 'lvm'
+  | 'nfs'
+  | 'rsyncKiBPerSecond'
+  | 'takeOver'
+  | 'volumeSize'
+  | 'zfs';
 
 export type StorageStep =
   /**

@@ -282,11 +282,15 @@ function roundUsage(usage: PoolUsage, told: StoragePoolStatusMember | undefined)
   return { totalBytes, usedBytes: isClose ? before : usedBytes };
 }
 
-function settingsOf({ spec }: StoragePool, { ceph: { configFile } }: PoolAgentDeps): PoolSettings {
-  const { btrfs, dir, lvm, nfs, takeOver, volumeSize, zfs } = spec;
+function settingsOf(stored: StoragePool, { ceph: { configFile }, memberName }: PoolAgentDeps): PoolSettings {
+  const { spec } = stored;
+  const { btrfs, lvm, nfs, rsyncKiBPerSecond, takeOver, volumeSize, zfs } = spec;
+  // The default source is always created.
+  const isDefault = findWantedSource(stored, memberName) === undefined;
+  const dir = isDefault ? spec.dir && { ...spec.dir, requiresSource: undefined } : spec.dir;
   const ceph = withManagedConfig(spec.ceph, configFile);
   const cephfs = withManagedConfig(spec.cephfs, configFile);
-  return { btrfs, ceph, cephfs, dir, lvm, nfs, takeOver, volumeSize, zfs };
+  return { btrfs, ceph, cephfs, dir, lvm, nfs, rsyncKiBPerSecond, takeOver, volumeSize, zfs };
 }
 
 function findDriver(drivers: StorageDrivers, { metadata, spec }: StoragePool): StorageDriver {

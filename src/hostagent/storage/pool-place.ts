@@ -23,6 +23,7 @@ cd -- "$1" || exit
 [ ! -e ${volumesDirectory} ] || rmdir ${volumesDirectory} || { mv ${claimFile} ${markFile}; exit 1; }
 rm -f ${claimFile}
 cd /
+[ "$2" != keep ] || exit 0
 # The directory is kept if it has other content, or if it is a mount point.
 rmdir -- "$1" 2>/dev/null || :
 `;
@@ -39,7 +40,12 @@ export async function createPool(
   const { mark } = await files.look(pool, signal);
   if (mark === uid) return;
   if (mark !== undefined) throw new HostError('InUse', `using ${source}: it belongs to another pool`);
-  await files.run('mkdir', ['-p', '--', source], signal);
+  if (pool.settings?.dir?.requiresSource !== true) await files.run('mkdir', ['-p', '--', source], signal);
+  else if ((await files.run('sh', ['-c', '[ -d "$1" ] || echo missing', 'look', source], signal)) !== '')
+    throw new HostError(
+      'NotSupported',
+      `using ${source} for pool ${name}: the directory does not exist; create it first`,
+    );
   await claim(files, pool, signal);
   await files.run('mkdir', ['-p', '--', volumesOf(pool)], signal);
   await letPass(files, pool, signal);
@@ -92,7 +98,8 @@ export async function deletePool({ files }: PoolTools, pool: PoolRef, signal: Ab
     throw new HostError('InUse', `deleting pool ${name}: it contains ${entries.slice(0, 5).join(', ')}`);
   }
   if (mark !== uid && !(await isClaimed(files, pool, signal))) return;
-  await files.run('sh', ['-c', removalScript, 'remove', source], signal);
+  const directory = pool.settings?.dir?.requiresSource === true ? 'keep' : 'remove';
+  await files.run('sh', ['-c', removalScript, 'remove', source, directory], signal);
 }
 
 /** Whether the pool is partly created or partly removed. */

@@ -48,7 +48,7 @@ export async function* sendTree(
     );
     if (call.kind === 'stream')
       yield* readCommand(deps.sessions, describeStream(deps, sent, directory, call), signal, input);
-    else yield* answerFilesCall(deps, { directory, call, input }, signal);
+    else yield* answerFilesCall(deps, { pool, directory, call, input }, signal);
   }
 }
 
@@ -96,6 +96,7 @@ function describeStream(
 }
 
 interface FilesAsked {
+  readonly pool: PoolRef;
   readonly directory: string;
   readonly call: Exclude<TransferCall, { kind: 'end' | 'offer' | 'stream' }>;
   readonly input: Readable | undefined;
@@ -111,7 +112,7 @@ export async function* answerFilesCall(
 
 async function openAnswer(
   deps: OwnerTools & { readonly sessions: SessionRunner },
-  { directory, call, input }: FilesAsked,
+  { pool, directory, call, input }: FilesAsked,
   signal: AbortSignal,
 ): Promise<AsyncIterable<Buffer> | readonly Buffer[]> {
   const { files, sessions } = deps;
@@ -134,5 +135,5 @@ async function openAnswer(
         `${needs.cause}, which the target cannot receive; upgrade it first`,
       );
   }
-  return run(describeSending(tree, call));
+  return run(describeSending(tree, call, pool.settings?.rsyncKiBPerSecond));
 }

@@ -61,13 +61,14 @@ export function describeIndexing(tree: OwnedTree, isChanging: boolean): Streamed
   return { ...asRootOf(tree, find), doing: `listing ${tree.directory}`, tolerated: isChanging ? [1] : [] };
 }
 
-export function describeSending(tree: OwnedTree, call: FilesCall): StreamedCommand {
+export function describeSending(tree: OwnedTree, call: FilesCall, kibPerSecond = 0): StreamedCommand {
   const rsync = [
     'rsync',
     '--server',
     '--sender',
     everything + abilities,
     ...optionsOf(call),
+    ...(kibPerSecond > 0 ? [`--bwlimit=${kibPerSecond}`] : []),
     '.',
     `${tree.directory}/rootfs/`,
   ];

@@ -12,6 +12,8 @@ export const ownPoolKeys = /^(source|size|zfs\.pool_name|lvm\.(thinpool|vg)_name
 
 /** Three keys set `takeOver`, so each is shown only if it was written. */
 const rules: ConfigRules = { keys: selectPoolKeys((key) => !/\.(force_reuse|take_over)$/.test(key)) };
+/** The keys that the pool's form clears when they are absent. */
+const unsettable = /^(user|volume\.size$|rsync\.bwlimit$)/;
 const note = (): undefined => undefined;
 
 export function showPoolConfig(pool: StoragePool, member: string | undefined): Values {
@@ -36,10 +38,11 @@ export function buildPool(
       'Only the key "source" may differ between the members of a pool, and only for local drivers',
     );
   const members = specs.flatMap((spec) => spec.members ?? []);
+  const dir = { ...common.dir, requiresSource: true };
   const { source: _source, ...own } = [...configs.values()][0] ?? {};
   return rememberConfig(
     rules,
-    { ...blank, spec: { ...common, ...(members.length > 0 && { members }) } },
+    { ...blank, spec: { ...common, ...(members.length > 0 && { members, ...(common.dir && { dir }) }) } },
     { ...shared, ...own },
   );
 }
@@ -53,13 +56,13 @@ export function writePoolConfig(
   const { source: before, ...shown } = showPoolConfig(stored, member);
   const { source = before, ...given } = config;
   if (source !== before) throw new LxdError(400, 'The key "source" of a pool cannot be changed');
-  const fixed = Object.keys(shown).find((key) => !given[key] && !/^(user|volume\.size$)/.test(key));
+  const fixed = Object.keys(shown).find((key) => !given[key] && !unsettable.test(key));
   // A key that LXD shows only for one member may be absent.
   if (fixed !== undefined && !ownPoolKeys.test(fixed))
     throw new LxdError(400, `The key "${fixed}" of a pool cannot be unset`);
   const kept = Object.entries(shown).filter(([key]) => ownPoolKeys.test(key) && !given[key]);
   const changed = Object.entries(given).filter(
-    ([key, value]) => shown[key] !== value || /^(user|volume\.size$)/.test(key),
+    ([key, value]) => shown[key] !== value || unsettable.test(key),
   );
   const spec = poolForm.translate({ config: Object.fromEntries(changed), description }, stored.spec, {
     note,

@@ -32,7 +32,13 @@ export const poolForm: LxdForm<StoragePoolSpec> = {
     const patches = own.map(([key, value]) =>
       atKey(['config', key], () => readPoolSettings({ [key]: value })),
     );
-    const cleared = patchSpec(stored, { driver, description, config: null, volumeSize: null });
+    const cleared = patchSpec(stored, {
+      driver,
+      description,
+      config: null,
+      volumeSize: null,
+      rsyncKiBPerSecond: null,
+    });
     const spec = patches.reduce<StoragePoolSpec>(
       patchSpec,
       patchSpec(cleared, { config: Object.fromEntries(user) }),

@@ -107,6 +107,14 @@ describe('host: hostagent: transfers', function () {
     };
   }
 
+  it("sends files no faster than the sender's pool allows", async () => {
+    await using pair = await prepare('dir', 'dir', `head -c ${2 * mib} /dev/urandom >large`);
+    const pool = { ...pair.from.pool, settings: { rsyncKiBPerSecond: 1_024 } };
+    const startedMs = performance.now();
+    await transferOnce({ ...pair.from, pool }, pair.to, false);
+    assert(performance.now() - startedMs > 1_500);
+  });
+
   for (const driver of drivers) {
     it(`${driver} gives no name to what was cut off, and goes on with what has arrived`, async () => {
       const write = `head -c ${4 * mib} /dev/urandom >large`;

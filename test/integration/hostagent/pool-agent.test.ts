@@ -138,6 +138,16 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     assert.deepEqual([readdirSync(at('closed')), await world.records.list()], [[], []]);
   });
 
+  it('neither creates nor removes a source that is required to exist', async () => {
+    const world = await open(at('disk'), { driver: 'dir', dir: { requiresSource: true } });
+    assert.match((await world.run())?.message ?? '', /the directory does not exist/);
+    assert.equal(existsSync(at('disk')), false);
+    mkdirSync(at('disk'));
+    assert.equal((await world.run())?.state, 'Created');
+    await world.forget();
+    assert.deepEqual(readdirSync(at('disk')), []);
+  });
+
   it('gives up a shared pool that it cannot reach only if nobody has made it', async () => {
     const world = await open(name, { driver: 'cephfs', cephfs: { configFile: at('mistyped.conf') } });
     assert.deepEqual(await world.runAsKeeper(false), [name]);

@@ -34,7 +34,7 @@ export async function* sendDisk(work: PoolWork, { volume, call, input }: Sending
   }
   await using read = await borrow(work, name);
   if (call.kind === 'offer') yield Buffer.from(JSON.stringify(await makeOffer(read.turn, volume)));
-  else yield* answerFilesCall(work, { directory: read.directory, call, input }, signal);
+  else yield* answerFilesCall(work, { pool: work.pool, directory: read.directory, call, input }, signal);
 }
 
 /** Separate from `packDisk`, because an error in the middle of a download reaches the client without its message. */
