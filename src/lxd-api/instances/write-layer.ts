@@ -20,6 +20,7 @@ import type { Call } from '../call.ts';
 import { findObject } from '../objects.ts';
 import { LxdError } from '../reply.ts';
 import { readSite } from './read-surroundings.ts';
+import { readDeviceResolver } from './resolve-device.ts';
 import { create } from '../resources/writes.ts';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
@@ -75,7 +76,9 @@ export async function writeLayer<T extends Instance | Profile>(
   const findPool = findPoolFor(object, around);
   if (isDeepStrictEqual(showDevices(object, findPool), devices)) return configured;
   await providePointToPoint(call, devices);
-  const written = writeDevices(configured, devices, findPool, await readSite(call));
+  const site = await readSite(call);
+  const resolve = await readDeviceResolver(call, object, devices, site);
+  const written = writeDevices(configured, devices, findPool, site, resolve);
   for (const [name, { nic }] of Object.entries(written.spec.devices ?? {}))
     if (nic && !isDeepStrictEqual(nic, object.spec.devices?.[name]?.nic)) await checkAddresses(call, nic);
   return written;

@@ -30,6 +30,7 @@ export function writeDevices<T extends Layer>(
   given: LxdDevices,
   findPool: FindPool,
   site: Site,
+  resolve: (values: Values) => Values = (values) => values,
 ): T {
   const [shown, stored] = [showDevices(object, findPool), new Map(Object.entries(object.spec.devices ?? {}))];
   if (isDeepStrictEqual(shown, given)) return object;
@@ -39,7 +40,7 @@ export function writeDevices<T extends Layer>(
     const before = stored.get(name);
     const device = isDeepStrictEqual(values, shown[name])
       ? before
-      : atKey(['devices', name], () => translate(name, values, site, before));
+      : atKey(['devices', name], () => translate(name, resolve(values), site, before));
     if (device !== undefined) devices.set(name, device);
     if (device === undefined || !isDeepStrictEqual(formatDevice(device, findPool), values))
       spellings.set(name, [guardOf(device), values]);

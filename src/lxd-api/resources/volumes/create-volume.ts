@@ -2,6 +2,9 @@ import { ignoreReasons, isApiError } from '../../../api/api-error.ts';
 import { toObjectName } from '../../../api/formats/lxd-name.ts';
 import { members, storageVolumes } from '../../../api/generated/resources.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
+import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
+import { nameInPool } from '../../../api/storage/name-in-pool.ts';
+import { buildNewVolume } from '../../../api/storage/new-volume.ts';
 import { knownOf } from '../../../base/json-object.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
 import { rememberConfig, writeConfig } from '../../../lxd/views/config-view.ts';
@@ -10,7 +13,7 @@ import { buildCopyTarget } from '../../../operations/plan-copy.ts';
 import type { Body } from '../../body.ts';
 import type { Call } from '../../call.ts';
 import { pathOf } from '../../collection.ts';
-import { changeObject, checkName, findObject, getObject, listObjects } from '../../objects.ts';
+import { changeObject, checkName, getObject, listObjects } from '../../objects.ts';
 import { created, LxdError, notSupported, type Reply } from '../../reply.ts';
 import { runTransfer } from '../../run-transfer.ts';
 import { importArchive } from '../../streams/backups.ts';
@@ -38,16 +41,20 @@ export async function createVolume(call: Call): Promise<Reply> {
   body.finish();
   await requirePool(call, pool);
   requireUsable(call, pool);
-  await requireFreeName(call, name, pool);
+  const isCopy = source.text('type') !== undefined;
+  const member = call.target ?? call.server.memberName;
+  const own = await chooseObjectName(call, name, pool, isCopy ? undefined : member);
   if (call.target !== undefined)
     await getObject(call, members, call.target, 'Cluster member').catch(ignoreReasons('Forbidden'));
-  const written = writeConfig(volumeRules, build(call, storageVolumes, { name }, { spec }), config);
-  if (source.text('type') !== undefined) return copyVolume(call, source, written);
+  const volumeName = own === name ? undefined : name;
+  const blank = build(call, storageVolumes, { name: own }, { spec: { ...spec, volumeName } });
+  const written = writeConfig(volumeRules, blank, config);
+  if (isCopy) return copyVolume(call, source, written);
   const size = written.spec.size ?? (contentType === 'block' ? '10GiB' : undefined);
   const wanted = rememberConfig(volumeRules, patchSpec(written, { spec: { size } }), config);
-  const createOn = (member: string | undefined): Promise<StorageVolume> =>
-    call.clusterApi.create(storageVolumes, patchSpec(wanted, { spec: { member } }), call.signal);
-  const volume = await createOn(call.target ?? call.server.memberName).catch((error: unknown) => {
+  const createOn = (place: string | undefined): Promise<StorageVolume> =>
+    call.clusterApi.create(storageVolumes, patchSpec(wanted, { spec: { member: place } }), call.signal);
+  const volume = await createOn(member).catch((error: unknown) => {
     // A Restriction may forbid naming a member. The volume is then placed with its first instance.
     if (call.target === undefined && isApiError(error, 'Forbidden')) return createOn(undefined);
     throw error;
@@ -72,21 +79,28 @@ async function importVolume(call: Call): Promise<Reply> {
   if (readHeader(call, 'type') !== undefined) throw notSupported('Importing an ISO image');
   const name = given === undefined ? '-' : checkName('volume', given);
   await requirePool(call, pool);
-  if (given !== undefined) await requireFreeName(call, name, pool);
+  if (given !== undefined) await chooseObjectName(call, name, pool);
   return importArchive(call, storageVolumes, { name, query: { pool } }, (imported) => ({
     storage_volumes: [pathOf(['storage-pools', pool, 'volumes', 'custom', imported], call.namespace)],
   }));
 }
 
-/** Names are unique across pools, because a device names a volume without its pool. */
-async function requireFreeName(call: Call, name: string, pool: string): Promise<void> {
-  const other = (await findObject(call, storageVolumes, name))?.spec.pool;
-  if (other === pool) throw new LxdError(409, 'Volume by that name already exists');
+/** Throws if the name is taken. Only volumes of one local pool on different members can share a name. */
+async function chooseObjectName(call: Call, name: string, pool: string, member?: string): Promise<string> {
+  const all = await listObjects(call, storageVolumes);
+  const namesakes = all.filter((one) => [one.metadata.name, nameInPool(one)].includes(name));
+  const other = namesakes.find(({ spec }) => spec.pool !== pool)?.spec.pool;
   if (other !== undefined)
     throw new LxdError(
       409,
-      `Volume by that name already exists in pool "${other}": in Muster, volume names are unique within a project`,
+      `Volume by that name already exists in pool "${other}": in Muster, a project can have a name in only one pool`,
     );
+  const { driver = 'dir' } =
+    call.server.listPools().find(({ metadata }) => metadata.name === pool)?.spec ?? {};
+  const place = isSharedDriver(driver) ? undefined : member;
+  const built = buildNewVolume({ name, namespace: call.namespace }, { pool }, place, namesakes);
+  if (typeof built === 'string') throw new LxdError(409, 'Volume by that name already exists');
+  return built.metadata.name;
 }
 
 async function copyVolume(call: Call, source: Body, wanted: StorageVolume): Promise<Reply> {
@@ -149,13 +163,18 @@ export async function moveVolume(call: Call): Promise<Reply> {
   const targetNamespace = checkName('project', body.text('project') ?? call.namespace);
   body.finish(['volume_only']);
   await requirePool(call, pool);
-  await requireFreeName({ ...call, namespace: targetNamespace }, name, pool);
+  const isRename = pool === volume.spec.pool && targetNamespace === call.namespace;
+  const member = isRename ? volume.status?.member : undefined;
+  const own = await chooseObjectName({ ...call, namespace: targetNamespace }, name, pool, member);
   if (viewVolume(volume, await listUsers(call, listObjects)).used_by.length > 0)
     throw new LxdError(400, 'The storage volume is still in use: detach it before renaming or moving it');
   const run = (inner: Call): Promise<void> =>
-    runTransfer(inner, volume, { mode: 'Move', name, pool, targetNamespace });
-  if (pool !== volume.spec.pool || targetNamespace !== call.namespace)
-    return call.startOperation({ description: 'Moving storage volume', run });
+    runTransfer(inner, volume, { mode: 'Move', name: own, pool, targetNamespace });
+  if (!isRename) return call.startOperation({ description: 'Moving storage volume', run });
   await run(call);
+  if (own !== name)
+    await changeObject(call, storageVolumes, await getObject(call, storageVolumes, own), (stored) =>
+      patchSpec(stored, { spec: { volumeName: name } }),
+    );
   return created(locateVolume({ ...volume, metadata: { ...volume.metadata, name }, spec: { pool } }));
 }
