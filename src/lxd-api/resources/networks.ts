@@ -1,4 +1,4 @@
-import { ignoreReasons, isApiError } from '../../api/api-error.ts';
+import { ignoreReasons } from '../../api/api-error.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { networkSettings } from '../../api/defaults.ts';
 import type { Network } from '../../api/generated/network.ts';
@@ -15,8 +15,8 @@ import { waitForVerdict } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { isSet, pathOf, replyWithList } from '../collection.ts';
 import { grantDnsmasq, isGranting } from '../instances/grants.ts';
-import { checkName, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
-import { listUsableNetworks, allowsNetwork } from '../own-projects.ts';
+import { checkName, findObject, getObject, listObjects } from '../objects.ts';
+import { allowsNetwork, listUsableNetworks } from '../own-projects.ts';
 import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { show, updateRoutes } from './requests.ts';
 import { build, changeOrRevert, removeAndWait, waitUntilReady, copyAs } from './writes.ts';
@@ -30,18 +30,23 @@ import {
   withUsualIPv6,
 } from './network-config.ts';
 import {
+  changePending,
   clearPending,
+  completePending,
   definePending,
   describeParts,
   findPending,
-  gatherConfigs,
-  listPending,
-  viewPending,
-  type Pending,
+  listViews,
 } from './pending.ts';
 import { listUsers, listVisible, usersOf, type User } from './users.ts';
 
 const path = '/networks/:name';
+const definable = {
+  kind: 'Network',
+  resource: networks,
+  ownKeys: ownNetworkKeys,
+  listUsable: listUsableNetworks,
+} as const;
 /** The condition Stalled would report these only after a delay. */
 const finalReasons = ['NoFreeSubnet', 'NotAllowed', 'NotInSubnet', 'SubnetOfMembers', 'SubnetTaken'];
 const answerMs = 10_000;
@@ -61,7 +66,7 @@ export const networkRoutes: RouteGroup = {
     { method: 'POST', path: '/networks', handle: createNetwork },
     { method: 'GET', path, handle: showNetwork },
     ...updateRoutes(path, async (call, merge) => {
-      if (call.target !== undefined) await getObject(call, members, call.target, 'Cluster member');
+      if (await changePending(call, definable, call.param('name'), merge)) return sync();
       const network = await getNetwork(call);
       await changeOrRevert(call, networks, network, {
         async change(stored) {
@@ -137,55 +142,25 @@ function viewNetwork(call: Call, network: Network, users: readonly User[]) {
   };
 }
 
-function viewPendingNetwork(call: Call, pending: Pending) {
-  return { ...viewPending(call, pending), type: pending.type, managed: true };
-}
-
-/** As in LXD, a restricted client gets no `config`, which names the hosts' interfaces and addresses. */
-function viewUsableNetwork(call: Call, network: Network, users: readonly User[]) {
-  const { name, description, type, managed, status, used_by } = viewNetwork(call, network, users);
-  return { name, description, type, managed, status, used_by, config: {}, locations: [] };
-}
-
 async function showNetwork(call: Call): Promise<Reply> {
-  const name = call.param('name');
-  try {
-    const network = await findObject(call, networks, name);
-    if (network !== undefined && isShown(call, network))
-      return show(viewNetwork(call, network, await listUsers(call)));
-  } catch (error) {
-    if (!isApiError(error, 'Forbidden')) throw error;
-    const usable = (await listUsableNetworks(call)).find(({ metadata }) => metadata.name === name);
-    if (usable !== undefined) return show(viewUsableNetwork(call, usable, await listUsers(call)));
-    throw notFound('Network');
-  }
-  const pending = await findPending(call, 'Network', name);
-  if (pending === undefined) throw notFound('Network');
-  return show(viewPendingNetwork(call, pending));
+  const users = await listUsers(call);
+  const views = await listViews(
+    call,
+    definable,
+    (one) => viewNetwork(call, one, users),
+    (one) => isShown(call, one),
+  );
+  const view = views.find(({ name }) => name === call.param('name'));
+  if (view === undefined) throw notFound('Network');
+  return show(view);
 }
 
 async function listNetworks(call: Call): Promise<Reply> {
-  const [all, users] = [
-    await listIfAllowed(call, networks),
-    call.recursion === 0 ? [] : await listUsers(call),
-  ];
-  const locate = ({ name }: { readonly name: string }): string => pathOf(['networks', name]);
-  if (all === undefined) {
-    const usable = (await listUsableNetworks(call)).map((one) => viewUsableNetwork(call, one, users));
-    return replyWithList(call, usable, locate);
-  }
-  const pending = (await listPending(call, 'Network')).filter(
-    ({ name }) => !all.some(({ metadata }) => metadata.name === name),
-  );
-  const views = [
-    ...all
-      .filter(
-        (one) => isShown(call, one) && (isSet(call, 'all-projects') || admitsNamespace(one, call.namespace)),
-      )
-      .map((one) => viewNetwork(call, one, users)),
-    ...pending.map((one) => viewPendingNetwork(call, one)),
-  ];
-  return replyWithList(call, views, locate);
+  const users = call.recursion === 0 ? [] : await listUsers(call);
+  const isListed = (one: Network): boolean =>
+    isShown(call, one) && (isSet(call, 'all-projects') || admitsNamespace(one, call.namespace));
+  const views = await listViews(call, definable, (one) => viewNetwork(call, one, users), isListed);
+  return replyWithList(call, views, ({ name }) => pathOf(['networks', name]));
 }
 
 async function createNetwork(call: Call): Promise<Reply> {
@@ -204,15 +179,15 @@ async function createNetwork(call: Call): Promise<Reply> {
     'bridge') as Network['spec']['type']; // the API refuses other values
   const blank = build(call, networks, { name }, { spec: { type, description } });
   if (call.target === undefined) {
-    const { shared, configs } = await gatherConfigs(call, 'Network', { name, type, config }, ownNetworkKeys);
-    const draft = buildNetwork(blank, await resolveAcls(call, withUsualIPv6(type, shared), blank), configs);
-    await establish(call, draft);
-    await clearPending(call, 'Network', name);
+    await completePending(call, definable, { name, type, config }, async (shared, configs) => {
+      const draft = buildNetwork(blank, await resolveAcls(call, withUsualIPv6(type, shared), blank), configs);
+      await establish(call, draft);
+    });
   } else {
     // Checks the name, the values and the caller's permission.
     const trial = buildNetwork(blank, {}, new Map([[call.target, config]]));
     await call.clusterApi.create(networks, trial, call.signal, { isDryRun: true });
-    await definePending(call, 'Network', { name, type, config }, ownNetworkKeys);
+    await definePending(call, definable, { name, type, config });
   }
   return created(pathOf(['networks', name]));
 }
@@ -241,6 +216,8 @@ async function renameNetwork(given: Call): Promise<Reply> {
   body.finish();
   if ((await findObject(call, networks, name)) !== undefined)
     throw new LxdError(409, `Network "${name}" already exists`);
+  if ((await listObjects(call, members)).length > 1)
+    throw new LxdError(400, 'A network cannot be renamed in a cluster of several members');
   await requireUnused(call, network);
   const hasForward = (await listVisible(call, networkForwards)).some(({ spec }) => spec.network === before);
   if (hasForward || network.spec.peers !== undefined || network.spec.raw !== undefined)

@@ -1,11 +1,15 @@
 import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import type { Resource } from '../../api/resource.ts';
 import { asObject, asText, parseJson } from '../../base/json-object.ts';
 import type { Values } from '../../lxd/lxd-objects.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
+import { mergeDiff } from '../../runtime/commit.ts';
 import type { Call } from '../call.ts';
-import { changeObject, getObject, listIfAllowed } from '../objects.ts';
+import { changeObject, findObject, getObject, listIfAllowed } from '../objects.ts';
 import { LxdError } from '../reply.ts';
+import type { Merge } from './requests.ts';
 
 /*
  * LXD defines a pool or a network member by member, and then creates it with one more request. An object would take effect at
@@ -15,6 +19,14 @@ import { LxdError } from '../reply.ts';
 const pendingAnnotation = 'muster.dev/lxd-pending';
 
 type Kind = 'Network' | 'Pool';
+
+/** Pools or networks. A tenant may use them without being allowed to read them. */
+export interface Definable<T extends KubernetesObject> {
+  readonly kind: Kind;
+  readonly resource: Resource<T>;
+  readonly ownKeys: RegExp;
+  readonly listUsable: (call: Call) => Promise<readonly T[]>;
+}
 
 export interface Definition {
   readonly name: string;
@@ -26,51 +38,64 @@ export interface Definition {
 export interface Pending extends Omit<Definition, 'config'> {
   /** By member. */
   readonly configs: ReadonlyMap<string, Values>;
+  /** The shared keys of a creation that has failed on a member. The next attempt uses them again. */
+  readonly failed: Values | undefined;
 }
 
 function readAll({ metadata }: Member) {
   return asObject(parseJson(metadata.annotations?.[pendingAnnotation] ?? ''));
 }
 
-function readDefinitions(member: Member, kind: Kind): readonly (Definition & { member: string })[] {
-  return Object.entries(readAll(member))
-    .filter(([key]) => key.startsWith(`${kind}/`))
-    .map(([key, value]) => {
-      const { type, config } = asObject(value);
-      const values = Object.entries(asObject(config)).map(([name, text]) => [name, asText(text)] as const);
-      return {
-        name: key.slice(kind.length + 1),
-        type: asText(type),
-        config: Object.fromEntries(values),
-        member: member.metadata.name,
-      };
-    });
+function readValues(given: unknown): Values {
+  return Object.fromEntries(Object.entries(asObject(given)).map(([name, text]) => [name, asText(text)]));
 }
 
-export async function listPending(call: Call, kind: Kind): Promise<readonly Pending[]> {
-  const all = ((await listIfAllowed(call, members)) ?? []).flatMap((one) => readDefinitions(one, kind));
-  return [...Map.groupBy(all, ({ name }) => name)].map(([name, parts]) => ({
-    name,
-    type: parts[0]?.type ?? '',
-    configs: new Map(parts.map(({ member, config }) => [member, config])),
-  }));
+async function listPending(call: Call, kind: Kind): Promise<readonly Pending[]> {
+  const all = ((await listIfAllowed(call, members)) ?? []).flatMap((member) =>
+    Object.entries(readAll(member))
+      .filter(([key]) => key.startsWith(`${kind}/`))
+      .map(([key, value]) => ({ key, member: member.metadata.name, stored: asObject(value) })),
+  );
+  return [...Map.groupBy(all, ({ key }) => key)].map(([key, parts]) => {
+    const errored = parts.find(({ stored }) => stored['isErrored'] === true);
+    return {
+      name: key.slice(kind.length + 1),
+      type: asText(parts[0]?.stored['type']),
+      configs: new Map(parts.map(({ member, stored }) => [member, readValues(stored['config'])])),
+      failed: errored && readValues(errored.stored['shared']),
+    };
+  });
 }
 
 export async function findPending(call: Call, kind: Kind, name: string): Promise<Pending | undefined> {
   return (await listPending(call, kind)).find((one) => one.name === name);
 }
 
-/** Records the definition for `?target=`. */
-export async function definePending(
+/** Returns the views of the existing and pending ones. */
+export async function listViews<T extends KubernetesObject>(
   call: Call,
-  kind: Kind,
+  { kind, resource, listUsable }: Definable<T>,
+  view: (object: T) => { readonly name: string },
+  isListed: (object: T) => boolean = () => true,
+): Promise<readonly { readonly name: string }[]> {
+  const all = await listIfAllowed(call, resource);
+  // As in LXD, a restricted client gets no `config`, which has the hosts' paths, interfaces and addresses.
+  if (all === undefined)
+    return (await listUsable(call)).map((one) => ({ ...view(one), config: {}, locations: [] }));
+  const pending = (await listPending(call, kind)).filter(
+    ({ name }) => !all.some(({ metadata }) => metadata.name === name),
+  );
+  return [...all.filter(isListed).map(view), ...pending.map((one) => viewPending(call, kind, one))];
+}
+
+/** Records the definition for `?target=`. */
+export async function definePending<T extends KubernetesObject>(
+  call: Call,
+  { kind, ownKeys }: Definable<T>,
   { name, type, config }: Definition,
-  ownKeys: RegExp,
 ): Promise<void> {
   const member = await getObject(call, members, call.target ?? '', 'Cluster member');
-  const shared = Object.keys(config).find((key) => !ownKeys.test(key));
-  if (shared !== undefined)
-    throw new LxdError(400, `Config key "${shared}" may not be used as member-specific key`);
+  requireOwn(config, ownKeys);
   const pending = await findPending(call, kind, name);
   if (pending?.configs.has(member.metadata.name) === true)
     throw new LxdError(
@@ -81,24 +106,56 @@ export async function definePending(
   await writeDefinition(call, member, `${kind}/${name}`, { type, config });
 }
 
-/** Returns the shared keys, and each member's own. The only member of a cluster needs no `?target=`. */
-export async function gatherConfigs(
+/** Changes the keys of the member in `?target=`, and returns false unless the object is pending. Its creation validates them. */
+export async function changePending<T extends KubernetesObject>(
   call: Call,
-  kind: Kind,
+  { kind, resource, ownKeys }: Definable<T>,
+  name: string,
+  merge: Merge,
+): Promise<boolean> {
+  const member = await (call.target && getObject(call, members, call.target, 'Cluster member'));
+  const pending = await findPending(call, kind, name);
+  if (pending === undefined || (await findObject(call, resource, name)) !== undefined) return false;
+  const before = pending.configs.get(call.target ?? '');
+  if (!member || before === undefined)
+    throw new LxdError(400, `${kind} "${name}" is not created yet: only a member's keys can be changed`);
+  const config = merge(viewPending(call, kind, pending)).values('config') ?? {};
+  const { own, shared } = splitConfig(config, ownKeys);
+  requireOwn(shared, ownKeys);
+  await writeDefinition(call, member, `${kind}/${name}`, { config: mergeDiff(before, own) ?? {} });
+  return true;
+}
+
+/** Calls `create` with the shared keys and each member's own. If a member fails, the definitions stay for another attempt. */
+export async function completePending<T extends KubernetesObject>(
+  call: Call,
+  { kind, ownKeys }: Definable<T>,
   { name, type, config }: Definition,
-  ownKeys: RegExp,
-): Promise<{ readonly shared: Values; readonly configs: Pending['configs'] }> {
+  create: (shared: Values, configs: Pending['configs']) => Promise<void>,
+): Promise<void> {
   const [pending, all] = [await findPending(call, kind, name), (await listIfAllowed(call, members)) ?? []];
   const names = all.map(({ metadata }) => metadata.name);
   const { own, shared } = splitConfig(config, ownKeys);
   const [ownKey] = Object.keys(own);
-  if (pending === undefined && names.length === 1)
-    return { shared, configs: new Map(names.map((one) => [one, own])) };
-  if (ownKey !== undefined) throw new LxdError(400, `Config key "${ownKey}" is cluster member specific`);
+  // The only member of a cluster needs no `?target=`.
+  const isAlone = pending === undefined && names.length === 1;
+  if (ownKey !== undefined && !isAlone)
+    throw new LxdError(400, `Config key "${ownKey}" is cluster member specific`);
   requireSameType(kind, pending, type);
   const missing = names.filter((one) => pending?.configs.has(one) === false);
   if (missing.length > 0) throw new LxdError(400, `${kind} not defined on nodes: ${missing.join(', ')}`);
-  return { shared, configs: pending?.configs ?? new Map() };
+  const { failed, configs = new Map(isAlone ? names.map((one) => [one, own]) : []) } = pending ?? {};
+  if (failed !== undefined && Object.keys(shared).length > 0)
+    throw new LxdError(
+      400,
+      `${kind} "${name}" keeps the keys of its failed creation: repeat it without keys`,
+    );
+  await create(failed ?? shared, configs).catch(async (error: unknown) => {
+    if (error instanceof LxdError && error.code === 500)
+      await changeDefinitions(call, `${kind}/${name}`, { isErrored: true, shared });
+    throw error;
+  });
+  await clearPending(call, kind, name);
 }
 
 export function splitConfig(config: Values, ownKeys: RegExp): Record<'own' | 'shared', Values> {
@@ -108,18 +165,28 @@ export function splitConfig(config: Values, ownKeys: RegExp): Record<'own' | 'sh
 }
 
 /** Deletes the pending definitions, and returns whether there were any. */
-export async function clearPending(call: Call, kind: Kind, name: string): Promise<boolean> {
-  const key = `${kind}/${name}`;
+export function clearPending(call: Call, kind: Kind, name: string): Promise<boolean> {
+  return changeDefinitions(call, `${kind}/${name}`, null);
+}
+
+async function changeDefinitions(call: Call, key: string, patch: object | null): Promise<boolean> {
   const holders = ((await listIfAllowed(call, members)) ?? []).filter((one) =>
     Object.hasOwn(readAll(one), key),
   );
-  for (const member of holders) await writeDefinition(call, member, key, null);
+  for (const member of holders) await writeDefinition(call, member, key, patch);
   return holders.length > 0;
 }
 
-export function viewPending({ target }: Call, { name, configs }: Pending) {
-  const config = configs.get(target ?? '') ?? {};
-  return { name, description: '', config, status: 'Pending', locations: [...configs.keys()], used_by: [] };
+function viewPending({ target }: Call, kind: Kind, { name, type, configs, failed }: Pending) {
+  return {
+    name,
+    description: '',
+    config: target === undefined ? (failed ?? {}) : (configs.get(target) ?? {}),
+    status: failed === undefined ? 'Pending' : 'Errored',
+    locations: [...configs.keys()],
+    used_by: [],
+    ...(kind === 'Pool' ? { driver: type } : { type, managed: true }),
+  };
 }
 
 /** The fields that a pool and a network have in common. `member` is the one whose own keys are shown. */
@@ -136,6 +203,12 @@ export function describeParts(
     locations,
     member: target ?? (parts.length === 1 ? locations[0] : undefined),
   };
+}
+
+function requireOwn(config: Values, ownKeys: RegExp): void {
+  const shared = Object.keys(config).find((key) => !ownKeys.test(key));
+  if (shared !== undefined)
+    throw new LxdError(400, `Config key "${shared}" may not be used as member-specific key`);
 }
 
 function requireSameType(kind: Kind, pending: Pending | undefined, type: string): void {

@@ -1,28 +1,32 @@
-import { isApiError } from '../../api/api-error.ts';
-import { members, storagePools, storageVolumes } from '../../api/generated/resources.ts';
+import { isTrue } from '../../api/conditions.ts';
+import { storagePools, storageVolumes } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
-import { changeObject, checkName, findObject, getObject, listIfAllowed } from '../objects.ts';
+import { changeObject, checkName, findObject, getObject } from '../objects.ts';
 import { listUsablePools } from '../own-projects.ts';
 import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { show, updateRoutes } from './requests.ts';
 import { build, removeAndWait, waitUntilReady } from './writes.ts';
 import {
+  changePending,
   clearPending,
+  completePending,
   definePending,
   describeParts,
-  findPending,
-  gatherConfigs,
-  listPending,
-  viewPending,
-  type Pending,
+  listViews,
 } from './pending.ts';
 import { buildPool, ownPoolKeys, showPoolConfig, writePoolConfig } from './pool-config.ts';
 import { listUsers, listVisible, usersOf } from './users.ts';
 import { locateVolume } from './volumes/volume-access.ts';
 
 const path = '/storage-pools/:pool';
+const pools = {
+  kind: 'Pool',
+  resource: storagePools,
+  ownKeys: ownPoolKeys,
+  listUsable: listUsablePools,
+} as const;
 
 export const poolRoutes: RouteGroup = {
   extensions: ['storage', 'entity_description', 'storage_driver_ceph', 'storage_driver_cephfs'],
@@ -31,7 +35,7 @@ export const poolRoutes: RouteGroup = {
     { method: 'POST', path: '/storage-pools', handle: createPool },
     { method: 'GET', path, handle: showPool },
     ...updateRoutes(path, async (call, merge) => {
-      if (call.target !== undefined) await getObject(call, members, call.target, 'Cluster member');
+      if (await changePending(call, pools, call.param('pool'), merge)) return sync();
       const changed = await changeObject(call, storagePools, await getPool(call), (stored) => {
         const body = merge(viewPool(call, stored, () => []));
         const { member } = describeParts(call, stored.status?.members);
@@ -87,48 +91,18 @@ function viewPool(call: Call, pool: StoragePool, findUsers: FindUsers) {
   };
 }
 
-function viewPendingPool(call: Call, pending: Pending) {
-  return { ...viewPending(call, pending), driver: pending.type };
-}
-
-/** As in LXD, a restricted client gets no `config`, which has the hosts' paths. */
-function viewUsablePool(call: Call, pool: StoragePool, findUsers: FindUsers) {
-  const { name, description, driver, status, used_by } = viewPool(call, pool, findUsers);
-  return { name, description, driver, status, used_by, config: {}, locations: [] };
-}
-
 async function showPool(call: Call): Promise<Reply> {
-  const name = call.param('pool');
-  try {
-    const pool = await findObject(call, storagePools, name);
-    if (pool !== undefined) return show(viewPool(call, pool, await readUsers(call)));
-  } catch (error) {
-    if (!isApiError(error, 'Forbidden')) throw error;
-    const usable = (await listUsablePools(call)).find(({ metadata }) => metadata.name === name);
-    if (usable !== undefined) return show(viewUsablePool(call, usable, await readUsers(call)));
-    throw notFound('Storage pool');
-  }
-  const pending = await findPending(call, 'Pool', name);
-  if (pending === undefined) throw notFound('Storage pool');
-  return show(viewPendingPool(call, pending));
+  const findUsers = await readUsers(call);
+  const views = await listViews(call, pools, (one) => viewPool(call, one, findUsers));
+  const view = views.find(({ name }) => name === call.param('pool'));
+  if (view === undefined) throw notFound('Storage pool');
+  return show(view);
 }
 
 async function listPools(call: Call): Promise<Reply> {
-  const all = await listIfAllowed(call, storagePools);
   const findUsers = call.recursion === 0 ? () => [] : await readUsers(call);
-  const locate = ({ name }: { readonly name: string }): string => pathOf(['storage-pools', name]);
-  if (all === undefined) {
-    const usable = (await listUsablePools(call)).map((one) => viewUsablePool(call, one, findUsers));
-    return replyWithList(call, usable, locate);
-  }
-  const pending = (await listPending(call, 'Pool')).filter(
-    ({ name }) => !all.some(({ metadata }) => metadata.name === name),
-  );
-  const views = [
-    ...all.map((one) => viewPool(call, one, findUsers)),
-    ...pending.map((one) => viewPendingPool(call, one)),
-  ];
-  return replyWithList(call, views, locate);
+  const views = await listViews(call, pools, (one) => viewPool(call, one, findUsers));
+  return replyWithList(call, views, ({ name }) => pathOf(['storage-pools', name]));
 }
 
 async function createPool(call: Call): Promise<Reply> {
@@ -148,15 +122,20 @@ async function createPool(call: Call): Promise<Reply> {
   );
   const definition = { name, type: driver, config };
   if (call.target === undefined) {
-    const { shared, configs } = await gatherConfigs(call, 'Pool', definition, ownPoolKeys);
-    const pool = await call.clusterApi.create(storagePools, buildPool(blank, shared, configs), call.signal);
-    await clearPending(call, 'Pool', name);
-    await waitUntilReady(call, storagePools, pool);
+    await completePending(call, pools, definition, async (shared, configs) => {
+      const pool = await call.clusterApi.create(storagePools, buildPool(blank, shared, configs), call.signal);
+      await waitUntilReady(call, storagePools, pool).catch(async (error: unknown) => {
+        // A pool that a member is still creating, or whose client has left, stays.
+        if (isTrue((await findObject(call, storagePools, name))?.status, 'Stalled'))
+          await removeAndWait({ ...call, signal: call.lasting }, storagePools, pool);
+        throw error;
+      });
+    });
   } else {
     // Checks the name, the values and the caller's permission.
     const trial = buildPool(blank, {}, new Map([[call.target, config]]));
     await call.clusterApi.create(storagePools, trial, call.signal, { isDryRun: true });
-    await definePending(call, 'Pool', definition, ownPoolKeys);
+    await definePending(call, pools, definition);
   }
   return created(pathOf(['storage-pools', name]));
 }
