@@ -1,16 +1,19 @@
 import { machine, release } from 'node:os';
 import { ignoreReasons } from '../api/api-error.ts';
 import type { Cluster } from '../api/generated/cluster.ts';
-import { clusters } from '../api/generated/resources.ts';
+import type { Member } from '../api/generated/member.ts';
+import { clusters, members } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
 import { clusterRules } from '../lxd/cluster-settings.ts';
 import { showConfig, writeConfig } from '../lxd/views/config-view.ts';
 import { isTrusted, type Call, type RouteGroup } from './call.ts';
 import { checkEtag, etagOf } from './etag.ts';
-import { changeObject, findObject, getObject } from './objects.ts';
+import { findObject, getObject } from './objects.ts';
 import { sync, type Reply, LxdError } from './reply.ts';
+import { changeAddresses, memberAddressKey } from './resources/cluster/member-addresses.ts';
+import { changeOrRevert } from './resources/writes.ts';
 import { Body } from './body.ts';
-import { asText } from '../base/json-object.ts';
+import { asText, type JsonObject } from '../base/json-object.ts';
 import { findPasswordProblem, trustPasswordPlace } from '../membership/client/trust-password.ts';
 import { secrets } from '../api/builtin.ts';
 import { storeTrustPassword } from '../membership/client/store-trust-password.ts';
@@ -48,67 +51,82 @@ async function describeServer(call: Call): Promise<Reply> {
     auth_methods: ['tls'],
   };
   if (!isTrusted(call)) return sync({ ...common, auth: 'untrusted' });
-  const config = await showServer(
-    call,
-    await findObject(call, clusters, clusterName).catch(ignoreReasons('Forbidden')),
-  );
+  const [cluster, member] = await Promise.all([
+    findObject(call, clusters, clusterName).catch(ignoreReasons('Forbidden')),
+    findMember(call),
+  ]);
+  const config = await showServer(call, cluster, member);
   const { caller, server, namespace } = call;
   const { addresses = [], certificate = '', fingerprint = '' } = (await server.describeHttps()) ?? {};
+  const other = member?.metadata.name === server.memberName ? undefined : member;
+  const { architecture = machine(), kernel = release(), version = server.version } = other?.status ?? {};
   const environment = {
-    addresses,
+    addresses: other === undefined ? addresses : [other.spec.address],
     certificate,
     certificate_fingerprint: fingerprint,
-    architectures: [machine()],
+    architectures: [architecture],
     kernel: 'Linux',
-    kernel_architecture: machine(),
-    kernel_version: release(),
+    kernel_architecture: architecture,
+    kernel_version: kernel,
     driver: 'lxc | qemu',
     firewall: 'nftables',
     project: namespace,
     server: 'lxd',
     server_version: lxdVersion,
-    server_name: server.memberName,
-    server_pid: process.pid,
+    server_name: other?.metadata.name ?? server.memberName,
+    server_pid: other === undefined ? process.pid : 0,
     server_clustered: true,
     server_event_mode: 'full-mesh',
-    muster_version: server.version,
+    muster_version: version,
   };
   const auth = { auth: 'trusted', auth_user_name: caller.name, auth_user_method: caller.protocol };
   return sync({ config, ...common, ...auth, environment }, etagOf(config));
+}
+
+/** Returns undefined if the caller may not read Members. A member that is starting may have none yet. */
+function findMember(call: Call): Promise<Member | undefined> {
+  const read = call.target === undefined ? findObject : getObject;
+  return read(call, members, call.target ?? call.server.memberName).catch(ignoreReasons('Forbidden'));
 }
 
 /** As in LXD, a trust password is shown as `true`, and sending that back keeps it. */
 async function showServer(
   call: Call,
   cluster: Cluster | undefined,
+  member: Member | undefined,
 ): Promise<Readonly<Record<string, string | true>>> {
   if (cluster === undefined) return {};
   const secret = await call.clusterApi
     .get(secrets, trustPasswordPlace, call.signal)
     .catch(ignoreReasons('Forbidden'));
-  return { ...showConfig(clusterRules, cluster), ...(secret && { [passwordKey]: true }) };
+  return {
+    ...showConfig(clusterRules, cluster),
+    ...(member && { [memberAddressKey]: member.spec.address }),
+    ...(secret && { [passwordKey]: true }),
+  };
 }
 
 async function changeServer(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const isPatch = call.request.method === 'PATCH';
   const { [passwordKey]: password = isPatch ? true : '', ...others } = body.object('config').json;
-  const config = new Body({ config: others }).values('config') ?? {};
+  const { [memberAddressKey]: address, ...config } = new Body({ config: others }).values('config') ?? {};
   body.finish(readOnly);
   const problem = password === true || password === '' ? undefined : findPasswordProblem(asText(password));
   if (problem !== undefined) throw new LxdError(400, problem);
-  let hadPassword = false;
-  await changeObject(call, clusters, await getObject(call, clusters, clusterName), async (stored) => {
-    const shown = await showServer(call, stored);
-    checkEtag(call, etagOf(shown));
-    hadPassword = passwordKey in shown;
-    return writeConfig(
-      clusterRules,
-      stored,
-      isPatch ? { ...showConfig(clusterRules, stored), ...config } : config,
-    );
+  let shown: JsonObject = {};
+  const member = await findMember(call);
+  await changeOrRevert(call, clusters, await getObject(call, clusters, clusterName), {
+    async change(stored) {
+      shown = await showServer(call, stored, member);
+      checkEtag(call, etagOf(shown));
+      const kept = isPatch ? showConfig(clusterRules, stored) : {};
+      return writeConfig(clusterRules, stored, { ...kept, ...config });
+    },
+    settle: async (changed) =>
+      member && changeAddresses(call, member, address, [shown, showConfig(clusterRules, changed)]),
   });
-  if (password !== true && (password !== '' || hadPassword))
+  if (password !== true && (password !== '' || passwordKey in shown))
     await storeTrustPassword(call.clusterApi, asText(password), call.signal);
   return sync();
 }

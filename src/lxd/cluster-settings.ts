@@ -21,7 +21,7 @@ export const clusterRules: ConfigRules = {
   ...settingRules,
   keys: {
     ...settingRules.keys,
-    // Members serve LXD's API on the HTTPS port that they already have.
+    // All members then serve LXD's API on their HTTPS port. The address itself belongs to the member that is asked.
     'core.https_address': {
       path: ['lxdAPI', 'https'],
       read: (value) => (/^[\w.:[\]-]+$/.test(value) ? true : undefined),

@@ -85,7 +85,7 @@ function checkUserKey(key: string): string {
 }
 
 /** Normalizes an address: LXD omits the default port, and accepts `:PORT` for the wildcard. */
-function withPort(text: string): string {
+export function withPort(text: string): string {
   const address = text.trim();
   if (address === '') throw new UsageError('write every address as host or host:port');
   if (/^:\d+$/.test(address)) return `[::]${address}`;

@@ -3,12 +3,12 @@ import { findCondition } from '../../api/conditions.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
 import { systemClock } from '../../base/clock.ts';
+import { apiCertificatePlace, storeApiCertificate } from '../../membership/client/api-certificate-secret.ts';
 import {
-  apiCertificatePlace,
-  buildApiCertificateSecret,
-  type CertificateFiles,
-} from '../../membership/client/api-certificate-secret.ts';
-import { readCertificateChain, type CertificateChain } from '../../membership/client/certificate-chain.ts';
+  coversHost,
+  readCertificateChain,
+  type CertificateChain,
+} from '../../membership/client/certificate-chain.ts';
 import { readTextFile } from '../../documents/read-text.ts';
 import { readKubeconfigDocument } from '../../membership/client/read-kubeconfig-document.ts';
 import { formatYaml } from '../shared/yaml.ts';
@@ -36,7 +36,7 @@ export async function updateCertificate(
   const file = findOwnFile(findKubeconfigFiles(flags.kubeconfig, process.env));
   await withCluster(file, async (connection) => {
     const { items } = await connection.clusterApi.list(members, {}, connection.signal);
-    await store(connection, files);
+    await storeApiCertificate(connection.clusterApi, files, connection.signal);
     // Trust it at once, because the next request may already be served with it.
     await trust(file, chain.anchorPem);
     await waitUntilShown(connection, chain.fingerprint);
@@ -55,16 +55,6 @@ export async function removeCertificate(flags: GlobalFlags): Promise<void> {
     await trust(file, undefined);
     console.error('The members serve their own certificates again.');
   });
-}
-
-async function store({ clusterApi, signal }: ClusterConnection, files: CertificateFiles): Promise<void> {
-  const secret = buildApiCertificateSecret(files);
-  if ((await clusterApi.get(secrets, apiCertificatePlace, signal)) === undefined) {
-    await clusterApi.create(secrets, secret, signal);
-    return;
-  }
-  const { type, data } = secret;
-  await clusterApi.mergePatch(secrets, apiCertificatePlace, { type, data }, {}, signal);
 }
 
 async function trust(file: string, anchorPem: string | undefined): Promise<void> {
@@ -106,12 +96,10 @@ function isShownBy({ status }: Member, fingerprint: string): boolean {
 }
 
 /** Warns of uncovered addresses: the certificate is served only for the names that it covers, which users may not expect. */
-function warnOfHosts(all: readonly Member[], { certificates: [first] }: CertificateChain): void {
-  const missing = all.flatMap(({ spec }) => {
-    const { hostname } = new URL(`https://${spec.address}`);
-    const host = hostname.replace(/^\[|\]$/g, '');
-    return first.checkHost(host) === undefined && first.checkIP(host) === undefined ? [host] : [];
-  });
+function warnOfHosts(all: readonly Member[], chain: CertificateChain): void {
+  const missing = all
+    .map(({ spec }) => new URL(`https://${spec.address}`).hostname)
+    .filter((host) => !coversHost(chain, host));
   if (missing.length === 0) return;
   console.error(
     `The certificate does not cover ${missing.join(', ')}: clients that connect there still get the member's own certificate.`,

@@ -8,7 +8,7 @@ import { describeMoveProgress, findMoveHindrance, isAtTarget } from '../../api/p
 import { buildCancelPatch } from '../../api/placement/move.ts';
 import { withdrawRename } from '../../operations/withdraw-rename.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
-import type { Call } from '../call.ts';
+import type { Call, OperationOrder } from '../call.ts';
 import { changeObject, checkName, findObject, getObject, listObjects } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { requirePool } from '../resources/volumes/volume-access.ts';
@@ -44,17 +44,17 @@ export async function moveInstance(call: Call): Promise<Reply> {
     const isInPlace = targetNamespace === call.namespace && name === instance.metadata.name;
     if (isInPlace) return moveToPool(call, instance, pool, withoutSnapshots);
     await grantLike(call, instance, { ...instance, metadata: { namespace: targetNamespace, name } });
-    const run = (lasting: Call): Promise<void> => runTransfer(lasting, instance, wanted);
-    return call.startOperation({
-      description: 'Migrating instance',
-      resources: resourcesOf(call, instance.metadata.name),
-      run,
-    });
+    return startMigration(call, instance, (lasting) => runTransfer(lasting, instance, wanted));
   }
   if (withoutSnapshots) throw notSupported('A move to another member without snapshots');
   if (call.target === undefined) throw notSupported('A migration to another server');
   if (name !== instance.metadata.name) await checkRename(call, instance, name);
   return move(call, instance, call.target, name);
+}
+
+function startMigration(call: Call, { metadata }: Instance, run: OperationOrder['run']): Reply {
+  const resources = resourcesOf(call, metadata.name);
+  return call.startOperation({ description: 'Migrating instance', resources, run });
 }
 
 async function rename(call: Call, former: Instance, name: string): Promise<Reply> {
@@ -110,19 +110,15 @@ async function moveToPool(
     ...stored,
     spec: { ...stored.spec, moveToPool: pool, devices: { ...stored.spec.devices, [name]: device } },
   }));
-  return call.startOperation({
-    description: 'Migrating instance',
-    resources: resourcesOf(call, instance.metadata.name),
-    async run(lasting) {
-      await followChange(lasting, instance, changed, diskPatienceMs);
-      await lasting.clusterApi.mergePatch(
-        instances,
-        instance.metadata,
-        { spec: { moveToPool: null } },
-        {},
-        lasting.signal,
-      );
-    },
+  return startMigration(call, instance, async (lasting) => {
+    await followChange(lasting, instance, changed, diskPatienceMs);
+    await lasting.clusterApi.mergePatch(
+      instances,
+      instance.metadata,
+      { spec: { moveToPool: null } },
+      {},
+      lasting.signal,
+    );
   });
 }
 
@@ -132,35 +128,31 @@ async function move(call: Call, instance: Instance, target: string, name: string
   // `placement.member` is cleared, because it would take precedence over a group.
   const spec = { moveToPool: null, placement: { member: null, ...(await readPlacement(call)) } };
   const changed = await call.clusterApi.mergePatch(instances, instance.metadata, { spec }, {}, call.signal);
-  return call.startOperation({
-    description: 'Migrating instance',
-    resources: resourcesOf(call, instance.metadata.name),
-    async run(lasting, report) {
-      let last = changed;
-      const evaluate = (current: Instance): Progress => {
-        if (isAtTarget((last = current), target)) return classifyProgress(current);
-        const hindrance = findMoveHindrance(current);
-        const message = hindrance ?? describeMoveProgress(current) ?? 'waiting for a controller';
-        report({ fs_progress: message });
-        return { kind: 'waiting', isStalled: hindrance !== undefined, isMemberOffline: false, message };
-      };
-      try {
-        if ((await followInstance(lasting, changed, evaluate, diskPatienceMs)) === undefined)
-          throw new Error('The instance was deleted meanwhile');
-      } catch (error) {
-        // Revert the request: in LXD a failed move is not retried later.
-        if (findMoveHindrance(last) !== undefined && !isAtTarget(last, target))
-          await lasting.clusterApi.mergePatch(
-            instances,
-            last.metadata,
-            buildCancelPatch(last),
-            {},
-            lasting.lasting,
-          );
-        throw error;
-      }
-      if (name !== instance.metadata.name)
-        await runRename(lasting, await getObject(lasting, instances, instance.metadata.name), name);
-    },
+  return startMigration(call, instance, async (lasting, report) => {
+    let last = changed;
+    const evaluate = (current: Instance): Progress => {
+      if (isAtTarget((last = current), target)) return classifyProgress(current);
+      const hindrance = findMoveHindrance(current);
+      const message = hindrance ?? describeMoveProgress(current) ?? 'waiting for a controller';
+      report({ fs_progress: message });
+      return { kind: 'waiting', isStalled: hindrance !== undefined, isMemberOffline: false, message };
+    };
+    try {
+      if ((await followInstance(lasting, changed, evaluate, diskPatienceMs)) === undefined)
+        throw new Error('The instance was deleted meanwhile');
+    } catch (error) {
+      // Revert the request: in LXD a failed move is not retried later.
+      if (findMoveHindrance(last) !== undefined && !isAtTarget(last, target))
+        await lasting.clusterApi.mergePatch(
+          instances,
+          last.metadata,
+          buildCancelPatch(last),
+          {},
+          lasting.lasting,
+        );
+      throw error;
+    }
+    if (name !== instance.metadata.name)
+      await runRename(lasting, await getObject(lasting, instances, instance.metadata.name), name);
   });
 }

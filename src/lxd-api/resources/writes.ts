@@ -86,7 +86,7 @@ export async function runOperation(
 }
 
 /** Changes an object and waits with `settle`. If that fails, takes the change back, because LXD does not store a failed one. */
-export async function changeOrRevert<T extends Conditioned & { readonly spec: object }>(
+export async function changeOrRevert<T extends Conditioned & { readonly spec?: object | undefined }>(
   call: Call,
   resource: Resource<T>,
   given: T,

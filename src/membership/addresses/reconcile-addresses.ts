@@ -99,15 +99,18 @@ async function handOver(
 }
 
 async function report(
-  { context: { clock, logger }, clusterApi }: AddressesDeps,
+  { context: { clock, config: atStart, logger }, clusterApi }: AddressesDeps,
   { config: { address }, listeners }: Whereabouts,
   own: Member,
   problems: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
   const known = findCondition(own.status, 'Listening');
-  // Do not add the condition unless addresses were configured or there is a problem.
-  const isAsked = own.spec.clientAddresses !== undefined || own.status?.address !== undefined;
+  // Do not add the condition unless addresses were configured or changed, or there is a problem.
+  const isAsked =
+    own.spec.clientAddresses !== undefined ||
+    own.status?.address !== undefined ||
+    address !== atStart.address;
   if (known === undefined && problems.length === 0 && !isAsked) return;
   const told = [address, ...listeners.list()].join(', ');
   const saying =
@@ -116,7 +119,11 @@ async function report(
       : ({ status: 'False', reason: 'CannotListen', message: problems.join('; ') } as const);
   const { address: _before, ...status } = structuredClone(own.status ?? {});
   const draft = { ...own, status: own.spec.address === address ? status : { ...status, address } };
-  setCondition(draft.status, { type: 'Listening', ...saying }, clock.now());
+  setCondition(
+    draft.status,
+    { type: 'Listening', ...saying, observedGeneration: own.metadata.generation },
+    clock.now(),
+  );
   await commit(clusterApi, { resource: members, stored: own, draft, fieldManager }, signal);
   if (problems.length > 0 && known?.message !== saying.message)
     logger.warn({ problems }, 'cannot listen on every client address');

@@ -1,6 +1,7 @@
-import type { Secret } from '../../api/builtin.ts';
+import { secrets, type Secret } from '../../api/builtin.ts';
 import { decodeSecretText, encodeSecretText } from '../../api/formats/secret-text.ts';
 import { systemNamespace } from '../../api/names.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
 
 /** The Secret with the custom API certificate. It is a standard TLS Secret, so other tools can write it too. */
 export const apiCertificatePlace = { namespace: systemNamespace, name: 'api-certificate' } as const;
@@ -20,6 +21,20 @@ export function buildApiCertificateSecret({ certPem, keyPem }: CertificateFiles)
     type: secretType,
     data: { 'tls.crt': encodeSecretText(certPem), 'tls.key': encodeSecretText(keyPem) },
   };
+}
+
+export async function storeApiCertificate(
+  clusterApi: ClusterApi,
+  files: CertificateFiles,
+  signal: AbortSignal,
+): Promise<void> {
+  const secret = buildApiCertificateSecret(files);
+  if ((await clusterApi.get(secrets, apiCertificatePlace, signal)) === undefined) {
+    await clusterApi.create(secrets, secret, signal);
+    return;
+  }
+  const { type, data } = secret;
+  await clusterApi.mergePatch(secrets, apiCertificatePlace, { type, data }, {}, signal);
 }
 
 /** Missing keys become empty strings, which `readCertificateChain` then reports as invalid. */

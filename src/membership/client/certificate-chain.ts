@@ -1,4 +1,5 @@
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
+import { isIP } from 'node:net';
 
 /** A validated custom certificate chain for the API. */
 export interface CertificateChain {
@@ -57,6 +58,12 @@ export function readCertificateChain(
     expiresMs: Math.min(...[first, ...others].map(({ validToDate }) => validToDate.getTime())),
     fingerprint: first.fingerprint256.replaceAll(':', '').toLowerCase(),
   };
+}
+
+/** Whether the server's certificate is valid for the host of a URL. */
+export function coversHost({ certificates: [first] }: CertificateChain, hostname: string): boolean {
+  const host = hostname.replace(/^\[|\]$/g, '');
+  return (isIP(host) === 0 ? first.checkHost(host) : first.checkIP(host)) !== undefined;
 }
 
 function findChainProblem(

@@ -263,6 +263,12 @@ export const sections: readonly Section[] = [
       lxc cluster group delete g1
       lxc config set images.auto_update_interval=12; lxc config get images.auto_update_interval
       lxc config unset images.auto_update_interval
+      lxc info --target n1 | grep server_name
+      lxc storage create slow dir source=/no/such/place --target n1; lxc storage create slow dir 2>/dev/null
+      lxc storage show slow | grep ^status
+      lxc storage unset slow source --target n1; lxc storage create slow dir
+      lxc storage set slow rsync.bwlimit=100; lxc storage get slow rsync.bwlimit
+      lxc storage unset slow rsync.bwlimit; lxc storage delete slow
       lxc operation list -f csv | grep -c RUNNING`),
   },
 ];

@@ -3,10 +3,12 @@ import type { HostResources } from '../../../api/cluster/host-resources.ts';
 import { members, networks, storagePools } from '../../../api/generated/resources.ts';
 import { resourcePath } from '../../../api/resource.ts';
 import { isSharedDriver } from '../../../api/storage/is-shared-driver.ts';
+import { storeApiCertificate } from '../../../membership/client/api-certificate-secret.ts';
+import { coversHost, readCertificateChain } from '../../../membership/client/certificate-chain.ts';
 import { requestOnce } from '../../../runtime/request.ts';
 import type { Call, RouteGroup } from '../../call.ts';
 import { getObject, listIfAllowed } from '../../objects.ts';
-import { sync, type Reply } from '../../reply.ts';
+import { LxdError, sync, type Reply } from '../../reply.ts';
 import { groupRoutes } from './groups.ts';
 import { createJoinToken, joinTokens } from './join-tokens.ts';
 import { memberRoutes } from './members.ts';
@@ -29,10 +31,11 @@ export const clusterRoutes: RouteGroup = {
       'clustering_join_token',
       'clustering_evacuation',
     ],
-    ...['clustering_evacuation_mode', 'resources', 'resources_v2'],
+    ...['clustering_evacuation_mode', 'clustering_update_cert', 'resources', 'resources_v2'],
   ],
   routes: [
     { method: 'GET', path: '/cluster', handle: showCluster },
+    { method: 'PUT', path: '/cluster/certificate', handle: updateCertificate },
     { method: 'POST', path: '/cluster/members', handle: createJoinToken },
     ...memberRoutes,
     ...groupRoutes,
@@ -66,6 +69,23 @@ async function showCluster(call: Call): Promise<Reply> {
     enabled: true,
     member_config: [...ofPools, ...ofNetworks],
   });
+}
+
+/** A remote client pins the new certificate, so it would be locked out if the members did not serve that at its address. */
+async function updateCertificate(call: Call): Promise<Reply> {
+  const body = await call.readBody();
+  const [certPem = '', keyPem = ''] = [
+    body.text('cluster_certificate'),
+    body.text('cluster_certificate_key'),
+  ];
+  body.finish();
+  const chain = readCertificateChain(certPem, keyPem, call.clock.now());
+  if ('problem' in chain) throw new LxdError(400, `Invalid certificate: ${chain.problem}`);
+  const host = URL.parse(`https://${call.request.headers.host ?? ''}`)?.hostname ?? '';
+  if (call.caller.protocol === 'tls' && !coversHost(chain, host))
+    throw new LxdError(400, `The certificate does not cover ${host}, which this client connects to`);
+  await storeApiCertificate(call.clusterApi, { certPem, keyPem }, call.signal);
+  return sync();
 }
 
 /** Shows only the resources that a member reports: totals, and its disks. */

@@ -64,7 +64,7 @@ function viewMember(member: Member) {
   return {
     server_name: metadata.name,
     url: `https://${status.address ?? spec.address}`,
-    database: isVoter,
+    database: isVoter || status.databaseRole === 'stand-by',
     status: state,
     message: state === 'Online' ? 'Fully operational' : message,
     architecture: status.architecture ?? '',
