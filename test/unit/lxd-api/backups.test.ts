@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import { decompress } from '../../../src/lxd-api/streams/backups.ts';
+import { decompress } from '../../../src/lxd-api/streams/import-backup.ts';
 
 describe('lxd-api: decompressing a backup', () => {
   const content = randomBytes(100_000).fill(0, 0, 2);

@@ -70,6 +70,8 @@ export function buildLxcConfig(spec: InstanceSpec, host: InstanceHost, places: L
       : [['lxc.hook.start-host', `'${places.kernel.hook}'`] as const]),
     ['lxc.hook.stop', `'${places.plugDevices}'`],
     ['lxc.net.0.type', 'empty'],
+    // Brings up the loopback interface, which not every init does.
+    ['lxc.net.0.flags', 'up'],
     ['lxc.console.logfile', `${places.directory}/console.log`],
     ['lxc.console.size', '1MB'],
     ...startEntries(places),

@@ -52,6 +52,7 @@ lxc.cgroup.pids.max = 1000
 lxc.hook.start-host = '/data/instances/default_web/plug-devices'
 lxc.hook.stop = '/data/instances/default_web/plug-devices'
 lxc.net.0.type = empty
+lxc.net.0.flags = up
 lxc.console.logfile = /data/instances/default_web/console.log
 lxc.console.size = 1MB
 lxc.environment = GREETING=hello world
