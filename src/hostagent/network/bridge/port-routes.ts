@@ -10,7 +10,7 @@ import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { NetworkSpec } from '../driver.ts';
 import { routeProtocols } from '../route-protocols.ts';
 import { overlaps } from '../../../base/net/subnets.ts';
-import { type Seat } from './address-book.ts';
+import type { Seat } from './address-book.ts';
 
 interface RoutedPort {
   readonly id: string;
@@ -66,7 +66,7 @@ export class PortRoutes {
     signal: AbortSignal,
   ): Promise<Routed> {
     const taken = await this.#listTaken(id, signal);
-    const gateways = new Map<string, string>();
+    const gateways = new Map<string, readonly string[]>();
     let refusal: HostError | undefined;
     for (const subnet of wanted) {
       const gateway = findGateway(network, seat, subnet);
@@ -84,7 +84,7 @@ export class PortRoutes {
     await this.#hold(id, routes, signal);
     for (const [subnet, gateway] of gateways)
       await this.#ip(
-        ['route', 'replace', subnet, 'via', gateway, 'dev', network.interface, 'proto', protocol],
+        ['route', 'replace', subnet, ...gateway, 'dev', network.interface, 'proto', protocol],
         signal,
       );
     return { routes, refusal };
@@ -128,10 +128,13 @@ export class PortRoutes {
   }
 }
 
+/** Returns the route's words for its gateway. Without a subnet of that family, the NIC answers for the addresses itself. */
 function findGateway(
   { ipv4, ipv6 }: NetworkSpec,
   { hwaddr, ipv4Address }: Seat,
   subnet: string,
-): string | undefined {
-  return subnet.includes(':') ? ipv6 && linkLocalAddress(hwaddr) : ipv4 && ipv4Address;
+): readonly string[] | undefined {
+  if ((subnet.includes(':') ? ipv6 : ipv4) === undefined) return [];
+  const gateway = subnet.includes(':') ? linkLocalAddress(hwaddr) : ipv4Address;
+  return gateway === undefined ? undefined : ['via', gateway];
 }
