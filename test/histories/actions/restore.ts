@@ -9,7 +9,9 @@ export const restore = defineAction({
   async perform({ instance, snapshot }, run) {
     const to = run.recording.snapshots.get(snapshot);
     if (to === undefined) return;
-    const command = await run.muster(`restore ${instance} ${snapshot}`);
+    // Every other snapshot also brings back its settings, as `lxc restore` does.
+    const flags = /[02468]$/.test(snapshot) ? ' --with-settings' : '';
+    const command = await run.muster(`restore ${instance} ${snapshot}${flags}`);
     run.recording.losses.push({ resource: instances, name: instance, command, to });
   },
 });
