@@ -8,8 +8,8 @@ import { instances, snapshots, storageVolumes } from '../api/generated/resources
 import type { Snapshot, SnapshotOf } from '../api/generated/snapshot.ts';
 import { explainNotCreated } from '../api/storage/new-volume.ts';
 import { exportedAnnotation } from '../api/storage/snapshot-content.ts';
-import { nameSnapshotOf, selectSnapshots, shortNameOf } from '../api/storage/snapshot-names.ts';
-import { limitSettings } from '../api/storage/snapshot-settings.ts';
+import { nameSnapshotOf, selectSnapshots, shortNameOf, isLxdBackup } from '../api/storage/snapshot-names.ts';
+import { limitSettings, withSettingsOf } from '../api/storage/snapshot-settings.ts';
 import { nameSource } from '../api/storage/snapshot-source.ts';
 import { systemClock } from '../base/clock.ts';
 import { tarEnd } from '../base/tar/header.ts';
@@ -29,6 +29,8 @@ import { formatIndex } from './index-entry.ts';
 export interface ExportOrder {
   readonly of: SnapshotOf;
   readonly withSnapshots: boolean;
+  /** The short name of a snapshot. The export then has the disk and settings of that time, and only earlier snapshots. */
+  readonly at?: string | undefined;
   /** Where a packed disk is kept until its size is known. */
   readonly spoolDirectory: string;
 }
@@ -38,13 +40,18 @@ type Subject = Pick<ExportIndex, 'instance' | 'volume'>;
 /** Yields the file of an export. The first chunk is empty, and comes once the API has allowed every step. */
 export async function* exportArchive(
   client: Client,
-  { of, withSnapshots, spoolDirectory }: ExportOrder,
+  { of, withSnapshots, at, spoolDirectory }: ExportOrder,
 ): AsyncGenerator<Buffer, void> {
-  const subject = await readSubject(client, of);
-  const taken = withSnapshots ? await listTaken(client, of) : [];
+  const all = withSnapshots || at !== undefined ? await listTaken(client, of) : [];
+  const chosen = all.find((one) => shortNameOf(one) === at);
+  if (at !== undefined && chosen === undefined)
+    throw apiError('NotFound', `${nameSource(of)} has no ready snapshot ${at}`);
+  const subject = await readSubject(client, of, chosen);
+  const earlier = chosen === undefined ? all : all.slice(0, all.indexOf(chosen));
+  const taken = earlier.filter((one) => withSnapshots && !isLxdBackup(one));
   const job = startJob(client, 'export');
   try {
-    const now = await takeTemporary(job, of);
+    const now = chosen ?? (await takeTemporary(job, of));
     const exported = [];
     for (const one of taken) {
       const [name, { expiresAt, description, settings }] = [shortNameOf(one), one.spec];
@@ -65,11 +72,17 @@ export async function* exportArchive(
 }
 
 /** Refuses a subject without a disk, whose snapshot would wait for one. */
-async function readSubject(client: Client, of: SnapshotOf): Promise<Subject> {
+async function readSubject(client: Client, of: SnapshotOf, at: Snapshot | undefined): Promise<Subject> {
   const { kind, name } = of;
   const instance = kind === 'Instance' ? await read(client, instances, name) : undefined;
   if (instance?.status?.imageDigest !== undefined)
-    return { instance: { name, spec: instance.spec, ...carryMarks(instance.metadata) } };
+    return {
+      instance: {
+        name,
+        spec: ((at && withSettingsOf(instance, at)) ?? instance).spec,
+        ...carryMarks(instance.metadata),
+      },
+    };
   if (instance !== undefined)
     throw apiError('Conflict', `${name} has no disk yet; "muster info ${name}" shows what it is waiting for`);
   const volume = kind === 'Instance' ? undefined : await read(client, storageVolumes, name);

@@ -7,7 +7,7 @@ export interface Match extends Pick<Call, 'collection'> {
   readonly params: ReadonlyMap<string, string>;
 }
 
-const objectParams = [':name', ':pool', ':snapshot'];
+const objectParams = [':backup', ':name', ':pool', ':snapshot'];
 
 /** `pathname` begins with `/1.0`. Returns undefined if no route has this method and path. */
 export function findRoute(routes: readonly Route[], method: string, pathname: string): Match | undefined {

@@ -70,8 +70,8 @@ export function createExportImport(deps: ExportImportDeps): readonly StreamedSub
 }
 
 const serveExport: Serve = async ({ logger, spoolDirectory }, of, { query, response }, client) => {
-  const { snapshots } = readQuery(query, { snapshots: flag });
-  const chunks = exportArchive(client, { of, withSnapshots: snapshots !== 'false', spoolDirectory });
+  const { snapshots, at } = readQuery(query, { snapshots: flag, at: objectName });
+  const chunks = exportArchive(client, { of, withSnapshots: snapshots !== 'false', at, spoolDirectory });
   try {
     // A refusal is thrown before the first chunk, while an error response can still be sent.
     await chunks.next();
@@ -125,8 +125,7 @@ const serveImport: Serve = async ({ clock, memberName }, of, asked, client) => {
 };
 
 function readImportOrder({ kind, name }: SnapshotOf, { query, request }: SubresourceRequest) {
-  const ofVolume =
-    kind === 'StorageVolume' ? { type: /^(backup|iso)$/, sizeBytes: /^\d{1,15}$/ } : {};
+  const ofVolume = kind === 'StorageVolume' ? { type: /^(backup|iso)$/, sizeBytes: /^\d{1,15}$/ } : {};
   const { target, pool, type, sizeBytes, prepared, atomic } = readQuery(query, {
     target: objectName,
     pool: objectName,

@@ -51,3 +51,10 @@ export function chooseName(known: readonly Snapshot[]): string {
 
 /** A label on the Snapshots that a standby copy is being made from, which are deleted afterwards: the name of the instance. */
 export const standbyLabel = 'muster.dev/standby';
+
+/** A named backup of LXD's API is a snapshot with this description, followed by its options. */
+export const lxdBackupMark = 'LXD backup: ';
+
+export function isLxdBackup({ spec }: Snapshot): boolean {
+  return spec.description?.startsWith(lxdBackupMark) === true;
+}

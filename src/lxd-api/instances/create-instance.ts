@@ -17,7 +17,7 @@ import type { Call } from '../call.ts';
 import { checkName, findObject, getObject } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { resolveImage } from '../resources/resolve-image.ts';
-import { importBackup } from '../streams/backups.ts';
+import { importBackup } from '../streams/import-backup.ts';
 import { copyInstance } from './copy-instance.ts';
 import { diskPatienceMs, followInstance, resourcesOf } from './follow.ts';
 import { grantNew } from './grants.ts';

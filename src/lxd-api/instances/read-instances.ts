@@ -18,6 +18,8 @@ import { etagOf } from '../etag.ts';
 import { listIfAllowed, listObjects } from '../objects.ts';
 import { sync, type Reply } from '../reply.ts';
 import { getInstance, isInCollection, readSurroundings } from './read-surroundings.ts';
+import { isLxdBackup, selectSnapshots } from '../../api/storage/snapshot-names.ts';
+import { showBackup } from '../streams/backups.ts';
 
 /** If a member does not answer in this time, only the usage of its instances is omitted. */
 const usageMs = 5_000;
@@ -62,6 +64,9 @@ async function showFull(
     readNetworks(call),
   ]);
   const byInstance = Map.groupBy(selectShownSnapshots(taken), (one) => keyBeside(one, one.spec.of.name));
+  const backups = Map.groupBy(selectSnapshots(taken, 'Instance').filter(isLxdBackup), (one) =>
+    keyBeside(one, one.spec.of.name),
+  );
   return all.map((instance) => {
     const view = showInstance(instance, around);
     const state = showState(instance, view, usages.get(instance.metadata.uid), lans);
@@ -69,7 +74,7 @@ async function showFull(
       ...view,
       state,
       snapshots: byInstance.get(keyOf(instance))?.map((one) => showSnapshot(one, instance, around)) ?? null,
-      backups: null,
+      backups: backups.get(keyOf(instance))?.map(showBackup) ?? null,
     };
   });
 }

@@ -14,7 +14,7 @@ import { pathOf, replyWithList } from '../collection.ts';
 import { checkEtag, etagOf } from '../etag.ts';
 import { changeObject, checkName, findObject, listObjects } from '../objects.ts';
 import { LxdError, notFound, notSupported, sync, type Reply } from '../reply.ts';
-import { create, waitUntilReady } from '../resources/writes.ts';
+import { create, waitUntilReady, discard, remove } from '../resources/writes.ts';
 import { diskPatienceMs, resourcesOf } from './follow.ts';
 import { getInstance, readSurroundings } from './read-surroundings.ts';
 import { readOnlyFields } from './write-layer.ts';
@@ -86,7 +86,7 @@ async function createSnapshot(call: Call): Promise<Reply> {
   });
 }
 
-async function followSnapshot(call: Call, created: Snapshot): Promise<void> {
+export async function followSnapshot(call: Call, created: Snapshot): Promise<void> {
   const check = ({ status }: Snapshot): string | true => {
     const { message = 'waiting for its member', reason } = findCondition(status, 'Ready') ?? {};
     if (isTrue(status, 'Stalled') || reason === 'MemberOffline') throw new Error(message);
@@ -94,12 +94,7 @@ async function followSnapshot(call: Call, created: Snapshot): Promise<void> {
   };
   await waitUntil(call, snapshots, created, check, diskPatienceMs).catch(async (error: unknown) => {
     // Delete the Snapshot, which would otherwise be taken at some later time.
-    await call.clusterApi.delete(
-      snapshots,
-      created.metadata,
-      { uid: created.metadata.uid ?? '' },
-      call.lasting,
-    );
+    await discard(call, snapshots, created);
     throw error;
   });
 }
@@ -170,12 +165,7 @@ export async function renameSnapshot(
 async function deleteSnapshot(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const snapshot = await getSnapshot(call, instance, call.param('snapshot'));
-  await call.clusterApi.delete(
-    snapshots,
-    snapshot.metadata,
-    { uid: snapshot.metadata.uid ?? '' },
-    call.signal,
-  );
+  await remove(call, snapshots, snapshot);
   return call.startOperation({
     description: 'Deleting snapshot',
     resources: resourcesOf(call, instance.metadata.name),

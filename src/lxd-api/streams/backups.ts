@@ -1,35 +1,41 @@
-import { createInterface } from 'node:readline';
-import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { constants, createGunzip, createGzip } from 'node:zlib';
-import type { ImportStatus } from '../../api/formats/export-index.ts';
-import { instances } from '../../api/generated/resources.ts';
+import { constants, createGzip } from 'node:zlib';
+import { snapshots } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { resourcePath, type Resource } from '../../api/resource.ts';
-import { describeError } from '../../base/describe-error.ts';
-import { createByteReader, readSome } from '../../base/tar/byte-reader.ts';
 import { withQuery } from '../../runtime/request.ts';
 import { sendContent } from '../../runtime/send-content.ts';
 import type { Call, OperationOrder, Route } from '../call.ts';
-import { pathOf } from '../collection.ts';
-import { checkName, findObject } from '../objects.ts';
+import { never } from '../../lxd/views/instance-view.ts';
+import { replyWithList } from '../collection.ts';
+import { checkName, listObjects } from '../objects.ts';
 import { LxdError, notFound, notSupported, sync, type Reply } from '../reply.ts';
-import { readHeader } from './subresource.ts';
-import { toObjectName } from '../../api/formats/lxd-name.ts';
-import { grantNew } from '../instances/grants.ts';
+import { toLxdName } from '../../api/formats/lxd-name.ts';
+import type { Body } from '../body.ts';
+import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
+import { create, removeAndWait } from '../resources/writes.ts';
+import { followSnapshot, renameSnapshot } from '../instances/snapshot-routes.ts';
+import {
+  isLxdBackup,
+  lxdBackupMark,
+  nameSnapshotOf,
+  selectSnapshots,
+  shortNameOf,
+} from '../../api/storage/snapshot-names.ts';
+import { readExpiry } from '../resources/requests.ts';
 
-/** No backup is stored: its name holds its options, and the archive is written while it is downloaded. */
-const backupName = /^export-(all|instance)-(gzip|none)$/;
-const gzipMagic = Buffer.of(0x1f, 0x8b);
-
-type Resources = NonNullable<OperationOrder['resources']>;
+// No archive is stored: it is written while it is downloaded. A named backup is a hidden snapshot, which keeps the state of
+// its time. A backup without a name, as `lxc export` creates it, is only a name that holds its options.
+const optionsPattern = /^export-(all|instance)-(gzip|none)$/;
+const prefix = 'backup-';
 
 /** Instances or volumes. */
 interface Subjects<T extends KubernetesObject> {
   readonly resource: Resource<T>;
   readonly noun: string;
   readonly get: (call: Call) => Promise<T>;
-  readonly locate: (subject: T) => Resources;
+  /** Returns the subject's own path under its kind. */
+  readonly locate: (subject: T) => NonNullable<OperationOrder['resources']>;
 }
 
 /** The routes below `base`, which is the path of one instance or volume. */
@@ -37,146 +43,129 @@ export function backupRoutes<T extends KubernetesObject>(
   base: string,
   subjects: Subjects<T>,
 ): readonly Route[] {
-  const path = `${base}/backups`;
+  const [all, one] = [`${base}/backups`, `${base}/backups/:backup`];
   return [
-    { method: 'GET', path, handle: (call) => subjects.get(call).then(() => sync([])) },
-    { method: 'POST', path, handle: (call) => createBackup(call, subjects) },
-    { method: 'DELETE', path: `${path}/:backup`, handle: (call) => deleteBackup(call, subjects) },
-    { method: 'GET', path: `${path}/:backup/export`, handle: (call) => exportBackup(call, subjects) },
+    { method: 'GET', path: all, handle: (call) => listBackups(call, subjects) },
+    { method: 'POST', path: all, handle: (call) => createBackup(call, subjects) },
+    { method: 'GET', path: one, handle: async (call) => sync(showBackup(await getBackup(call, subjects))) },
+    { method: 'POST', path: one, handle: (call) => renameBackup(call, subjects) },
+    { method: 'DELETE', path: one, handle: (call) => deleteBackup(call, subjects) },
+    { method: 'GET', path: `${one}/export`, handle: (call) => exportBackup(call, subjects) },
   ];
+}
+
+export function showBackup(snapshot: Snapshot) {
+  const isAlone = snapshot.spec.description?.includes('-instance-') === true;
+  return {
+    name: shortNameOf(snapshot).slice(prefix.length),
+    created_at: snapshot.status?.takenAt ?? never,
+    expires_at: snapshot.spec.expiresAt ?? never,
+    ...(snapshot.spec.of.kind === 'Instance' ? { instance_only: isAlone } : { volume_only: isAlone }),
+    optimized_storage: false,
+  };
+}
+
+async function readBackups(call: Call, { kind, metadata }: KubernetesObject): Promise<readonly Snapshot[]> {
+  return selectSnapshots(await listObjects(call, snapshots, `spec.of.name=${metadata.name}`), kind).filter(
+    isLxdBackup,
+  );
+}
+
+async function listBackups<T extends KubernetesObject>(
+  call: Call,
+  { get, locate, resource }: Subjects<T>,
+): Promise<Reply> {
+  const subject = { ...(await get(call)), kind: resource.kind };
+  const [path = ''] = Object.values(locate(subject)).flat();
+  const views = (await readBackups(call, subject)).map(showBackup);
+  return replyWithList(call, views, ({ name }) =>
+    path.replace(/$|\?/, (rest) => `/backups/${encodeURIComponent(toLxdName(name))}${rest}`),
+  );
+}
+
+async function getBackup<T extends KubernetesObject>(
+  call: Call,
+  { get, noun, resource }: Subjects<T>,
+): Promise<Snapshot> {
+  const all = await readBackups(call, { ...(await get(call)), kind: resource.kind });
+  const found = all.find((one) => shortNameOf(one) === prefix + call.param('backup'));
+  if (found !== undefined) return found;
+  // Clients match LXD's wording.
+  throw notFound(
+    noun === 'instance' ? 'Load backup from database: Instance backup' : 'Storage volume backup',
+  );
+}
+
+function readName(body: Body): string {
+  const name = checkName('snapshot', body.text('name'));
+  if (optionsPattern.test(name)) throw new LxdError(400, `The name "${name}" is reserved`);
+  return prefix + name;
 }
 
 async function createBackup<T extends KubernetesObject>(
   call: Call,
-  { get, locate, noun }: Subjects<T>,
+  { get, locate, noun, resource }: Subjects<T>,
 ): Promise<Reply> {
-  const body = await call.readBody();
+  const [subject, body] = await Promise.all([get(call), call.readBody()]);
   const isAlone = ['instance_only', 'container_only', 'volume_only']
     .map((name) => body.flag(name))
     .includes(true);
   const compression = body.text('compression_algorithm') ?? 'gzip';
-  if (body.text('name') !== undefined) throw notSupported('A named backup that stays on the server');
   if (compression !== 'gzip' && compression !== 'none')
     throw notSupported('A compression other than gzip or none');
-  body.finish(['expires_at', 'version']);
+  body.finish(['expires_at', 'name', 'version']);
+  const options = `export-${isAlone ? 'instance' : 'all'}-${compression}`;
+  const of = { kind: resource.kind as SnapshotOf['kind'], name: subject.metadata.name }; // one of the two kinds of subjects
+  const spec = { of, description: lxdBackupMark + options, expiresAt: readExpiry(body) };
+  const snapshot =
+    body.text('name') === undefined
+      ? undefined
+      : await create(call, snapshots, { name: nameSnapshotOf(of, readName(body)) }, { spec });
   return call.startOperation({
     description: `Backing up ${noun}`,
-    resources: {
-      ...locate(await get(call)),
-      // lxc 5.0 removes exactly this prefix.
-      backups: [`/1.0/backups/export-${isAlone ? 'instance' : 'all'}-${compression}`],
-    },
-    run: () => Promise.resolve(),
+    // lxc 5.0 removes exactly this prefix.
+    resources: { ...locate(subject), backups: [`/1.0/backups/${body.text('name') ?? options}`] },
+    run: async (lasting) => snapshot && followSnapshot(lasting, snapshot),
   });
 }
 
-async function deleteBackup<T extends KubernetesObject>(
-  call: Call,
-  { get, noun }: Subjects<T>,
-): Promise<Reply> {
-  await get(call);
-  readOptions(call, noun);
-  return call.startOperation({ description: `Removing ${noun} backup`, run: () => Promise.resolve() });
+async function renameBackup<T extends KubernetesObject>(call: Call, subjects: Subjects<T>): Promise<Reply> {
+  const [snapshot, body] = await Promise.all([getBackup(call, subjects), call.readBody()]);
+  const name = readName(body);
+  body.finish();
+  return renameSnapshot(call, snapshot, name, subjects.locate(await subjects.get(call)));
+}
+
+async function deleteBackup<T extends KubernetesObject>(call: Call, subjects: Subjects<T>): Promise<Reply> {
+  const { snapshot } = await readOptions(call, subjects);
+  return call.startOperation({
+    description: `Removing ${subjects.noun} backup`,
+    run: async (lasting) => snapshot && removeAndWait(lasting, snapshots, snapshot),
+  });
 }
 
 async function exportBackup<T extends KubernetesObject>(
   call: Call,
-  { get, noun, resource }: Subjects<T>,
+  subjects: Subjects<T>,
 ): Promise<undefined> {
-  const { metadata } = await get(call);
-  const { hasSnapshots, isCompressed } = readOptions(call, noun);
-  const path = `${resourcePath(resource, metadata)}/export?snapshots=${hasSnapshots}`;
+  const { subject, snapshot, content, compression } = await readOptions(call, subjects);
+  const query = { snapshots: String(content === 'all'), at: snapshot && shortNameOf(snapshot) };
+  const path = withQuery(`${resourcePath(subjects.resource, subject.metadata)}/export`, query);
   const archive = await sendContent(call.endpoint, { method: 'GET', path }, call.signal);
   // Clients wait only briefly for the headers, and a snapshot may take long.
   call.response.writeHead(200, { 'content-type': 'application/octet-stream' }).flushHeaders();
   // Most of the archive is compressed already.
   await pipeline([
     archive,
-    ...(isCompressed ? [createGzip({ level: constants.Z_BEST_SPEED })] : []),
+    ...(compression === 'gzip' ? [createGzip({ level: constants.Z_BEST_SPEED })] : []),
     call.response,
   ]);
 }
 
-function readOptions(
-  { param }: Call,
-  noun: string,
-): { readonly hasSnapshots: boolean; readonly isCompressed: boolean } {
-  const [, content, compression] = backupName.exec(param('backup')) ?? [];
-  if (content === undefined) throw notFound(`${noun.charAt(0).toUpperCase()}${noun.slice(1)} backup`);
-  return { hasSnapshots: content === 'all', isCompressed: compression === 'gzip' };
-}
-
-/** `POST /instances` with an archive as its body. */
-export async function importBackup(call: Call): Promise<Reply> {
-  for (const header of ['devices', 'config'])
-    if (readHeader(call, header) !== undefined) throw notSupported(`Overriding the ${header} of a backup`);
-  const given = readHeader(call, 'name');
-  const name = given === undefined ? '-' : checkName('instance', given);
-  const pool = readHeader(call, 'pool');
-  const query = pool === undefined ? {} : { query: { pool: toObjectName(pool) } };
-  return importArchive(call, instances, { name, ...query }, (imported) => ({
-    instances: [pathOf(['instances', imported], call.namespace)],
-  }));
-}
-
-/** The name `-` stands for the one in the archive. Replies once the upload has been accepted. */
-export async function importArchive<T extends KubernetesObject>(
-  call: Call,
-  resource: Resource<T>,
-  { name, query }: { readonly name: string; readonly query?: { readonly pool: string } },
-  locate: (name: string) => Resources,
-): Promise<Reply> {
-  const subject = resourcePath(resource, { namespace: call.namespace, name });
-  const path = withQuery(`${subject}/import`, { ...query, atomic: 'true', target: call.target });
-  const body = Readable.from(decompress(call.request));
-  // The progress is read after the client's request has ended, so only the upload depends on its connection.
-  const answer = await sendContent(call.endpoint, { method: 'PUT', path, body }, call.lasting);
-  try {
-    const statuses = readStatuses(answer);
-    const { value: first } = await statuses.next();
-    if (first === undefined) throw new LxdError(500, 'The import ended without a result');
-    return call.startOperation({
-      description: 'Restoring backup',
-      resources: locate(first.name),
-      async run(lasting) {
-        const made =
-          resource.kind === instances.kind ? await findObject(lasting, instances, first.name) : undefined;
-        if (made !== undefined && made.metadata.uid === first.uid)
-          await grantNew(lasting, [[undefined, made]]);
-        let last = first;
-        for await (const status of statuses) last = status;
-        if (last.phase !== 'Succeeded') throw new Error(last.message ?? 'The import ended without a result');
-      },
-    });
-  } catch (error) {
-    answer.destroy();
-    throw error;
-  }
-}
-
-/** The `import` subresource takes only a plain tar archive. */
-export async function* decompress(upload: Readable): AsyncGenerator<Buffer> {
-  // Destroying the request would also destroy the error reply.
-  const reader = createByteReader(upload.iterator({ destroyOnReturn: false }));
-  try {
-    const magic = await reader.peek(2);
-    const content = Readable.from(readSome(reader));
-    yield* magic.equals(gzipMagic) ? gunzip(content) : content;
-  } catch (error) {
-    throw new LxdError(400, `Cannot read the backup: ${describeError(error)}`);
-  }
-}
-
-/** Not `compose()`: it stops listening when the input has ended, and the error of a truncated file would end the process. */
-async function* gunzip(content: Readable): AsyncGenerator<Buffer> {
-  const output = createGunzip().on('error', () => undefined);
-  try {
-    yield* content.on('error', (error) => output.destroy(error)).pipe(output);
-  } finally {
-    content.destroy();
-  }
-}
-
-async function* readStatuses(input: NodeJS.ReadableStream): AsyncGenerator<ImportStatus, undefined> {
-  for await (const line of createInterface({ input })) yield JSON.parse(line) as ImportStatus; // written by this member's own API
+async function readOptions<T extends KubernetesObject>(call: Call, subjects: Subjects<T>) {
+  const name = call.param('backup');
+  const snapshot = optionsPattern.test(name) ? undefined : await getBackup(call, subjects);
+  const [, content, compression] =
+    optionsPattern.exec(snapshot?.spec.description?.slice(lxdBackupMark.length) ?? name) ?? [];
+  return { subject: await subjects.get(call), snapshot, content, compression };
 }

@@ -6,7 +6,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { findDefaultHwaddr } from '../../api/instance/device-names.ts';
 import { transferLabel } from '../../api/link/replica.ts';
 import { keyBeside } from '../../api/resource.ts';
-import { selectSnapshots, shortNameOf } from '../../api/storage/snapshot-names.ts';
+import { selectSnapshots, shortNameOf, isLxdBackup } from '../../api/storage/snapshot-names.ts';
 import { withSettingsOf } from '../../api/storage/snapshot-settings.ts';
 import { instanceRules, profileRules } from '../instance-settings.ts';
 import type { LxdDevices, Values } from '../lxd-objects.ts';
@@ -118,10 +118,10 @@ export function showInstance(instance: Instance, around: Surroundings): Instance
   };
 }
 
-/** Returns the snapshots of instances, oldest first, without the temporary ones of a Transfer. */
+/** Returns the snapshots of instances, oldest first, without backups and the temporary ones of a Transfer. */
 export function selectShownSnapshots(all: readonly Snapshot[]): readonly Snapshot[] {
   return selectSnapshots(all, 'Instance').filter(
-    ({ metadata }) => metadata.labels?.[transferLabel] === undefined,
+    (one) => one.metadata.labels?.[transferLabel] === undefined && !isLxdBackup(one),
   );
 }
 

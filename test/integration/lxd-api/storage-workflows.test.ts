@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { get } from 'node:http';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import path from 'node:path';
@@ -183,5 +185,27 @@ describe('lxd-api: projects, volumes and images with the real lxc', function () 
     await fails('lxc import -q i1.tar.gz -s gone', /pool gone does not exist/);
     await run('lxc import -q i1.tar.gz && lxc import -q i1.tar.gz i2 -s next');
     assert.deepEqual([await poolOf('i1'), await poolOf('i2')], ['pool: $POOL', 'pool: next']);
+  });
+
+  it('keeps the state of a named backup, through renames, until it is deleted', async () => {
+    const post = (path: string, name: string) =>
+      run(`lxc query -X POST --wait -d '{"name":"${name}"}' /1.0/instances/${path}`);
+    await run('lxc init box b1 -c user.stage=old && lxc snapshot b1 early');
+    await post('b1/backups', 'Night_1');
+    await run('lxc config set b1 user.stage=new && lxc snapshot b1 late && lxc rename b1 b2');
+    await post('b2/backups/Night_1', 'kept');
+    assert.deepEqual(await member().call('GET', '/1.0/instances/b2/backups'), [
+      '/1.0/instances/b2/backups/kept',
+    ]);
+    assert.equal(await run('lxc list b2 -c S -f csv'), '2');
+    const socketPath = `${member().directory}/unix.socket`;
+    const [response] = await once(
+      get({ socketPath, path: '/1.0/instances/b2/backups/kept/export' }),
+      'response',
+    );
+    await writeFile(`${member().cluster.root}/lxc/b.tar.gz`, response);
+    assert.equal(await run('lxc import -q b.tar.gz b3 && lxc list b3 -c S,user.stage -f csv'), '1,old');
+    await run('lxc query -X DELETE --wait /1.0/instances/b2/backups/kept');
+    await fails('lxc query /1.0/instances/b2/backups/kept', /backup not found/);
   });
 });

@@ -16,7 +16,7 @@ import { pathOf } from '../../collection.ts';
 import { changeObject, checkName, getObject, listObjects } from '../../objects.ts';
 import { created, LxdError, notSupported, type Reply } from '../../reply.ts';
 import { runTransfer } from '../../run-transfer.ts';
-import { importArchive } from '../../streams/backups.ts';
+import { importArchive } from '../../streams/import-backup.ts';
 import { readHeader } from '../../streams/subresource.ts';
 import { listUsers } from '../users.ts';
 import { build, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';

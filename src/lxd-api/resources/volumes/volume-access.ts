@@ -5,7 +5,7 @@ import type { Snapshot } from '../../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { transferLabel } from '../../../api/link/replica.ts';
 import { nameInPool } from '../../../api/storage/name-in-pool.ts';
-import { selectSnapshots, shortNameOf } from '../../../api/storage/snapshot-names.ts';
+import { selectSnapshots, shortNameOf, isLxdBackup } from '../../../api/storage/snapshot-names.ts';
 import { asObject, parseJson, valueAt } from '../../../base/json-object.ts';
 import type { Values } from '../../../lxd/lxd-objects.ts';
 import { showConfig } from '../../../lxd/views/config-view.ts';
@@ -57,7 +57,7 @@ export async function listSnapshots(call: Call, volume?: StorageVolume): Promise
   const all = selectSnapshots(await listObjects(call, snapshots), storageVolumes.kind);
   // A Transfer's snapshots are temporary, and are hidden.
   return all
-    .filter(({ metadata }) => metadata.labels?.[transferLabel] === undefined)
+    .filter((one) => one.metadata.labels?.[transferLabel] === undefined && !isLxdBackup(one))
     .filter(({ spec }) => volume === undefined || spec.of.name === volume.metadata.name);
 }
 

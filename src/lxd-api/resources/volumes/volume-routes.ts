@@ -14,13 +14,12 @@ import { guardOf, withSpellings } from '../../../lxd/views/spellings.ts';
 import { volumeRules } from '../../../lxd/volume-settings.ts';
 import type { Call, RouteGroup } from '../../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../../collection.ts';
-import { diskPatienceMs } from '../../instances/follow.ts';
-import { renameSnapshot } from '../../instances/snapshot-routes.ts';
+import { renameSnapshot, followSnapshot } from '../../instances/snapshot-routes.ts';
 import { changeObject, checkName, findObject, listObjects, readProjectName } from '../../objects.ts';
 import { LxdError, sync, type Reply } from '../../reply.ts';
 import { backupRoutes } from '../../streams/backups.ts';
 import { readExpiry, show, updateRoutes, type Merge } from '../requests.ts';
-import { create, discard, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
+import { create, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
 import { listUsers, usersOf } from '../users.ts';
 import { createVolume, moveVolume } from './create-volume.ts';
 import {
@@ -258,12 +257,6 @@ async function createSnapshot(call: Call): Promise<Reply> {
       storage_volumes: [locateVolume(volume)],
       storage_volume_snapshots: [locateVolume(volume, 'snapshots', short)],
     },
-    async run(inner) {
-      await waitUntilReady(inner, snapshots, snapshot, diskPatienceMs).catch(async (error: unknown) => {
-        // Delete the Snapshot, which would otherwise be taken at some later time.
-        await discard(inner, snapshots, snapshot);
-        throw error;
-      });
-    },
+    run: (inner) => followSnapshot(inner, snapshot),
   });
 }
