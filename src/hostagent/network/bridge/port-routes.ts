@@ -128,13 +128,13 @@ export class PortRoutes {
   }
 }
 
-/** Returns the route's words for its gateway. Without a subnet of that family, the NIC answers for the addresses itself. */
+/** Returns the route's words for its gateway. Without an IPv4 subnet, the NIC answers ARP for the addresses itself. */
 function findGateway(
-  { ipv4, ipv6 }: NetworkSpec,
+  { ipv4 }: NetworkSpec,
   { hwaddr, ipv4Address }: Seat,
   subnet: string,
 ): readonly string[] | undefined {
-  if ((subnet.includes(':') ? ipv6 : ipv4) === undefined) return [];
-  const gateway = subnet.includes(':') ? linkLocalAddress(hwaddr) : ipv4Address;
-  return gateway === undefined ? undefined : ['via', gateway];
+  if (subnet.includes(':')) return ['via', linkLocalAddress(hwaddr)];
+  if (ipv4 === undefined) return [];
+  return ipv4Address === undefined ? undefined : ['via', ipv4Address];
 }

@@ -1,6 +1,7 @@
 import { bridgeGroup } from '../nft-table.ts';
 import { routeProtocols } from '../route-protocols.ts';
 import { begin, inheritMtu, requireParent, silence, stack, type Lines, type Wiring } from './script-parts.ts';
+import { linkLocalAddress } from '../../../base/net/eui64.ts';
 
 const protocol = routeProtocols.routedNic;
 const gateways = { ipv4: '169.254.0.1', ipv6: 'fe80::1' } as const;
@@ -105,7 +106,7 @@ export function wirePointToPoint(wiring: Wiring): Lines {
     ...raiseHostEnd,
     ...(wiring.host.routes ?? []).flatMap((subnet) => [
       requireUnrouted(subnet),
-      `ip route add ${subnet} dev "$id" proto ${protocol}`,
+      `ip route add ${subnet}${subnet.includes(':') ? ` via ${linkLocalAddress(wiring.host.hwaddr)}` : ''} dev "$id" proto ${protocol}`,
     ]),
   ];
 }

@@ -156,7 +156,9 @@ function buildRules(type: ParentType, host: NetworkHost): RenderedText {
   if (host.isUnfiltered) return buildOpenPort(id, host);
   const own = (address: string | undefined) =>
     address === undefined ? (type === 'routed' || type === 'p2p' ? [] : 'any') : [address];
-  return buildPortRules(id, { ...link, ipv4: own(ipv4Address), ipv6: own(ipv6Address), routes }, host);
+  // A p2p NIC has no IPv4 address to be a gateway, so it answers ARP for its subnets.
+  const ipv4 = type === 'p2p' ? routes.filter((subnet) => !subnet.includes(':')) : own(ipv4Address);
+  return buildPortRules(id, { ...link, ipv4, ipv6: own(ipv6Address), routes }, host);
 }
 
 /** A container's NIC is in use while its first process exists, and a VM's while its tap exists. */
