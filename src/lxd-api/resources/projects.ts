@@ -9,6 +9,7 @@ import {
   limitRanges,
   roleBindings,
   roles,
+  serviceAccounts,
 } from '../../api/builtin.ts';
 import {
   gitRepositories,
@@ -20,6 +21,10 @@ import {
   replicators,
   restrictions,
   storageVolumes,
+  disruptionBudgets,
+  networkAddressSets,
+  networkForwards,
+  placementGroups,
 } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { defaultNamespace, defaultProfile, restrictionName, systemNamespace } from '../../api/names.ts';
@@ -60,6 +65,12 @@ const unseenKinds: readonly Resource<KubernetesObject>[] = [
   instanceSets,
   replicators,
   secrets,
+];
+
+/** Settings that a rename would lose. */
+const uncopiedKinds: typeof unseenKinds = [
+  ...[disruptionBudgets, limitRanges, networkAddressSets, networkForwards, placementGroups],
+  ...[resourceQuotas, roleBindings, roles, serviceAccounts],
 ];
 
 export const projectRoutes: RouteGroup = {
@@ -227,7 +238,7 @@ async function renameProject(call: Call): Promise<Reply> {
   const [project, body] = await Promise.all([getProject(call), call.readBody()]);
   const name = checkName('project', body.text('name'));
   body.finish();
-  await requireEmpty(call, project.namespace, 'renamed', [roleBindings, roles, limitRanges]);
+  await requireEmpty(call, project.namespace, 'renamed');
   const [from, to] = [within(call, project.namespace), { ...call, namespace: name }];
   const profile = await findObject(from, profiles, defaultProfile);
   await establish(call, { ...project, namespace: copyAs(name, project.namespace) });
@@ -298,19 +309,18 @@ async function deleteProject(call: Call): Promise<Reply> {
   return sync();
 }
 
-async function requireEmpty(
-  call: Call,
-  namespace: Namespace,
-  verb: 'removed' | 'renamed',
-  moreKinds: typeof unseenKinds = [],
-): Promise<void> {
+async function requireEmpty(call: Call, namespace: Namespace, verb: 'removed' | 'renamed'): Promise<void> {
   if (namespace.metadata.name === defaultNamespace)
     throw new LxdError(403, `The 'default' project cannot be ${verb === 'removed' ? 'deleted' : verb}`);
   const inside = within(call, namespace);
   if (!(await isEmpty(inside, namespace))) throw new LxdError(400, `Only empty projects can be ${verb}`);
-  for (const resource of [...unseenKinds, ...moreKinds]) {
+  for (const resource of [...unseenKinds, ...(verb === 'renamed' ? uncopiedKinds : [])]) {
     const all = await listObjects(inside, resource);
-    const held = all.find(({ metadata }) => metadata.deletionTimestamp === undefined)?.metadata.name;
+    const held = all.find(
+      ({ metadata }) =>
+        metadata.deletionTimestamp === undefined &&
+        !(resource.kind === resourceQuotas.kind && metadata.name === quotaName),
+    )?.metadata.name;
     if (held !== undefined)
       throw new LxdError(400, `Only empty projects can be ${verb}: it has the ${resource.kind} ${held}`);
   }

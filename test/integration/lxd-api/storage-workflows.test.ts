@@ -150,6 +150,14 @@ describe('lxd-api: projects, volumes and images with the real lxc', function () 
     await run('lxc profile set default user.a=b --project early');
     await fails('lxc project rename early tight', /already exists/);
     await fails('lxc project rename tight other', /Only empty projects/);
+    const extra = { namespace: 'early', name: 'extra' };
+    await member().api.create(
+      resourceQuotas,
+      { apiVersion: 'v1', kind: 'ResourceQuota', metadata: extra, spec: { hard: { cpu: '1' } } },
+      signal,
+    );
+    await fails('lxc project rename early late', /it has the ResourceQuota extra/);
+    await member().api.delete(resourceQuotas, extra, {}, signal);
     await run('lxc project rename early late');
     assert.match(await run('lxc project info late -f csv'), /INSTANCES,3,0[^]*NETWORKS,2,0/);
     assert.equal(
