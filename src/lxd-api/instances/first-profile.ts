@@ -4,7 +4,6 @@ import { toLxdName } from '../../api/formats/lxd-name.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { profiles } from '../../api/generated/resources.ts';
 import { defaultProfile } from '../../api/names.ts';
-import type { LxdDevices } from '../../lxd/lxd-objects.ts';
 import { guardOf, readSpellings, withSpellings } from '../../lxd/views/spellings.ts';
 import type { Call } from '../call.ts';
 import { changeObject, findObject } from '../objects.ts';
@@ -41,5 +40,8 @@ export function splitDevices<T>(
 }
 
 export function withoutHidden(profile: Profile): Profile {
-  return { ...profile, spec: { ...profile.spec, devices: splitDevices(profile, profile.spec.devices ?? {}).shown } };
+  return {
+    ...profile,
+    spec: { ...profile.spec, devices: splitDevices(profile, profile.spec.devices ?? {}).shown },
+  };
 }

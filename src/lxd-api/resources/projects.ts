@@ -316,11 +316,9 @@ async function requireEmpty(call: Call, namespace: Namespace, verb: 'removed' | 
   if (!(await isEmpty(inside, namespace))) throw new LxdError(400, `Only empty projects can be ${verb}`);
   for (const resource of [...unseenKinds, ...(verb === 'renamed' ? uncopiedKinds : [])]) {
     const all = await listObjects(inside, resource);
-    const held = all.find(
-      ({ metadata }) =>
-        metadata.deletionTimestamp === undefined &&
-        !(resource.kind === resourceQuotas.kind && metadata.name === quotaName),
-    )?.metadata.name;
+    const own = { [resourceQuotas.kind]: quotaName, [serviceAccounts.kind]: 'default' }[resource.kind];
+    const held = all.find(({ metadata }) => metadata.deletionTimestamp === undefined && metadata.name !== own)
+      ?.metadata.name;
     if (held !== undefined)
       throw new LxdError(400, `Only empty projects can be ${verb}: it has the ${resource.kind} ${held}`);
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
-import { get } from 'node:http';
+import { get, type IncomingMessage } from 'node:http';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import path from 'node:path';
@@ -207,10 +207,8 @@ describe('lxd-api: projects, volumes and images with the real lxc', function () 
     ]);
     assert.equal(await run('lxc list b2 -c S -f csv'), '2');
     const socketPath = `${member().directory}/unix.socket`;
-    const [response] = await once(
-      get({ socketPath, path: '/1.0/instances/b2/backups/kept/export' }),
-      'response',
-    );
+    const asked = get({ socketPath, path: '/1.0/instances/b2/backups/kept/export' });
+    const [response] = (await once(asked, 'response')) as [IncomingMessage];
     await writeFile(`${member().cluster.root}/lxc/b.tar.gz`, response);
     assert.equal(await run('lxc import -q b.tar.gz b3 && lxc list b3 -c S,user.stage -f csv'), '1,old');
     await run('lxc query -X DELETE --wait /1.0/instances/b2/backups/kept');
