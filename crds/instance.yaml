@@ -178,7 +178,7 @@ spec:
                   type: boolean
                 hold:
                   description: >-
-                    Internal. Set by a Transfer or by "muster adopt". It keeps the instance stopped, regardless of running, while
+                    Internal. Set by a Transfer, "muster adopt" or "lxc copy". It keeps the instance stopped, regardless of running, while
                     its disk is transferred to or from another cluster. Remove it only if you know that the instance is not
                     running there.
                   type: string

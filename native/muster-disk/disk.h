@@ -9,6 +9,7 @@ struct space {
 };
 
 _Noreturn void fail(const char *doing, const char *what);
+int open_mapped_namespace(const char *uids, const char *gids);
 
 /* audit.c */
 void audit(const char *rootfs, const char *base);
@@ -22,6 +23,9 @@ void borrow(const char *pid, const char *folder);
 /* cephfs.c */
 int is_in_ceph_fuse(const char *directory);
 int open_shifted(const char *directory, long offset);
+
+/* enclose.c */
+void enclose(const char *rootfs, bool is_writable, const char *uids, const char *gids, const char *library);
 
 /* project.c */
 void make_project(const char *path);

@@ -54,6 +54,9 @@
  *       Like confine without a map, and every other mount is read-only.
  *   muster-disk borrow PID FOLDER PROGRAM ARGUMENT...
  *       Runs the program, with that process's directory mounted read-only at /run/rootfs: see borrow.c.
+ *   muster-disk enclose ROOTFS ro|rw UIDS GIDS LIBRARY PROGRAM ARGUMENT...
+ *       Runs the program in a root directory of its own, with ROOTFS at /volume/rootfs and LIBRARY at /preload: see enclose.c.
+ *     UIDS and GIDS are the maps of its user namespace, and it has the first ID of each. If they are empty, it is the host's root.
  *   muster-disk as BASE COUNT PROGRAM ARGUMENT...
  *       Runs the program as root of a new user namespace, which has the users and groups from BASE on.
  */
@@ -68,6 +71,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -81,12 +85,11 @@ void fail(const char *doing, const char *what)
 	exit(1);
 }
 
-static void write_map(pid_t pid, const char *name, char **ids)
+static void write_map(pid_t pid, const char *name, const char *map)
 {
-	char path[64], map[128];
-	int fd, length;
+	char path[64];
+	int fd, length = strlen(map);
 	snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
-	length = snprintf(map, sizeof map, "%s %s %s", ids[0], ids[1], ids[2]);
 	fd = open(path, O_WRONLY | O_CLOEXEC);
 	if (fd < 0 || write(fd, map, length) != length)
 		fail("writing", path);
@@ -94,19 +97,22 @@ static void write_map(pid_t pid, const char *name, char **ids)
 }
 
 /* An idmapped mount takes its map from a user namespace, which lives while it has a process or an open descriptor. */
-static int open_user_namespace(char **ids)
+int open_mapped_namespace(const char *uids, const char *gids)
 {
 	char path[64];
 	int fd;
-	pid_t pid = syscall(SYS_clone, CLONE_NEWUSER | SIGCHLD, NULL, NULL, NULL, NULL);
+	pid_t parent = getpid(), pid = syscall(SYS_clone, CLONE_NEWUSER | SIGCHLD, NULL, NULL, NULL, NULL);
 	if (pid < 0)
 		fail("making", "a user namespace");
 	if (pid == 0) {
-		pause();
+		/* The kernel may refuse a map, and the parent then exits without killing us. */
+		prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+		if (getppid() == parent)
+			pause();
 		_exit(0);
 	}
-	write_map(pid, "uid_map", ids);
-	write_map(pid, "gid_map", ids);
+	write_map(pid, "uid_map", uids);
+	write_map(pid, "gid_map", gids);
 	snprintf(path, sizeof path, "/proc/%d/ns/user", pid);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
@@ -114,6 +120,13 @@ static int open_user_namespace(char **ids)
 	kill(pid, SIGKILL);
 	waitpid(pid, NULL, 0);
 	return fd;
+}
+
+static int open_user_namespace(char **ids)
+{
+	char map[128];
+	snprintf(map, sizeof map, "%s %s %s", ids[0], ids[1], ids[2]);
+	return open_mapped_namespace(map, map);
 }
 
 static void become_root_of(char *base, char *count)
@@ -305,6 +318,11 @@ int main(int argc, char **argv)
 		borrow(argv[2], argv[3]);
 		execvp(argv[4], argv + 4);
 		fail("starting", argv[4]);
+	}
+	if (argc > 7 && strcmp(argv[1], "enclose") == 0) {
+		enclose(argv[2], strcmp(argv[3], "rw") == 0, argv[4], argv[5], argv[6]);
+		execvp(argv[7], argv + 7);
+		fail("starting", argv[7]);
 	}
 	if (argc > 4 && strcmp(argv[1], "as") == 0) {
 		become_root_of(argv[2], argv[3]);

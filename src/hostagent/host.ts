@@ -38,6 +38,7 @@ import { guardStorageDriver } from './storage/guard-driver.ts';
 import type { StorageDrivers } from './storage/locate-pool.ts';
 import { createZfsDriver } from './storage/zfs/zfs-driver.ts';
 import { fillFromDirectory, type Filling } from './transfer/fill-from-directory.ts';
+import { receiveFromPeer, type PeerReception } from './transfer/peer-rsync.ts';
 import type { VirtualAddressDriver } from './virtual-address/driver.ts';
 import { createKeepalivedDriver } from './virtual-address/keepalived-driver.ts';
 import { joinDrivers } from './instance/join-drivers.ts';
@@ -96,6 +97,8 @@ export interface Host {
   readonly paths?: HostPaths;
   /** Absent where volumes have no files. */
   readonly fill?: (filling: Filling, report: ReportProgress, signal: AbortSignal) => Promise<boolean>;
+  /** Absent where volumes have no files. */
+  readonly receiveFromPeer?: (reception: PeerReception, signal: AbortSignal) => AsyncIterable<Buffer>;
   /** Absent where volumes have no owners. */
   readonly ids?: Pick<IdBook, 'hold' | 'release' | 'share'>;
 }
@@ -139,6 +142,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
     findInRegistry: createRegistryFinder({ commands, sessions, clock, directory: places.pulls }),
     ids,
     fill: (...given) => fillFromDirectory(trees, ...given),
+    receiveFromPeer: (...given) => receiveFromPeer(trees, ...given),
     guard: createProcessGuard({ commands, clock, directory: places.instances }),
     virtualAddress: createKeepalivedDriver({ commands, clock, directory: places.virtualAddress }),
     bgp: new BgpSpeaker(commands, clock, places),

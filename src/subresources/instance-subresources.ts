@@ -13,12 +13,16 @@ import { forwardRequest, type ServingDeps } from './forward-request.ts';
 import type { UsageReader } from './read-usage.ts';
 import { serveFiles } from './serve-files.ts';
 import { serveLog } from './serve-log.ts';
+import { serveRsync, type RsyncDeps } from './serve-rsync.ts';
 import { SessionServer } from './serve-session.ts';
 import { serveSftp } from './serve-sftp.ts';
 import { SessionSlots } from './session-slots.ts';
 import { serveInstanceState, serveMemberState } from './serve-state.ts';
 
-export interface InstanceSubresourcesDeps extends ServingDeps<{ readonly driver: InstanceDriver }> {
+/** Without a host, rsync is not served. */
+type Found = Partial<Pick<RsyncDeps, 'clusterApi' | 'host'>> & { readonly driver: InstanceDriver };
+
+export interface InstanceSubresourcesDeps extends ServingDeps<Found> {
   /** The usage of this host and its instances. */
   readonly usage: UsageReader;
   readonly events: Pick<EventRecorder, 'record'>;
@@ -52,9 +56,13 @@ export function createInstanceSubresources(deps: InstanceSubresourcesDeps): read
     deps,
     'FileAccess',
     'access files',
-    within(capacity, (asked, driver) =>
-      asked.query.has('sftp') ? serveSftp(asked, driver, deps.clock) : serveFiles(asked, driver),
-    ),
+    within(capacity, (asked, driver) => {
+      if (asked.query.has('sftp')) return serveSftp(asked, driver, deps.clock);
+      if (!asked.query.has('rsync')) return serveFiles(asked, driver);
+      const { host, clusterApi } = deps.find() ?? {};
+      if (host && clusterApi) return serveRsync(asked, { host, clusterApi, clock: deps.clock });
+      throw apiError('BadRequest', 'instances on this member have no disks');
+    }),
   );
   const log = within(capacity, (asked, driver) => serveLog(asked, driver, deps.clock));
   const memberState: Serve = (asked) => serveMemberState(asked, deps.usage);

@@ -33,16 +33,42 @@ export async function serveSftp(
     throw apiError('BadRequest', 'sftp must be read or write');
   if (verb === 'update') await Promise.all([requireVerb(asked, 'get'), requireVerb(asked, 'delete')]);
   const instance = asked.object as unknown as Instance; // the API server has validated it
+  await whileItStays(
+    asked,
+    clock,
+    () => true,
+    async (signal) => {
+      const work = { action: 'sftp', path: '/', isReadOnly: verb !== 'update' } as const;
+      const session = await openInstance(
+        driver,
+        instance,
+        (name) => files(name, work, signal),
+        'also stopped',
+      );
+      session.ended.catch(() => undefined); // reported to the client, if there still is one
+      await serveChannels({ request, response, query, clock }, protocol, session, signal);
+    },
+  );
+}
+
+/** Aborts `serve` once the instance has left this member, or is no longer `isUsable`. */
+export async function whileItStays(
+  asked: SubresourceRequest,
+  clock: Clock,
+  isUsable: (now: Instance) => boolean,
+  serve: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const instance = asked.object as unknown as Instance; // the API server has validated it
   const over = new AbortController();
-  const signal = AbortSignal.any([asked.signal, over.signal]);
-  const end = (): void => over.abort(new Error('the SFTP session has ended'));
+  const end = (): void => over.abort(new Error('the session has ended'));
   const stopChecking = repeat(
     clock,
     () => checkMs,
     () => {
       asked.readAgain().then(
-        (now) => {
-          if (hasLeft(instance, now as unknown as Instance)) end(); // the API server has validated it
+        (object) => {
+          const now = object as unknown as Instance; // the API server has validated it
+          if (hasLeft(instance, now) || !isUsable(now)) end();
         },
         (error: unknown) => {
           // Ignore all other errors, so that a leader election does not end the session.
@@ -52,10 +78,7 @@ export async function serveSftp(
     },
   );
   try {
-    const work = { action: 'sftp', path: '/', isReadOnly: verb !== 'update' } as const;
-    const session = await openInstance(driver, instance, (name) => files(name, work, signal), 'also stopped');
-    session.ended.catch(() => undefined); // reported to the client, if there still is one
-    await serveChannels({ request, response, query, clock }, protocol, session, signal);
+    await serve(AbortSignal.any([asked.signal, over.signal]));
   } finally {
     stopChecking();
     end();
@@ -68,8 +91,8 @@ function hasLeft(before: Instance, now: Instance): boolean {
   return isDeleted || isHeldStill(now) || now.status?.epoch !== before.status?.epoch;
 }
 
-/** The request was authorized as `update`, but SFTP also reads and deletes. */
-async function requireVerb(
+/** The request was authorized as `update`, but SFTP and rsync also read and delete. */
+export async function requireVerb(
   { object, namespace, connectAsUser, user, signal }: SubresourceRequest,
   verb: string,
 ): Promise<void> {
@@ -96,6 +119,6 @@ async function requireVerb(
   if (!status.allowed)
     throw apiError(
       'Forbidden',
-      `user "${user.name}" cannot ${verb} instances/files, which writing by SFTP requires`,
+      `user "${user.name}" cannot ${verb} instances/files, which writing by SFTP or rsync requires`,
     );
 }

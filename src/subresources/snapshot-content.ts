@@ -11,6 +11,7 @@ import { openSnapshotContent } from '../hostagent/snapshot/open-content.ts';
 import type { Packing } from '../hostagent/storage/driver.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';
+import { serveSnapshotRsync } from './serve-rsync.ts';
 
 type SnapshotContentDeps = ServingDeps<{ readonly host: Host; readonly clusterApi: ClusterApi }>;
 
@@ -32,6 +33,7 @@ export function createSnapshotContent(deps: SnapshotContentDeps): StreamedSubres
       const packing = readPacking(query.get('compression') ?? 'gzip');
       const { host, clusterApi, ...started } = requireStarted(deps);
       if (member !== deps.memberName) return forwardRequest(asked, member, { ...started, what: 'snapshot' });
+      if (query.has('rsync')) return serveSnapshotRsync(asked, { host, clusterApi, clock: deps.clock });
       const refuse = (error: unknown): never => {
         throw apiError('Conflict', describeError(error));
       };

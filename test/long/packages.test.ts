@@ -185,9 +185,9 @@ describe('long: packages', function () {
       runOnStack(stack, script, { shared: path.join(work, 'arm64/usr/lib/muster') });
     for (const name of ['muster', 'musterd'])
       assert.equal(await run(`qemu-aarch64 ./node build/app/${name}.js --version`), `${readVersion()}\n`);
-    // muster-acl, muster-pace and muster-sftp are libraries.
+    // muster-acl, muster-nodes, muster-pace and muster-sftp are libraries.
     const helpers = (await readdir(path.join(root, 'build'))).filter((name) =>
-      /^muster-(?!acl|pace|sftp)/.test(name),
+      /^muster-(?!acl|nodes|pace|sftp)/.test(name),
     );
     for (const name of helpers) {
       // Without arguments each refuses, or waits for input; a program that cannot be loaded ends with 127 or 255.

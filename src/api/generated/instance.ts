@@ -39,7 +39,7 @@ export interface InstanceSpec {
    */
   ephemeral?: boolean | undefined;
   /**
-   * Internal. Set by a Transfer or by "muster adopt". It keeps the instance stopped, regardless of running, while its disk is transferred to or from another cluster. Remove it only if you know that the instance is not running there.
+   * Internal. Set by a Transfer, "muster adopt" or "lxc copy". It keeps the instance stopped, regardless of running, while its disk is transferred to or from another cluster. Remove it only if you know that the instance is not running there.
    */
   hold?: string | undefined;
   live?: InstanceLive | undefined;

@@ -6,6 +6,7 @@ import { isHeld } from '../placement/evacuation.ts';
 import { isHandedOver, type Move } from '../placement/move.ts';
 import { findDueRequests } from '../storage/disk-requests.ts';
 import { adoptionHold } from './adoption.ts';
+import { incomingHold } from './incoming.ts';
 
 export type Claim = InstanceStatusClaim;
 
@@ -114,6 +115,8 @@ function findRename({ status: { imageDigest, renamedFrom, renamedTo } = {} }: Cl
 
 function findTransfer({ spec: { hold }, status }: Claimable): Claim | undefined {
   if (hold === undefined) return undefined;
+  if (hold === incomingHold)
+    return { action: 'Transfer', holder: 'a copy from another server (spec.hold)', keepsStopped: true };
   // The API server has looked up the Transfer's name, if that is in this cluster.
   const known = status?.claim?.action === 'Transfer' ? status.claim.holder : undefined;
   const holder = hold === adoptionHold ? '"muster adopt"' : (known ?? 'a Transfer (spec.hold)');

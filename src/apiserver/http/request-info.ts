@@ -43,7 +43,8 @@ export function parseRequestInfo(method: string, url: URL): RequestInfo | undefi
 function findConnectVerb(place: Place, query: URLSearchParams): 'create' | 'update' | undefined {
   if (isConnecting(place)) return 'create';
   const mayReachFiles = place.subresource === 'files' || place.subresource === 'proxy';
-  return mayReachFiles && query.getAll('sftp').includes('write') ? 'update' : undefined;
+  const writes = query.getAll('sftp').includes('write') || query.getAll('rsync').includes('receive');
+  return mayReachFiles && writes ? 'update' : undefined;
 }
 
 /** For a proxy, the proxied path decides, so that read-only access to the other cluster does not allow a shell there. */

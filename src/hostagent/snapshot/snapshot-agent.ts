@@ -11,6 +11,7 @@ import { snapshotFinalizer } from '../../api/names.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
+import { readTakenMs } from '../../api/instance/incoming.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -252,7 +253,9 @@ async function report(
   const draft = structuredClone(stored);
   const status = (draft.status ??= {});
   if (ready.status === 'True')
-    status.takenAt ??= (stored.spec.renamedFrom ?? stored.spec.from)?.takenAt ?? formatTimestamp(clock.now());
+    status.takenAt ??=
+      (stored.spec.renamedFrom ?? stored.spec.from)?.takenAt ??
+      formatTimestamp(readTakenMs(stored, clock.now()));
   say(draft, status, readyCondition, ready, clock.now());
   await commitDraft(deps, resource, stored, draft, signal);
   const before = findCondition(stored.status, readyCondition)?.reason;

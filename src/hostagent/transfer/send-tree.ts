@@ -12,6 +12,7 @@ import { equipReader } from '../storage/content/tree-rights.ts';
 import type { PoolRef, Sending } from '../storage/driver.ts';
 import { volumesOf } from '../storage/pool-files.ts';
 import { findRawDevice } from '../storage/raw/raw-device.ts';
+import { sendToPeer } from './peer-rsync.ts';
 import { describeSendingBlocks, findDiskScript, readFoundDisk } from './sync-blocks.ts';
 import { describeIndexing, describePackingState, describeSending, refuseRawArchive } from './sync-files.ts';
 import { nameSent } from './transfer-entries.ts';
@@ -122,6 +123,7 @@ async function openAnswer(
   if (call.kind === 'archive' && device !== undefined) throw refuseRawArchive();
   if (call.kind === 'state') return run(describePackingState(directory));
   const found = await readOwned(deps, directory, signal);
+  if (call.kind === 'peer') return sendToPeer(deps, found, { ...call, input }, signal);
   if (call.kind === 'survey') return [Buffer.from(JSON.stringify(await auditTree(files, found, signal)))];
   const tree = equipReader(found, call.rights ?? 'usual');
   if (call.kind === 'archive') return archiveTree(sessions, tree, signal);

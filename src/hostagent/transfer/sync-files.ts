@@ -27,7 +27,7 @@ const compression = ['--compress', '--compress-choice=zstd', '--compress-level=-
 const rsyncRaces = [23, 24];
 
 // rsync starts its peer through a remote shell. This fake shell connects it to the script's own input and output instead.
-const receiveScript = `
+export const clientScript = `
 exec 3<&0 4>&1 </dev/null >&2
 exec rsync --blocking-io --rsh='sh -c "exec 5<&0; cat <&5 >&4 2>&- & exec cat <&3"' "$@"
 `;
@@ -253,7 +253,7 @@ export async function pullFiles(
     'source:./',
     `${draft.directory}/rootfs/`,
   ];
-  const rsync = asRootOf(draft, ['sh', '-c', receiveScript, 'receive', ...args]);
+  const rsync = asRootOf(draft, ['sh', '-c', clientScript, 'receive', ...args]);
   const tolerated = call.isChanging ? rsyncRaces : [];
   await feedCommand(
     sessions,

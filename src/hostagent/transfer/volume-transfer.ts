@@ -43,6 +43,8 @@ export type TransferCall =
       /** Absent if the receiver has not called `survey`. */
       readonly rights?: Rights | undefined;
     }
+  /** Runs rsync for a peer outside the cluster: see `peer-rsync.ts`. Other members cannot make this call. */
+  | { readonly kind: 'peer'; readonly snapshot: string | undefined; readonly hardLinks: boolean }
   /** Runs the `muster-blocks` protocol for a VM's disk, before the other files. */
   | { readonly kind: 'blocks'; readonly snapshot: string | undefined }
   /** Returns a tarball of the files beside `rootfs/`, such as the state of a TPM. */

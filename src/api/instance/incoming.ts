@@ -1,0 +1,57 @@
+import { apiError } from '../api-error.ts';
+import type { Snapshot } from '../generated/snapshot.ts';
+
+/** The `spec.hold` of an instance whose disk a client is writing with `files?rsync=receive`. */
+export const incomingHold = 'incoming';
+
+/** On a Snapshot that is recreated from one of another server: the time at which that was taken. */
+export const takenAtAnnotation = 'muster.dev/taken-at';
+
+/** Returns the time of a snapshot that has just been taken. An annotation that is not a past time is ignored. */
+export function readTakenMs({ metadata }: Snapshot, nowMs: number): number {
+  const givenMs = Date.parse(metadata.annotations?.[takenAtAnnotation] ?? '');
+  return givenMs > 0 && givenMs < nowMs ? givenMs : nowMs;
+}
+
+/** The sender stores the container's IDs from `inside` on as those from `stored` on. */
+export interface StoredIds {
+  readonly inside: number;
+  readonly stored: number;
+  readonly count: number;
+}
+
+/** What both ends of an rsync session must agree on. Without ranges, the stream has the IDs that the container sees. */
+export interface RsyncOptions {
+  readonly hardLinks: boolean;
+  readonly uids?: readonly StoredIds[] | undefined;
+  readonly gids?: readonly StoredIds[] | undefined;
+}
+
+const maxRanges = 64;
+
+export function formatRsyncQuery({ hardLinks, uids = [], gids = [] }: RsyncOptions): Record<string, string> {
+  const format = (ranges: readonly StoredIds[]): string =>
+    ranges.map(({ inside, stored, count }) => `${inside}:${stored}:${count}`).join();
+  return { stdin: 'true', hardLinks: `${hardLinks}`, uids: format(uids), gids: format(gids) };
+}
+
+export function readRsyncQuery(query: URLSearchParams): RsyncOptions {
+  const read = (name: string): readonly StoredIds[] | undefined => {
+    const texts = (query.get(name) || undefined)?.split(',');
+    const ranges = texts?.map((text) => {
+      const [inside = 0, stored = 0, count = 0] = /^\d{1,10}:\d{1,10}:\d{1,10}$/.test(text)
+        ? text.split(':').map(Number)
+        : [];
+      return { inside, stored, count };
+    });
+    const isValid = ({ stored, count }: StoredIds): boolean => count > 0 && stored + count < 2 ** 32;
+    if (ranges === undefined) return undefined;
+    if (ranges.length <= maxRanges && ranges.every(isValid) && ranges.some(({ inside }) => inside === 0))
+      return ranges.toSorted((a, b) => a.inside - b.inside);
+    throw apiError(
+      'BadRequest',
+      `${name} must be at most ${maxRanges} ranges as INSIDE:STORED:COUNT, and one must begin at 0`,
+    );
+  };
+  return { hardLinks: query.get('hardLinks') === 'true', uids: read('uids'), gids: read('gids') };
+}

@@ -1,0 +1,130 @@
+// rsync with a peer outside the cluster, in the dialect of LXD's migration: the sender is rsync's client, and the transferred
+// directory contains `rootfs/`. Whatever else the peer sends goes to a small tmpfs, and is discarded.
+import { dirname, join } from 'node:path';
+import type { Readable } from 'node:stream';
+import type { RsyncOptions, StoredIds } from '../../api/instance/incoming.ts';
+import type { Command } from '../exec/command.ts';
+import { HostError } from '../exec/host-error.ts';
+import type { SessionRunner } from '../exec/session.ts';
+import { readCommand } from '../exec/stream-command.ts';
+import type { OwnedTree } from '../storage/content/as-root-of.ts';
+import { auditTree } from '../storage/content/audit-tree.ts';
+import { flushFiles } from '../storage/content/copy-files.ts';
+import { readOwned, type OwnerTools } from '../storage/content/tree-owners.ts';
+import { allowanceOf, equipFully, equipReader, rightsFor } from '../storage/content/tree-rights.ts';
+import { diskProgram, showWithoutLinks } from '../storage/disk-program.ts';
+import { clientScript } from './sync-files.ts';
+
+type Deps = OwnerTools & { readonly sessions: SessionRunner };
+
+export interface PeerReception extends RsyncOptions {
+  /** The root file system of a stopped container. */
+  readonly rootfs: string;
+  /** The container is privileged, and has a grant for that. */
+  readonly isPrivileged: boolean;
+  readonly input: Readable;
+}
+
+const nodesLibrary = join(dirname(diskProgram), 'muster-nodes');
+// With any filter for attributes, rsync also transfers those that hold ACLs.
+const sharedOptions = ['--numeric-ids', '--sparse', '--delete', '--xattrs', '--filter=-x security.selinux'];
+// The peer sends no keepalives, and may work on one large file for long.
+const timeout = '--timeout=14400';
+// The exit code for files that vanished at a running sender, which then sends another pass.
+const vanished = 24;
+
+// See `native/muster-nodes/muster-nodes.c`.
+const withoutNodesScript = `
+LD_PRELOAD=/preload "$@"
+code=$?
+[ ! -d /volume/rootfs/dev ] || find /volume/rootfs/dev -type c -delete || exit
+exit $code
+`;
+
+/** Yields the sender's side of the protocol for a volume or snapshot that does not change. */
+export async function* sendToPeer(
+  { files, sessions }: Deps,
+  found: OwnedTree,
+  { hardLinks, input }: Pick<RsyncOptions, 'hardLinks'> & { readonly input: Readable | undefined },
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const needs = await auditTree(files, found, signal);
+  if (needs.needsArchive)
+    throw new HostError(
+      'NotSupported',
+      'rsync cannot copy the disk: it has an immutable or append-only file, or a path of over 3,500 bytes; export it instead',
+    );
+  const options = [hardLinks ? '-aH' : '-a', ...sharedOptions, timeout];
+  const words = ['sh', '-c', clientScript, 'send', ...options, '/volume/', 'peer:.'];
+  const command = enclose(equipReader(found, rightsFor(needs)), 'ro', {}, words);
+  yield* readCommand(sessions, { ...command, doing: 'sending the files' }, signal, input);
+}
+
+/** Makes the disk match the peer's, and yields the receiver's side of the protocol. It ends once the disk is flushed. */
+export async function* receiveFromPeer(
+  deps: Deps,
+  reception: PeerReception,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const { rootfs, hardLinks, uids, gids, input } = reception;
+  const found = await readOwned(deps, dirname(rootfs), signal);
+  // Only a user namespace can translate the IDs.
+  const isHostRoot = reception.isPrivileged && found.owner === 0 && (uids ?? gids) === undefined;
+  const tree = equipFully(found, allowanceOf({ ...found.ids, base: found.owner }, isHostRoot));
+  const rsync = [
+    ...['rsync', '--server', `-l${hardLinks ? 'H' : ''}ogDtpre.iLsfx`, ...sharedOptions, timeout],
+    ...['--super', '--modify-window=-1', ...adoptRoot('--usermap', uids), ...adoptRoot('--groupmap', gids)],
+    ...['.', '/volume/'],
+  ];
+  const words = isHostRoot ? rsync : ['sh', '-c', withoutNodesScript, 'receive', ...rsync];
+  const command = { ...enclose(tree, 'rw', reception, words), tolerated: [vanished] };
+  try {
+    yield* readCommand(deps.sessions, { ...command, doing: 'receiving the files' }, signal, input);
+  } catch (error) {
+    throw explain(error, tree);
+  }
+  await flushFiles(deps.files, tree.directory, signal);
+}
+
+/** The files beside a shifted `rootfs/` belong to the root of the sender's host, which has no ID in the namespace. */
+function adoptRoot(option: string, ranges: readonly StoredIds[] | undefined): readonly string[] {
+  const [root] = ranges ?? [];
+  return root === undefined || ranges?.some(({ stored }) => stored === 0)
+    ? []
+    : [`${option}=0:${root.stored}`];
+}
+
+/** The peer's IDs are those of the user namespace, so the kernel translates owners, ACLs and file capabilities. */
+function enclose(
+  tree: OwnedTree,
+  mode: 'ro' | 'rw',
+  { uids, gids }: Pick<RsyncOptions, 'gids' | 'uids'>,
+  words: readonly string[],
+): Command {
+  const { directory, owner, ids, storedAs } = tree;
+  const rootfs = join(directory, 'rootfs');
+  const formatMap = (ranges: readonly StoredIds[] = [{ inside: 0, stored: 0, count: ids.count }]): string =>
+    ranges
+      .filter(({ inside }) => inside < ids.count)
+      .map(
+        ({ inside, stored, count }) =>
+          `${stored} ${ids.base + inside} ${Math.min(count, ids.count - inside)}\n`,
+      )
+      .join('');
+  const maps = tree.isHostRoot === true ? ['', ''] : [formatMap(uids), formatMap(gids)];
+  const command = { program: diskProgram, args: ['enclose', rootfs, mode, ...maps, nodesLibrary, ...words] };
+  if (tree.isHostRoot === true) return command;
+  return showWithoutLinks(command, owner === storedAs ? directory : rootfs, { base: storedAs }, ids);
+}
+
+function explain(error: unknown, { ids }: OwnedTree): unknown {
+  if (!(error instanceof HostError)) return error;
+  const [, path, cause] =
+    /(?:chown|mknod|lsetxattr\()\s?"(?:\/volume\/)?rootfs([^"]*)".*failed: (.*) \(/.exec(error.message) ?? [];
+  const advice = {
+    'Invalid argument': `it has an ID above ${ids.count - 1}; raise security.idmap.size`,
+    'Operation not permitted':
+      'only a privileged container can have this device node or attribute; remove it',
+  }[cause ?? ''];
+  return advice === undefined ? error : new HostError('NotSupported', `cannot copy ${path ?? ''}: ${advice}`);
+}
