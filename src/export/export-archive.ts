@@ -1,27 +1,19 @@
-import { randomBytes } from 'node:crypto';
 import { apiError } from '../api/api-error.ts';
 import { carryMarks } from '../api/carry-marks.ts';
-import { findCondition, isTrue } from '../api/conditions.ts';
+import { isTrue } from '../api/conditions.ts';
 import { diskEntry, maxIndexBytes, snapshotEntry, type ExportIndex } from '../api/formats/export-index.ts';
-import { formatTimestamp } from '../api/formats/timestamp.ts';
 import { instances, snapshots, storageVolumes } from '../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../api/generated/snapshot.ts';
 import { explainNotCreated } from '../api/storage/new-volume.ts';
 import { exportedAnnotation } from '../api/storage/snapshot-content.ts';
-import { nameSnapshotOf, selectSnapshots, shortNameOf, isLxdBackup } from '../api/storage/snapshot-names.ts';
+import { selectSnapshots, shortNameOf, isLxdBackup } from '../api/storage/snapshot-names.ts';
 import { limitSettings, withSettingsOf } from '../api/storage/snapshot-settings.ts';
 import { nameSource } from '../api/storage/snapshot-source.ts';
 import { systemClock } from '../base/clock.ts';
 import { tarEnd } from '../base/tar/header.ts';
-import { describeState, isReady, read, temporaryMs, waitUntil, type Client } from '../restore/client.ts';
-import {
-  createMarked,
-  ignoreCancellation,
-  listTouched,
-  remove,
-  startJob,
-  type Job,
-} from '../restore/restore-job.ts';
+import { removeTemporary, takeTemporary } from '../restore/apply/take-temporary.ts';
+import { read, type Client } from '../restore/client.ts';
+import { startJob } from '../restore/restore-job.ts';
 import { outlastElection } from '../runtime/outlast-election.ts';
 import { exportDisk } from './export-disk.ts';
 import { formatIndex } from './index-entry.ts';
@@ -65,9 +57,7 @@ export async function* exportArchive(
     );
     yield tarEnd;
   } finally {
-    // If this fails, the snapshot expires.
-    for (const one of await listTouched(ignoreCancellation(job), snapshots).catch(() => []))
-      await remove(job.own, snapshots, one).catch(() => undefined);
+    await removeTemporary(job);
   }
 }
 
@@ -107,19 +97,6 @@ async function listTaken(
       metadata.deletionTimestamp === undefined &&
       metadata.annotations?.[exportedAnnotation] === undefined,
   );
-}
-
-async function takeTemporary(job: Job, of: SnapshotOf): Promise<Snapshot> {
-  const { apiVersion, kind } = snapshots;
-  const name = nameSnapshotOf(of, `export-${randomBytes(3).toString('hex')}`);
-  const metadata = { name, namespace: job.user.namespace, annotations: { [exportedAnnotation]: 'true' } };
-  const spec = { of, expiresAt: formatTimestamp(systemClock.now() + temporaryMs) };
-  const snapshot = await createMarked(job, snapshots, { apiVersion, kind, metadata, spec });
-  return waitUntil(job.user, snapshots, snapshot, (seen) => {
-    if (findCondition(seen.status, 'Ready')?.reason === 'MemberOffline')
-      throw apiError('ServiceUnavailable', describeState(seen));
-    return isReady(seen);
-  });
 }
 
 /** The disk may have more IDs than the spec asks for: the setting was removed, or is in a profile that the importer lacks. */

@@ -162,7 +162,7 @@ export async function revertDisk(job: Job, { kind, name, former }: Entry): Promi
     });
 }
 
-async function takeSnapshot(
+export async function takeSnapshot(
   job: Job,
   name: string,
   annotations: Record<string, string>,
@@ -179,7 +179,12 @@ async function takeSnapshot(
   });
 }
 
-async function restoreSnapshot(job: Job, client: Client, subject: Subject, snapshot: string): Promise<void> {
+export async function restoreSnapshot(
+  job: Job,
+  client: Client,
+  subject: Subject,
+  snapshot: string,
+): Promise<void> {
   const metadata = { name: `restore-${randomBytes(4).toString('hex')}`, namespace: client.namespace };
   const wanted = { ...buildOperation(subject, { action: 'Restore', snapshot }), metadata };
   const operation = await createMarked(job, operations, wanted, client);
