@@ -142,6 +142,10 @@ export interface OperationOrder {
   readonly mayCancel?: boolean;
   /** Handles `GET /operations/ID/websocket?secret=`, and gives the operation the class `websocket`. */
   readonly connect?: (call: Call, secret: string) => Promise<void>;
+  /** Another server may use its secrets over HTTPS, even if it was started on the Unix socket. */
+  readonly isForServers?: true;
+  /** Returns the owner's call for a request that the secret allows, and gives the operation the class `token`. */
+  readonly lend?: (asking: Call, secret: string) => Call | undefined;
   /** The result, and each value passed to `report`, is merged into the operation's metadata. */
   readonly run: (
     call: Call,
@@ -154,7 +158,8 @@ export interface Tracked {
   readonly owner: string;
   readonly project: string;
   readonly connect: OperationOrder['connect'];
-  /** Only for a websocket operation that was started over HTTPS. */
+  readonly lend?: OperationOrder['lend'];
+  /** Only for an operation whose secrets work without a certificate. */
   readonly isOwnerValid: (() => Promise<boolean>) | undefined;
   readonly cancel: () => void;
   readonly finished: Promise<void>;

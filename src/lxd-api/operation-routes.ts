@@ -83,8 +83,8 @@ async function waitForOperation(call: Call): Promise<Reply> {
 }
 
 /** pylxd sends no certificate with its websockets. The secret then stands for the owner, while the owner's credential is valid. */
-async function findBySecret({ operations, caller, param }: Call): Promise<Tracked> {
-  const tracked = operations.findOfAnybody(param('id'));
+export async function findBySecret({ operations, caller }: Call, id: string): Promise<Tracked> {
+  const tracked = operations.findOfAnybody(id);
   if (tracked?.isOwnerValid === undefined || !(await tracked.isOwnerValid()))
     throw new LxdError(403, 'not authorized');
   caller.dependOnCredential?.(tracked.isOwnerValid);
@@ -92,7 +92,7 @@ async function findBySecret({ operations, caller, param }: Call): Promise<Tracke
 }
 
 async function connectToOperation(call: Call): Promise<undefined> {
-  const tracked = isTrusted(call) ? findTracked(call) : await findBySecret(call);
+  const tracked = isTrusted(call) ? findTracked(call) : await findBySecret(call, call.param('id'));
   if (tracked === undefined) throw notFound('Operation');
   if (tracked.shown.status !== 'Running') throw new LxdError(400, 'Only running operations can be connected');
   if (tracked.connect === undefined) throw new LxdError(400, 'Only websocket operations can be connected');

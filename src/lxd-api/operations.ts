@@ -25,6 +25,8 @@ const maxFinished = 5_000;
  * its whole environment.
  */
 const charsPerUnit = 4_096;
+/** A client of the Unix socket has no credential that could be revoked. */
+const isValid = (): Promise<boolean> => Promise.resolve(true);
 const inert = {
   connect: undefined,
   isOwnerValid: undefined,
@@ -87,7 +89,9 @@ export class Operations implements OperationRegistry {
       project: call.namespace,
       connect: order.connect,
       shown,
-      isOwnerValid: order.connect && call.caller.keepCredential?.(),
+      lend: order.lend,
+      isOwnerValid:
+        (order.connect ?? order.lend) && (call.caller.keepCredential?.() ?? (order.isForServers && isValid)),
       cancel: () => cancelled.abort(new Error('Operation cancelled')),
       finished: Promise.resolve().then(work),
     };
@@ -118,11 +122,18 @@ export class Operations implements OperationRegistry {
     return () => this.#listeners.delete(listener);
   }
 
-  #describe({ description, resources, metadata, mayCancel = false, connect }: OperationOrder): LxdOperation {
+  #describe({
+    description,
+    resources,
+    metadata,
+    mayCancel = false,
+    connect,
+    lend,
+  }: OperationOrder): LxdOperation {
     const now = new Date(this.#clock.now()).toISOString();
     return {
       id: randomUUID(),
-      class: connect === undefined ? 'task' : 'websocket',
+      class: connect ? 'websocket' : lend ? 'token' : 'task',
       description,
       created_at: now,
       updated_at: now,

@@ -166,14 +166,18 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
     );
   });
 
-  it('launches, snapshots, restores and moves one with lxc', async () => {
-    const side = {
+  function describeLxc() {
+    return {
       lxdDirectory: path.join(cluster().lab.member(1).dataDirectory, 'lxd'),
       home: path.join(cluster().directory, 'lxc'),
       image: '',
       names: { LAN: 'lan', NET: 'musterbr0', POOL: 'local' },
       octet: 0,
     };
+  }
+
+  it('launches, snapshots, restores and moves one with lxc', async () => {
+    const side = describeLxc();
     for (const line of [
       'lxc launch busybox classic --target n1',
       'echo kept >note; lxc file push note classic/root/note',
@@ -185,6 +189,23 @@ describe('smoke: containers on two members, with a directory and btrfs', () => {
       assert.match(await runLine(side, line), /^exit 0/, line);
     assert.equal(await runLine(side, 'lxc list classic -c nsL -f csv'), 'exit 0\nclassic,RUNNING,n2');
     assert.equal(await runLine(side, 'lxc exec classic -- cat /root/note'), 'exit 0\nkept');
+  });
+
+  it('copies a container and its snapshot to another remote with lxc', async () => {
+    const side = describeLxc();
+    const other = path.join(cluster().lab.member(2).dataDirectory, 'lxd/unix.socket');
+    for (const line of [
+      `lxc remote add other unix:${other} && lxc init busybox sent`,
+      'echo old >note; lxc file push note sent/root/note --uid 33 --gid 44 && lxc snapshot sent early',
+      'echo new >note; lxc file push note sent/root/later',
+      'lxc copy sent other:received --mode relay && lxc start received',
+    ])
+      assert.match(await runLine(side, line), /^exit 0/, line);
+    assert.equal(
+      await inside('received', 'cat /root/note /root/later; stat -c %u:%g /root/note'),
+      'old\nnew\n33:44',
+    );
+    assert.match(await runLine(side, 'lxc config show received/early'), /^exit 0/);
   });
 
   describe('in the browser', () => {

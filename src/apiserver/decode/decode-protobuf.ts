@@ -1,7 +1,7 @@
 import { DecodeError, maxDepth, ValueCount } from '../schema/decode-error.ts';
 import { decodeJson } from '../schema/decode-json.ts';
 import type { JsonObject } from '../../base/json-object.ts';
-import { ProtobufReader } from './protobuf-reader.ts';
+import { ProtobufReader } from '../../base/protobuf-reader.ts';
 import { type Field, messages, rootMessages } from './protobuf-messages.ts';
 
 // kubectl 1.32 and later, helm and all typed Go clients send built-in kinds as protobuf, with no fallback to JSON.

@@ -14,8 +14,9 @@ import type { Surroundings } from '../../lxd/views/instance-view.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
+import { receiveInstance } from '../migration/receive-instance.ts';
 import { checkName, findObject, getObject } from '../objects.ts';
-import { LxdError, notSupported, type Reply } from '../reply.ts';
+import { LxdError, type Reply } from '../reply.ts';
 import { resolveImage } from '../resources/resolve-image.ts';
 import { importBackup } from '../streams/import-backup.ts';
 import { copyInstance } from './copy-instance.ts';
@@ -33,20 +34,23 @@ export async function createInstance(call: Call): Promise<Reply> {
   const name = checkName('instance', body.text('name') ?? `instance-${randomBytes(4).toString('hex')}`);
   const source = body.object('source');
   const from = source.text('type') ?? '';
-  if (!['copy', 'image', 'none'].includes(from))
-    throw from === 'migration'
-      ? notSupported('The source type "migration"')
-      : new LxdError(400, `Unknown source type ${from}`);
+  if (!['copy', 'image', 'migration', 'none'].includes(from))
+    throw new LxdError(400, `Unknown source type ${from}`);
   const [taken, placement] = await Promise.all([
     findObject(call, instances, name),
     readPlacement(call),
     requireProject(call),
   ]);
-  if (taken !== undefined) throw new LxdError(409, `Instance "${name}" already exists`);
+  const isRefresh = ['copy', 'migration'].includes(from) && source.flag('refresh') === true;
+  if (taken !== undefined && !isRefresh) throw new LxdError(409, `Instance "${name}" already exists`);
   const { apiVersion, kind } = instances;
   const spec = { running: body.flag('start') ?? false, placement };
   const empty = { apiVersion, kind, metadata: { namespace: call.namespace, name }, spec };
-  return from === 'copy' ? copyInstance(call, body, empty) : createFromImage(call, body, empty);
+  if (from === 'copy') return copyInstance(call, body, empty, taken);
+  const draft = await draftInstance(call, body, empty, from === 'migration');
+  return from === 'migration'
+    ? receiveInstance(call, source, draft, taken)
+    : createFromImage(call, body, draft);
 }
 
 /** `?target=` names a member, or a cluster group after an `@`. */
@@ -66,9 +70,12 @@ async function requireProject(call: Call): Promise<void> {
   await getObject(call, namespaces, call.namespace, 'Project').catch(ignoreReasons('Forbidden'));
 }
 
-async function createFromImage(call: Call, body: Body, empty: Instance): Promise<Reply> {
-  const source = body.object('source');
-  const type = readType(call, body);
+/** Without an image, which takes time to resolve. A move from another server has its MAC addresses, which are dropped. */
+async function draftInstance(call: Call, body: Body, empty: Instance, isCopy: boolean): Promise<Instance> {
+  const origin =
+    readType(call, body) === 'virtual-machine'
+      ? ({ type: 'virtual-machine' } as const)
+      : { from: fromNothing };
   const around = await readSurroundings(call, []);
   const shown = { profiles: [defaultProfile] };
   const wanted = {
@@ -79,21 +86,25 @@ async function createFromImage(call: Call, body: Body, empty: Instance): Promise
   };
   const architecture = body.text('architecture') as InstanceSpec['architecture']; // the API checks it
   body.finish();
-  refuseVolatile(call, wanted.config, {});
+  if (!isCopy) refuseVolatile(call, wanted.config, {});
   const draft = stayStoppedAfterPoweroff(await writeInstance(call, empty, wanted, { around, shown }), around);
+  return { ...draft, spec: { ...draft.spec, ...origin, architecture } };
+}
+
+function createFromImage(call: Call, body: Body, draft: Instance): Reply {
+  const [source, type] = [body.object('source'), readType(call, body)];
   return call.startOperation({
     description: 'Creating instance',
-    resources: resourcesOf(call, empty.metadata.name),
+    resources: resourcesOf(call, draft.metadata.name),
     async run(lasting, report) {
       const progress = (text: string): void => report({ download_progress: text });
       const image =
         source.text('type') === 'none' ? undefined : await resolveImage(lasting, source, type, progress);
-      const isMachine = (image === undefined ? type : imageType(image)) === 'virtual-machine';
+      const isMachine = image !== undefined && imageType(image) === 'virtual-machine';
       const spec = {
         ...draft.spec,
-        image: image?.metadata.name,
-        architecture,
-        ...(isMachine ? { type: 'virtual-machine' as const } : image === undefined && { from: fromNothing }),
+        ...(image && { image: image.metadata.name, from: undefined }),
+        ...(isMachine && { type: 'virtual-machine' as const }),
       };
       const created = await lasting.clusterApi.create(instances, { ...draft, spec }, lasting.signal);
       await grantNew(lasting, [[undefined, created]]);

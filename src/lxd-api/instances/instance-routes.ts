@@ -31,7 +31,9 @@ export const instanceRoutes: RouteGroup = {
       'cloud_init',
     ],
     ...[
+      'container_incremental_copy',
       'container_only_migration',
+      'container_push',
       'cluster_internal_copy',
       'container_copy_project',
       'instance_project_move',

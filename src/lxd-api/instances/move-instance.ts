@@ -9,6 +9,7 @@ import { buildCancelPatch } from '../../api/placement/move.ts';
 import { withdrawRename } from '../../operations/withdraw-rename.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
 import type { Call, OperationOrder } from '../call.ts';
+import { sendInstance } from '../migration/send-instance.ts';
 import { changeObject, checkName, findObject, getObject, listObjects } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { requirePool } from '../resources/volumes/volume-access.ts';
@@ -18,6 +19,7 @@ import { readPlacement } from './create-instance.ts';
 import { diskPatienceMs, followInstance, resourcesOf } from './follow.ts';
 import { grantLike, revokeAutomatic } from './grants.ts';
 import { getInstance } from './read-surroundings.ts';
+import { listSnapshots } from './snapshot-routes.ts';
 
 /** `POST /instances/NAME` renames, or with `migration` and `?target=` moves to another member. */
 export async function moveInstance(call: Call): Promise<Reply> {
@@ -29,7 +31,7 @@ export async function moveInstance(call: Call): Promise<Reply> {
   const [project, pool] = [body.text('project'), toObjectName(body.text('pool') ?? '') || undefined];
   const withoutSnapshots = [body.flag('instance_only'), body.flag('container_only')].includes(true);
   // `migration.stateful` decides whether a VM moves live.
-  body.finish(['live', 'allow_inconsistent']);
+  body.finish(['live', 'allow_inconsistent', 'target']);
   if (isMigration !== true) return rename(call, instance, checkName('instance', body.text('name')));
   if (project !== undefined || pool !== undefined) {
     const targetNamespace = checkName('project', project ?? call.namespace);
@@ -46,8 +48,11 @@ export async function moveInstance(call: Call): Promise<Reply> {
     await grantLike(call, instance, { ...instance, metadata: { namespace: targetNamespace, name } });
     return startMigration(call, instance, (lasting) => runTransfer(lasting, instance, wanted));
   }
+  if (call.target === undefined || body.json['target'])
+    return sendInstance(call, instance, body, {
+      all: withoutSnapshots ? [] : await listSnapshots(call, instance),
+    });
   if (withoutSnapshots) throw notSupported('A move to another member without snapshots');
-  if (call.target === undefined) throw notSupported('A migration to another server');
   if (name !== instance.metadata.name) await checkRename(call, instance, name);
   return move(call, instance, call.target, name);
 }

@@ -12,8 +12,9 @@ import type { Body } from '../body.ts';
 import type { Call, OperationOrder, Route } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
 import { checkEtag, etagOf } from '../etag.ts';
+import { sendInstance } from '../migration/send-instance.ts';
 import { changeObject, checkName, findObject, listObjects } from '../objects.ts';
-import { LxdError, notFound, notSupported, sync, type Reply } from '../reply.ts';
+import { LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { create, waitUntilReady, discard, remove } from '../resources/writes.ts';
 import { diskPatienceMs, resourcesOf } from './follow.ts';
 import { getInstance, readSurroundings } from './read-surroundings.ts';
@@ -134,10 +135,10 @@ async function changeSnapshot(call: Call): Promise<Reply> {
 
 async function moveSnapshot(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
-  if (body.flag('migration') === true) throw notSupported('A migration of a snapshot');
+  const snapshot = await getSnapshot(call, instance, call.param('snapshot'));
+  if (body.flag('migration') === true) return sendInstance(call, instance, body, { only: snapshot });
   const name = body.text('name');
   body.finish();
-  const snapshot = await getSnapshot(call, instance, call.param('snapshot'));
   return renameSnapshot(call, snapshot, name, resourcesOf(call, instance.metadata.name));
 }
 

@@ -134,6 +134,8 @@ export async function writeInstance(
 
 /** Other `volatile.*` keys are dropped. A client that sets a MAC address expects an effect, and a restricted project a refusal. */
 export function refuseVolatile(call: Call, given: Layer['config'], shown: Layer['config']): void {
+  // After a refresh, lxc sends all keys of the source, and adds this one, which Muster never shows.
+  if ('volatile.idmap.next' in given) return;
   const changed = Object.keys(given).filter((one) => ![shown[one], ''].includes(given[one]));
   const key = changed.find((one) => /^volatile\..*\.hwaddr$/.test(one));
   if (key !== undefined)

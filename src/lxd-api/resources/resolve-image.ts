@@ -27,6 +27,7 @@ export const sourceFields = [
   'protocol',
   'mode',
   'certificate',
+  'secret',
 ];
 
 /** Returns the usable Image that LXD's `source` means. An image of a server is downloaded first, and cached. */
@@ -37,8 +38,14 @@ export async function resolveImage(
   progress?: (text: string) => void,
 ): Promise<Image> {
   source.finish(sourceFields);
-  if (source.text('server') !== undefined) return pullCached(call, source, type, progress);
-  const image = await findLocal(call, source);
+  const isRemote = source.text('server') !== undefined;
+  // As in LXD, an image that the project has already is not downloaded from another LXD server.
+  const known =
+    isRemote && source.text('protocol') === 'lxd'
+      ? (await readCatalog(call)).find(({ fingerprint }) => fingerprint === source.text('fingerprint'))
+      : undefined;
+  if (isRemote && known === undefined) return pullCached(call, source, type, progress);
+  const image = known?.primary ?? (await findLocal(call, source));
   if (type !== undefined && imageType(image) !== type)
     throw new LxdError(
       400,
@@ -66,12 +73,13 @@ export function findRemoteSource(
 ): { readonly remote: string; readonly alias: string } {
   const [server, protocol] = [source.text('server') ?? '', source.text('protocol') ?? 'lxd'];
   const alias = source.text('alias') ?? source.text('fingerprint') ?? '';
-  if (!['', 'pull'].includes(source.text('mode') ?? ''))
-    throw new LxdError(400, 'Only the mode "pull" is supported for images');
-  if (protocol !== 'simplestreams' && protocol !== 'oci')
+  if (
+    !['', 'pull'].includes(source.text('mode') ?? '') ||
+    (protocol !== 'simplestreams' && protocol !== 'oci')
+  )
     throw new LxdError(
       400,
-      `The image protocol "${protocol}" is not supported: export the image, and import it`,
+      `The image protocol "${protocol}" is not supported in this mode: use "lxc image copy --mode relay"`,
     );
   if (alias === '') throw new LxdError(400, 'Must specify one of alias or fingerprint');
   const isSame = (url: string): boolean => url.replace(/\/$/, '') === server.replace(/\/$/, '');

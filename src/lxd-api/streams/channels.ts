@@ -1,19 +1,15 @@
-import { randomBytes, timingSafeEqual } from 'node:crypto';
-import { PassThrough, Writable } from 'node:stream';
+import { PassThrough } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import type { WebSocket } from 'ws';
-import { createDeadline } from '../../base/deadline.ts';
+import { WebSocket } from 'ws';
 import { asObject, parseJson } from '../../base/json-object.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import type { RemoteProgram } from '../../runtime/run-remote.ts';
 import type { Call } from '../call.ts';
-import { LxdError } from '../reply.ts';
-import { acceptWebSocket } from '../upgrade.ts';
 import { openSession } from './subresource.ts';
+import { Websockets } from './websockets.ts';
 
 type Order = (program: RemoteProgram) => void;
 
-const connectMs = 10_000;
 const maxOrderChars = 4_096;
 const maxEarlyOrders = 64;
 
@@ -21,11 +17,8 @@ const maxEarlyOrders = 64;
 export class Channels {
   /** By channel, as in the operation's `metadata.fds`. */
   readonly secrets: Readonly<Record<string, string>>;
-  readonly #required: readonly string[];
   readonly #outputs: readonly string[];
-  readonly #taken = new Set<string>();
-  readonly #sockets = new Map<string, WebSocket>();
-  readonly #connected = Promise.withResolvers<undefined>();
+  readonly #sockets: Websockets;
   readonly #left = new AbortController();
   readonly #stdin = new PassThrough();
   readonly #earlyOrders: Order[] = [];
@@ -33,29 +26,24 @@ export class Channels {
   #isOver = false;
 
   constructor(hasTerminal: boolean) {
-    this.#required = hasTerminal ? ['0'] : ['0', '1', '2'];
     this.#outputs = hasTerminal ? ['0'] : ['1', '2'];
-    const names = [...this.#required, 'control'];
-    this.secrets = Object.fromEntries(names.map((name) => [name, randomBytes(32).toString('hex')]));
+    // pylxd never opens `control`.
+    this.#sockets = new Websockets(hasTerminal ? ['0'] : ['0', '1', '2'], ['control']);
+    this.secrets = this.#sockets.secrets;
   }
 
   /** Resolves when that websocket has closed. */
   readonly connect = async (call: Call, secret: string): Promise<void> => {
-    const [name] = Object.entries(this.secrets).find(([, own]) => isSame(own, secret)) ?? [];
-    if (name === undefined) throw new LxdError(403, 'not authorized');
-    if (this.#taken.has(name)) throw new LxdError(400, 'Websocket number already connected');
-    this.#taken.add(name);
-    const socket = await acceptWebSocket(call);
-    const closed = new Promise((resolve) => socket.once('close', resolve));
-    this.#sockets.set(name, socket);
-    if (name === '0') this.#readInput(socket);
-    // Messages are Buffers as long as `binaryType` is not changed.
-    if (name === 'control') socket.on('message', (data) => this.pass(readOrder((data as Buffer).toString())));
-    if (this.#isOver) socket.close();
-    // pylxd never opens `control`.
-    if (this.#required.every((one) => this.#sockets.has(one))) this.#connected.resolve(undefined);
-    await closed;
-    const hasNoReader = this.#outputs.every((one) => this.#sockets.get(one)?.readyState === socket.CLOSED);
+    const name = await this.#sockets.serve(call, secret, (opened, socket) => {
+      if (opened === '0') this.#readInput(socket);
+      // Messages are Buffers as long as `binaryType` is not changed.
+      if (opened === 'control')
+        socket.on('message', (data) => this.pass(readOrder((data as Buffer).toString())));
+      if (this.#isOver) socket.close();
+    });
+    const hasNoReader = this.#outputs.every(
+      (one) => this.#sockets.open.get(one)?.readyState === WebSocket.CLOSED,
+    );
     if (name === 'control' || hasNoReader) this.#left.abort();
   };
 
@@ -63,11 +51,9 @@ export class Channels {
   async run(call: Call, path: string): Promise<number | undefined> {
     const signal = AbortSignal.any([call.signal, this.#left.signal]);
     try {
-      using deadline = createDeadline(call.clock, connectMs, 'waiting for websockets to connect', signal);
-      await orAborted(this.#connected.promise, deadline.signal);
-      deadline.lift();
-      const outputs = this.#outputs.map((name) => writeTo(this.#sockets.get(name)));
-      const [stdout = writeTo(undefined), stderr = stdout] = outputs;
+      await this.#sockets.awaitRequired({ ...call, signal });
+      const outputs = this.#outputs.map((name) => this.#sockets.writeTo(name));
+      const [stdout = this.#sockets.writeTo(''), stderr = stdout] = outputs;
       this.#program = await openSession(call, path, { stdin: this.#stdin, stdout, stderr });
       for (const order of this.#earlyOrders) order(this.#program);
       const code = await orAborted(this.#program.ended, signal);
@@ -81,11 +67,7 @@ export class Channels {
     } finally {
       this.#isOver = true;
       this.#program?.close();
-      for (const socket of this.#sockets.values()) {
-        // The client's reply to the close comes after its unread input.
-        socket.removeAllListeners('message').resume();
-        socket.close(1000);
-      }
+      this.#sockets.close();
     }
   }
 
@@ -105,20 +87,6 @@ export class Channels {
     if (this.#program !== undefined) order(this.#program);
     else if (this.#earlyOrders.length < maxEarlyOrders) this.#earlyOrders.push(order);
   }
-}
-
-function isSame(own: string, given: string): boolean {
-  return Buffer.byteLength(given) === own.length && timingSafeEqual(Buffer.from(own), Buffer.from(given));
-}
-
-/** Ends with an empty text message. Output for a closed socket is discarded. */
-function writeTo(socket: WebSocket | undefined): Writable {
-  const send = (content: Buffer | string, done: () => void): void =>
-    socket === undefined ? done() : socket.send(content, () => done());
-  return new Writable({
-    write: (chunk: Buffer, _encoding, done) => send(chunk, done),
-    final: (done) => send('', done),
-  });
 }
 
 /** As in LXD, a message that is not understood is ignored. The member validates the size. */

@@ -162,7 +162,18 @@ function findImage(instance: Instance, { images }: Surroundings): Image | undefi
     : undefined;
 }
 
-function showOwnState({ metadata, status }: Instance, devices: LxdDevices, image: Image | undefined): Values {
+/** After a refresh, lxc writes the source's keys to the target, and LXD refuses to lose these. Clients never see shifted IDs. */
+const unshifted = {
+  'volatile.idmap.base': '0',
+  'volatile.idmap.current': '[]',
+  'volatile.last_state.idmap': '[]',
+};
+
+function showOwnState(
+  { metadata, spec, status }: Instance,
+  devices: LxdDevices,
+  image: Image | undefined,
+): Values {
   const nics = Object.entries(devices).filter(
     ([, { type, hwaddr }]) => type === 'nic' && hwaddr === undefined,
   );
@@ -177,6 +188,7 @@ function showOwnState({ metadata, status }: Instance, devices: LxdDevices, image
     ...Object.fromEntries(
       nics.map(([name]) => [`volatile.${name}.hwaddr`, findDefaultHwaddr(metadata, name)]),
     ),
+    ...(instanceType(spec) === 'container' && unshifted),
     'volatile.last_state.power': isUp ? 'RUNNING' : 'STOPPED',
     'volatile.uuid': metadata.uid ?? '',
   };

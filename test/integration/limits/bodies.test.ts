@@ -136,7 +136,11 @@ describe('limits: no request blocks a member', function () {
       .flatMap(({ routes }) => routes)
       .filter(({ method }) => ['PATCH', 'POST', 'PUT'].includes(method));
     /** They read no JSON. */
-    const withoutBody = ['POST /instances/:name/files', 'POST /images/:fingerprint/refresh'];
+    const withoutBody = [
+      'POST /instances/:name/files',
+      'POST /images/:fingerprint/refresh',
+      'POST /images/:fingerprint/secret',
+    ];
     const fill = (path: string): string =>
       `/1.0${path
         .replace('/members/:name', '/members/n1')

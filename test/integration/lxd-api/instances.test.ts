@@ -179,7 +179,9 @@ describe("lxd-api: instances through LXD's API", function () {
       [{ profiles: ['nothing'] }, /^400 Requested profile "nothing"/],
       [{ instance_type: 't2.micro' }, /^400 The field "instance_type" is not supported/],
       [{ source: { type: 'image', alias: 'box', properties: { os: 'x' } } }, /"properties" is not supported/],
-      [{ source: { type: 'migration' } }, /^501 .*"migration"/],
+      [{ source: { type: 'migration', mode: 'pull' } }, /^501 .*--mode relay/],
+      [{ source: { type: 'migration', mode: 'push', live: true } }, /^501 .*--stateless/],
+      [{ source: { type: 'migration', mode: 'push' }, type: 'virtual-machine' }, /^501 .*virtual machine/],
     ] as const;
     for (const [body, message] of refused) await assert.rejects(create('refused', body), { message });
     assert.equal(await specOf('refused'), undefined);

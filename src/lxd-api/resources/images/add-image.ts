@@ -1,5 +1,4 @@
 import { once } from 'node:events';
-import { Readable } from 'node:stream';
 import { toObjectName } from '../../../api/formats/lxd-name.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import { images, instances } from '../../../api/generated/resources.ts';
@@ -9,7 +8,7 @@ import { nameSnapshot, parseSnapshotWord } from '../../../api/storage/snapshot-n
 import { createDeadline } from '../../../base/deadline.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import type { Values } from '../../../lxd/lxd-objects.ts';
-import { withQuery } from '../../../runtime/request.ts';
+import { uploadDisk } from '../../../restore/apply/stage-disk.ts';
 import { sendContent } from '../../../runtime/send-content.ts';
 import type { Body } from '../../body.ts';
 import type { Call } from '../../call.ts';
@@ -62,7 +61,8 @@ export async function addImage(call: Call): Promise<Reply> {
   };
   const compression = readCompression(body);
   source.finish([...sourceFields, 'image_type', 'name', 'url']);
-  const type = source.text('type') ?? '';
+  // A push has no type, and would have the other server connect here with a token.
+  const type = source.text('type') ?? (source.text('mode') === 'push' ? 'image' : '');
   if (['container', 'instance', 'snapshot', 'virtual-machine'].includes(type))
     return publish(call, source.text('name') ?? '', details, compression);
   if (compression !== undefined)
@@ -183,10 +183,7 @@ async function storeImage(
     name,
   );
   try {
-    const query = { metadataBytes: metadataBytes?.toString() };
-    const path = withQuery(`${resourcePath(images, image.metadata)}/content`, query);
-    const body = Readable.from(content, { objectMode: false });
-    (await sendContent(call.endpoint, { method: 'PUT', path, body }, call.signal)).resume();
+    await uploadDisk(call, image, metadataBytes ?? 0, content);
     return image;
   } catch (error) {
     await discard(call, images, image);

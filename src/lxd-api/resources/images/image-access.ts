@@ -13,6 +13,10 @@ export async function readCatalog(call: Call): Promise<readonly CatalogEntry[]> 
   return buildCatalog(await listObjects(call, images));
 }
 
+export async function getEntry(call: Call): Promise<CatalogEntry> {
+  return findByPrefix(await readCatalog(call), call.param('fingerprint'));
+}
+
 export function findByPrefix(catalog: readonly CatalogEntry[], prefix: string): CatalogEntry {
   const [found, other] = catalog.filter(({ fingerprint }) => prefix !== '' && fingerprint.startsWith(prefix));
   if (other !== undefined) throw new LxdError(400, 'More than one image matches');

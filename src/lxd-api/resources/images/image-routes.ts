@@ -13,9 +13,10 @@ import { readExpiry, show, updateRoutes } from '../requests.ts';
 import { remove } from '../writes.ts';
 import { addImage, markPublic, refuseUnsupported } from './add-image.ts';
 import { aliasRoutes, note } from './aliases.ts';
-import { buildCatalog, ownProperties, viewImage, type CatalogEntry } from './catalog.ts';
+import { buildCatalog, ownProperties, viewImage } from './catalog.ts';
 import { exportImage } from './export-image.ts';
-import { findByPrefix, readCatalog } from './image-access.ts';
+import { getEntry } from './image-access.ts';
+import { authorize, createSecret } from './image-secrets.ts';
 
 const path = '/images/:fingerprint';
 
@@ -26,8 +27,10 @@ export const imageRoutes: readonly Route[] = [
   {
     method: 'GET',
     path,
-    handle: async (call) => show(viewImage(await getEntry(call))),
+    isPublic: true,
+    handle: async (call) => show(viewImage(await getEntry(await authorize(call)))),
   },
+  { method: 'POST', path: `${path}/secret`, handle: createSecret },
   ...updateRoutes(path, async (call, merge) => {
     const entry = await getEntry(call);
     const body = merge(viewImage(entry));
@@ -65,7 +68,9 @@ export const imageRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: `${path}/export`,
-    async handle(call) {
+    isPublic: true,
+    async handle(asking) {
+      const call = await authorize(asking);
       await exportImage(call, await getEntry(call));
     },
   },
@@ -88,10 +93,6 @@ export const imageRoutes: readonly Route[] = [
 
 function locate({ namespace }: Call, { fingerprint }: { readonly fingerprint: string }): string {
   return pathOf(['images', fingerprint], namespace);
-}
-
-async function getEntry(call: Call): Promise<CatalogEntry> {
-  return findByPrefix(await readCatalog(call), call.param('fingerprint'));
 }
 
 /** Returns whether the server had a newer version. */

@@ -1,0 +1,54 @@
+import type { Instance } from '../../api/generated/instance.ts';
+import { formatRsyncQuery } from '../../api/instance/incoming.ts';
+import { checkReception, receiveAgain, receiveNew, type Sender } from '../../restore/run-reception.ts';
+import type { Body } from '../body.ts';
+import type { Call } from '../call.ts';
+import { resourcesOf } from '../instances/follow.ts';
+import { grantNew, revokeAutomatic } from '../instances/grants.ts';
+import { listSnapshots } from '../instances/snapshot-routes.ts';
+import type { Reply } from '../reply.ts';
+import { subresourcePath } from '../streams/subresource.ts';
+import { ownTransport } from './messages.ts';
+import { requireCopyable, startMigration } from './peer.ts';
+import { planSnapshots, readIdmap, type PlannedSnapshot } from './read-offer.ts';
+
+/** Creates `draft` from another server's container, or refreshes the disk and snapshots of `existing`. */
+export async function receiveInstance(
+  call: Call,
+  source: Body,
+  draft: Instance,
+  existing?: Instance,
+): Promise<Reply> {
+  requireCopyable(draft, source, source.text('mode') !== 'push');
+  const isBare = [source.flag('instance_only'), source.flag('container_only')].includes(true);
+  source.finish(['base-image', 'allow_inconsistent']);
+  await checkReception(call, draft, existing);
+  const order = { description: 'Creating instance', resources: resourcesOf(call, draft.metadata.name) };
+  return startMigration(call, order, async (moving, peer) => {
+    const offer = await peer.header();
+    const { criu, hardLinks = false } = offer;
+    const sender: Sender<PlannedSnapshot> = {
+      snapshots: await planSnapshots(moving, draft, offer),
+      begin(wanted) {
+        const snapshotNames = wanted.map(({ offered }) => offered);
+        peer.send({ ...ownTransport, criu, snapshotNames, refresh: existing !== undefined });
+      },
+      async write(snapshot) {
+        const query = formatRsyncQuery({ hardLinks, ...readIdmap((snapshot ?? offer).idmap) });
+        const path = subresourcePath(draft.metadata, 'files', { ...query, rsync: 'receive' });
+        await peer.sync(path);
+        // LXD sends the files of a running container twice.
+        if (snapshot === undefined && criu !== undefined) await peer.sync(path);
+      },
+    };
+    if (existing !== undefined)
+      return receiveAgain(moving, existing, sender, isBare ? [] : await listSnapshots(moving, existing));
+    let created: Instance | undefined;
+    await receiveNew(moving, draft, sender, (one) => grantNew(moving, [[undefined, (created = one)]])).catch(
+      async (error: unknown) => {
+        if (created !== undefined) await revokeAutomatic({ ...moving, signal: moving.lasting }, created);
+        throw error;
+      },
+    );
+  });
+}
