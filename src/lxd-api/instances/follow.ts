@@ -7,6 +7,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { findUnplaced, type Progress, findUnresolved } from '../../api/instance/instance-progress.ts';
 import { buildOperation, type OperationRequest } from '../../api/operation.ts';
 import { hasFinished } from '../../operations/advance-operation.ts';
+import { isGranting } from './grants.ts';
 import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 import type { Call, OperationOrder } from '../call.ts';
 import { pathOf } from '../collection.ts';
@@ -46,7 +47,7 @@ export function followInstance(
   };
   const patience = (current: Instance): number | undefined => {
     if (isAwaitingGrant(current)) return troublePatienceMs;
-    if (isRefused(current)) return grantPatienceMs;
+    if (isRefused(current)) return isGranting(call, call.namespace) ? troublePatienceMs : grantPatienceMs;
     return findUnplaced(current) !== undefined || hasReason(current, 'Failed')
       ? troublePatienceMs
       : patienceMs;
