@@ -4,6 +4,7 @@ import { namespaces } from '../../api/builtin.ts';
 import { imageType } from '../../api/defaults.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { clusterGroups, instances, members } from '../../api/generated/resources.ts';
+import { toKernelArchitecture } from '../../api/image/architecture.ts';
 import { fromNothing } from '../../api/instance/adoption.ts';
 import { classifyProgress } from '../../api/instance/instance-progress.ts';
 import { defaultProfile } from '../../api/names.ts';
@@ -84,7 +85,7 @@ async function draftInstance(call: Call, body: Body, empty: Instance, isCopy: bo
     ephemeral: body.flag('ephemeral') ?? false,
     profiles: readProfiles(body) ?? shown.profiles,
   };
-  const architecture = body.text('architecture') as InstanceSpec['architecture']; // the API checks it
+  const architecture = readArchitecture(body);
   body.finish();
   if (!isCopy) refuseVolatile(call, wanted.config, {});
   const draft = stayStoppedAfterPoweroff(await writeInstance(call, empty, wanted, { around, shown }), around);
@@ -117,6 +118,13 @@ function readType({ collection }: Call, body: Body): InstanceSpec['type'] {
   const type = body.text('type') ?? (collection === 'instances' ? undefined : collection.slice(0, -1));
   if (type === undefined || type === 'container' || type === 'virtual-machine') return type;
   throw new LxdError(400, `Invalid instance type "${type}"`);
+}
+
+/** As in LXD, the field applies only to an empty instance. Beside an image, clients send values such as "2". */
+function readArchitecture(body: Body): InstanceSpec['architecture'] {
+  const name = body.text('architecture');
+  if (name === undefined || body.object('source').text('type') !== 'none') return undefined;
+  return toKernelArchitecture(name) as InstanceSpec['architecture']; // the API checks it
 }
 
 /** Defaults the restart policy to `Never`, as in LXD. Muster's own default restarts an instance that powers off. */

@@ -111,6 +111,19 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     await run('lxc delete bare other');
   });
 
+  it('takes the architecture from the image, and from the request only for an empty instance', async () => {
+    const create = (name: string, architecture: string, source: object) =>
+      `lxc query --wait -X POST /1.0/instances -d '${JSON.stringify({ name, architecture, source })}'`;
+    await run(create('numbered', '2', { type: 'image', alias: 'box' }));
+    await run(create('foreign', 's390x', { type: 'image', alias: 'box' }));
+    await run(create('debian', 'amd64', { type: 'none' }));
+    for (const name of ['numbered', 'foreign', 'debian'])
+      assert.equal((await show(name)).architecture, 'x86_64');
+    await fails(create('unknown', '2', { type: 'none' }), /architecture/);
+    await fails('lxc info unknown', /not found/);
+    await run('lxc delete numbered foreign debian');
+  });
+
   it('takes boot.mode and core.https_address', async () => {
     await run(
       'lxc profile set my_Base boot.mode=uefi-nosecureboot && lxc config set core.https_address=[::]:8443',
