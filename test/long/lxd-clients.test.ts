@@ -1,23 +1,26 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import { WebSocket } from 'ws';
 
 import { imageFile } from '../../scripts/demo/demo-lab.ts';
+import { startLxcfs, stopLxcfs } from '../../scripts/lab/lxcfs.ts';
 import { tryCommand } from '../../scripts/lab/run-command.ts';
 import { instances } from '../../src/api/generated/resources.ts';
 import { signOwnCertificate } from '../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../src/membership/pki/keys.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
+import { provideTestbedImage } from '../support/images/testbed-image.ts';
 import { findOldPrograms, lxdPrograms } from '../support/old-hosts/old-programs.ts';
 
-/** Debian 13 has neither pylxd nor Packer. */
+/** Debian 13 has neither pylxd nor Packer. The image for autopkgtest is prepared for Debian 12's release of it. */
 const isDebian12 = readFileSync('/etc/debian_version', 'utf8').startsWith('12.');
 
 const pylxdJob = `
@@ -45,9 +48,34 @@ box.delete(wait=True)
 assert not client.containers.exists('py')
 `;
 
+/** With `debian/files`, autopkgtest takes the tree as built. The last test passes only in a new container. */
+const sourcePackage = {
+  greeting: 'hello\n',
+  'debian/changelog': 'greet (1) unstable; urgency=low\n',
+  'debian/control': 'Source: greet\n\nPackage: greet\nArchitecture: all\n',
+  'debian/files': '',
+  'debian/tests/control': `Test-Command: touch /broken; test -n "$AUTOPKGTEST_REBOOT_MARK" || /tmp/autopkgtest-reboot again
+Features: test-name=reboot
+Restrictions: needs-root, needs-reboot, breaks-testbed
+Depends: coreutils
+
+Test-Command: test ! -e /broken && echo "$(cat greeting) $(id -un)" >"$AUTOPKGTEST_ARTIFACTS/said"
+Features: test-name=greet
+Depends: coreutils
+`,
+};
+
 describe("long: other clients of LXD's API", function () {
   this.timeout(300_000);
-  const cluster = useTestCluster({ name: 'lxdcli', subnet: 245, members: 1 });
+  // autopkgtest recognizes a reboot by /proc/uptime, which is the host's without lxcfs.
+  const lxcfs = path.join(tmpdir(), `muster-lxcfs-${process.pid}`, 'mount');
+  before(() => startLxcfs(lxcfs));
+  const runtime = () => ({ environment: { MUSTER_LXCFS_DIR: lxcfs } });
+  const cluster = useTestCluster({ name: 'lxdcli', subnet: 245, members: 1, runtime });
+  after(async () => {
+    await stopLxcfs(lxcfs);
+    await rm(path.dirname(lxcfs), { recursive: true, force: true });
+  });
   const lxdDirectory = (): string => path.join(cluster().lab.member(1).dataDirectory, 'lxd');
   const fileOf = (name: string): string => path.join(cluster().directory, name);
   const socketUrl = (): string => `unix:${lxdDirectory()}/unix.socket`;
@@ -64,7 +92,7 @@ describe("long: other clients of LXD's API", function () {
       // Packer would ask its makers for a newer release.
       CHECKPOINT_DISABLE: '1',
     };
-    const { code, stdout, stderr } = await tryCommand(program, args, { env, input: '', timeoutMs: 240_000 });
+    const { code, stdout, stderr } = await tryCommand(program, args, { env, input: '', timeoutMs: 480_000 });
     assert.equal(code, 0, `${args.join(' ')}: ${stdout}${stderr}`);
     return stdout.trim();
   }
@@ -200,6 +228,21 @@ describe("long: other clients of LXD's API", function () {
       path.join(dataDirectory, 'cluster.crt'),
     ];
     await run('/usr/bin/python3', await save('job.py', pylxdJob), ...login);
+  });
+
+  it("autopkgtest runs a package's tests in a published image, with a reboot and a revert", async function () {
+    this.timeout(600_000);
+    await lxc(`image import ${await provideTestbedImage()} --alias debian`);
+    await lxc('init debian prepared');
+    await lxc('publish prepared --alias autopkgtest/debian --public --compression none');
+    await lxc('delete prepared');
+    await mkdir(fileOf('greet/debian/tests'), { recursive: true });
+    for (const [name, text] of Object.entries(sourcePackage)) await save(`greet/${name}`, text);
+
+    await run('autopkgtest', fileOf('greet'), '-o', fileOf('results'), '--', 'lxd', 'autopkgtest/debian');
+    assert.match(await readFile(fileOf('results/summary'), 'utf8'), /^reboot +PASS\ngreet +PASS\n$/);
+    assert.equal(await readFile(fileOf('results/artifacts/said'), 'utf8'), 'hello tester\n');
+    assert.deepEqual(await cluster().list(instances), []);
   });
 
   it('Packer builds an image from which an instance starts', async () => {
