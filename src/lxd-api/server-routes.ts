@@ -128,5 +128,7 @@ async function changeServer(call: Call): Promise<Reply> {
   });
   if (password !== true && (password !== '' || passwordKey in shown))
     await storeTrustPassword(call.clusterApi, asText(password), call.signal);
+  // Turning HTTPS on changes the certificate, which a client may pin right after this reply.
+  await call.server.describeHttps();
   return sync();
 }
