@@ -111,13 +111,14 @@ describe('long: lxc copy between Muster and LXD', function () {
     await run('lxc stop -f old:back');
   });
 
-  it('refreshes in both directions, and within the cluster', async () => {
+  it('refreshes in both directions, and between two members', async () => {
     await run(`lxc snapshot web own; lxc snapshot web again; echo three >"$(root web)/data/file"
       rm "$(root web)/data/sparse"; sleep 1; lxc snapshot old:web again; lxc config set old:web user.stage=third
       copy old:web local:web --refresh; copy local:web old:back --refresh`);
     assert.equal(await run('describe back'), await run('describe web'));
     assert.equal(await listSnapshots('local', 'web'), 'First_1 again');
-    await run('copy local:web/again old:single; lxc copy web busy --refresh');
+    await fails('lxc copy web busy --refresh', /two remotes/);
+    await run('copy local:web/again old:single; copy local:web n2:busy --refresh -s local');
     assert.deepEqual([await read('old:single/data/file'), await read('busy/data/file')], ['three', 'three']);
     assert.equal(await run('lxc config get old:back user.stage'), 'third');
   });

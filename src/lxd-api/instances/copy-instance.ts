@@ -1,6 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances } from '../../api/generated/resources.ts';
-import type { TransferSpec } from '../../api/generated/transfer.ts';
 import { withoutIdentity } from '../../api/instance/without-history.ts';
 import { withSettingsOf } from '../../api/storage/snapshot-settings.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
@@ -21,12 +20,7 @@ import { getSnapshot, listSnapshots } from './snapshot-routes.ts';
 import { readLayer, readProfiles, writeInstance } from './write-layer.ts';
 
 /** Copies an instance. `empty` is the Instance built from the request, whose name and spec override those of the original. */
-export async function copyInstance(
-  call: Call,
-  body: Body,
-  empty: Instance,
-  refreshed?: Instance,
-): Promise<Reply> {
+export async function copyInstance(call: Call, body: Body, empty: Instance): Promise<Reply> {
   const source = body.object('source');
   const [name = '', snapshotName] = (source.text('source') ?? '').split('/');
   const there = { ...call, namespace: checkName('project', source.text('project') ?? call.namespace) };
@@ -41,23 +35,17 @@ export async function copyInstance(
   const snapshot = snapshotName === undefined ? undefined : await getSnapshot(there, original, snapshotName);
   const isElsewhere = there.namespace !== call.namespace;
   if (isElsewhere && snapshot !== undefined) throw notSupported('A copy of a snapshot to another project');
-  if (refreshed !== undefined && snapshot !== undefined) throw notSupported('A refresh from a snapshot');
   const model = (snapshot && withSettingsOf(original, snapshot)) ?? original;
   const draft = await describeCopy(call, body, { empty, original: model });
   await grantLike(call, model, draft);
   // An Operation copies one disk, at once where the pool can clone it. A Transfer also takes snapshots, and leaves the project.
-  const needsTransfer =
-    refreshed !== undefined || isElsewhere || (!isBare && (await listSnapshots(there, original)).length > 0);
+  const needsTransfer = isElsewhere || (!isBare && (await listSnapshots(there, original)).length > 0);
   const to = buildCopyTarget(original, empty.metadata.name, draft.spec);
   return call.startOperation({
     description: 'Creating instance',
     resources: resourcesOf(call, to.name),
     async run(lasting) {
-      if (needsTransfer)
-        await transferCopy(lasting, original, draft, {
-          mode: refreshed ? 'Refresh' : 'Copy',
-          withoutSnapshots: isBare,
-        });
+      if (needsTransfer) await transferCopy(lasting, original, draft, isBare);
       else
         await followOperation(
           lasting,
@@ -106,11 +94,11 @@ function transferCopy(
   call: Call,
   original: Instance,
   { metadata: { name }, spec }: Instance,
-  options: Pick<TransferSpec, 'mode' | 'withoutSnapshots'>,
+  withoutSnapshots: boolean,
 ): Promise<void> {
   if (spec.placement?.clusterGroup !== undefined)
     throw notSupported('A copy with snapshots to a cluster group');
   const pool = Object.values(spec.devices ?? {}).find(({ disk }) => disk?.path === '/')?.disk?.pool;
   const place = { targetNamespace: call.namespace, member: spec.placement?.member, pool };
-  return runTransfer(call, original, { ...options, name, ...place });
+  return runTransfer(call, original, { mode: 'Copy', name, withoutSnapshots, ...place });
 }

@@ -47,7 +47,9 @@ export async function createInstance(call: Call): Promise<Reply> {
   const { apiVersion, kind } = instances;
   const spec = { running: body.flag('start') ?? false, placement };
   const empty = { apiVersion, kind, metadata: { namespace: call.namespace, name }, spec };
-  if (from === 'copy') return copyInstance(call, body, empty, taken);
+  if (from === 'copy' && taken !== undefined)
+    throw new LxdError(501, 'A refresh needs two remotes in Muster, such as two members, and --mode relay');
+  if (from === 'copy') return copyInstance(call, body, empty);
   const draft = await draftInstance(call, body, empty, from === 'migration');
   return from === 'migration'
     ? receiveInstance(call, source, draft, taken)

@@ -177,7 +177,7 @@ describe("lxd-api: instances through LXD's API", function () {
       [{ config: { 'volatile.eth0.hwaddr': '00:16:3e:00:00:01' } }, /^400 .*set hwaddr on the NIC/],
       [{ devices: { eth0: { type: 'nic', network: 'nowhere' } } }, /^400 .*"nowhere" does not exist/],
       [{ profiles: ['nothing'] }, /^400 Requested profile "nothing"/],
-      [{ instance_type: 't2.micro' }, /^400 The field "instance_type" is not supported/],
+      [{ instance_type: 't2.micro' }, /^400 Muster has no named instance types/],
       [{ source: { type: 'image', alias: 'box', properties: { os: 'x' } } }, /"properties" is not supported/],
       [{ source: { type: 'migration', mode: 'pull' } }, /^501 .*--mode relay/],
       [{ source: { type: 'migration', mode: 'push', live: true } }, /^501 .*--stateless/],
