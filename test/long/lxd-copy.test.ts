@@ -214,14 +214,15 @@ describe('long: lxc copy between Muster and LXD', function () {
     await assert.rejects(open('full', 'rsync=send&uids=1:2:3'), /one must begin at 0/);
   });
 
-  it('copies images through the client, and lets LXD connect with a secret', async () => {
+  it('copies images through the client, and directly in both directions', async () => {
     await run(
       `lxc config set core.https_address :8443; lxc config set old: core.https_address ${held.old?.address ?? ''}`,
     );
-    await fails('lxc image copy -q old:box local:', /--mode relay/);
-    await fails('lxc init -q old:box local:boxed', /--mode relay/);
     await fails('lxc copy -q old:web local:pulled', /--mode relay/);
-    await run('lxc image copy -q old:box local: --mode relay --alias box; lxc init -q old:box local:boxed');
+    await run('lxc image copy -q old:box local: --alias pulled && lxc image delete pulled');
+    await run('lxc image show old:box | sed "s/^public: false/public: true/" | lxc image edit old:box');
+    await run('lxc init -q old:box local:boxed && lxc delete boxed');
+    await run('lxc image copy -q old:box local: --mode relay --alias box');
     await run('lxc image delete old:box; lxc image copy -q local:box old: --alias box');
     await run('lxc image delete old:box; lxc init -q local:box old:boxed; lxc copy -q local:busy old:pulled');
     assert.equal(await read('old:pulled/data/file'), 'three');

@@ -31,8 +31,7 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { redeemTrustToken, addTrustedClient } from '../../runtime/trusted-clients.ts';
 import type { MemberContext } from './member-context.ts';
 import { createPasswordCheck } from '../../membership/trust/password-check.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
-import { findHostAccess, listDenied } from '../../api/instance/host-access.ts';
+import { listUngranted } from '../../api/instance/automatic-grants.ts';
 
 export interface ServeLxdDeps {
   readonly context: MemberContext;
@@ -66,12 +65,11 @@ export async function serveLxd(deps: ServeLxdDeps, starting: AsyncDisposableStac
     listNetworks: () => viewStore(deps.store).list(networks),
     listPools: () => viewStore(deps.store).list(storagePools),
     isGranted(instance) {
-      const { get } = viewStore(deps.store);
-      const expanded = expandPresent(instance, (name) => get(profiles, { ...instance.metadata, name }));
-      return (
-        listDenied(expanded, findHostAccess(get(clusters, { name: clusterName }), instance.metadata))
-          .length === 0
+      const { get, list } = viewStore(deps.store);
+      const beside = list(profiles).filter(
+        ({ metadata }) => metadata.namespace === instance.metadata.namespace,
       );
+      return listUngranted(get(clusters, { name: clusterName }), instance, beside).length === 0;
     },
     listGrantingNamespaces: () =>
       viewStore(deps.store).get(clusters, { name: clusterName })?.spec?.lxdAPI?.grantIn ?? [],

@@ -9,8 +9,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { clusters, instances, networks, profiles } from '../../api/generated/resources.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
-import { findHostAccess, listDenied, type Denial, type HostGrant } from '../../api/instance/host-access.ts';
+import type { Denial, HostGrant } from '../../api/instance/host-access.ts';
 import { clusterName, defaultNamespace, mastersGroup } from '../../api/names.ts';
 import {
   isMet,
@@ -25,6 +24,12 @@ import type { Call } from '../call.ts';
 import { changeObject, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
 import { isSharing } from '../../api/sharing.ts';
 import { namespaces } from '../../api/builtin.ts';
+import {
+  isAmong,
+  isAutomaticFor,
+  withoutEntries,
+  listUngranted,
+} from '../../api/instance/automatic-grants.ts';
 
 type Change = readonly [before: Instance | undefined, after: Instance];
 
@@ -50,8 +55,8 @@ export async function grantNew(
   const [formerly = stored, known = stored] = profile?.map((one) => [one, ...stored]) ?? [];
   await addGrants(call, (cluster) =>
     changes.map(([before, after]) => {
-      const old = before === undefined ? [] : listLacking(cluster, before, formerly);
-      return [after, listLacking(cluster, after, known).filter((one) => !isAmong(one, old))];
+      const old = before === undefined ? [] : listUngranted(cluster, before, formerly);
+      return [after, listUngranted(cluster, after, known).filter((one) => !isAmong(one, old))];
     }),
   );
   for (const [before, after] of changes) {
@@ -89,8 +94,8 @@ export async function grantLike(call: Call, original: Instance, copy: Instance):
     ),
   );
   await addGrants(call, (cluster) => {
-    const refused = listLacking(cluster, original, here);
-    return [[copy, listLacking(cluster, copy, there).filter((one) => !isAmong(one, refused))]];
+    const refused = listUngranted(cluster, original, here);
+    return [[copy, listUngranted(cluster, copy, there).filter((one) => !isAmong(one, refused))]];
   });
   for (const need of listRouteNeeds(copy, there))
     await grantRoute(call, copy, need, (network) => isMet({ ...need, key: keyOf(original) }, network));
@@ -142,25 +147,12 @@ async function readUser(
 async function withdraw(call: Call, owner: Instance, granted: readonly Denial[]): Promise<void> {
   const [key, [instance, known]] = [keyOf(owner), await readUser(call, owner)];
   await changeGrants(call, (cluster) => {
-    const needed = instance === undefined ? [] : listLacking({ ...cluster, spec: {} }, instance, known);
+    const needed = instance === undefined ? [] : listUngranted(undefined, instance, known);
     const unused = granted.filter((one) => !isAmong(one, needed));
     return (cluster.spec?.hostAccess ?? []).flatMap((grant) =>
       isAutomaticFor(grant, key) ? (withoutEntries(grant, unused) ?? []) : grant,
     );
   });
-}
-
-/** Returns undefined if nothing is left. */
-function withoutEntries(
-  { instances: named, automaticSince, ...rights }: HostGrant,
-  unused: readonly Denial[],
-): HostGrant | undefined {
-  const kept = Object.entries(rights).flatMap(([name, value]: [string, unknown]) => {
-    const gone = unused.filter(({ field }) => field === name).map(({ entry }) => entry ?? true);
-    const left = [value].flat().filter((one) => !gone.some((entry) => entry === one));
-    return left.length === 0 ? [] : [[name, Array.isArray(value) ? left : value] as const];
-  });
-  return kept.length === 0 ? undefined : { instances: named, automaticSince, ...Object.fromEntries(kept) };
 }
 
 export async function revokeOnNetworks(call: Call, key: string, field: NetworkNeed['field']): Promise<void> {
@@ -218,17 +210,4 @@ async function changeGrants(
       ? stored
       : { ...stored, spec: { ...stored.spec, hostAccess } };
   });
-}
-
-function listLacking(cluster: Cluster, instance: Instance, known: readonly Profile[]): readonly Denial[] {
-  const expanded = expandPresent(instance, (name) => known.find(({ metadata }) => metadata.name === name));
-  return listDenied(expanded, findHostAccess(cluster, instance.metadata));
-}
-
-function isAmong({ field, entry }: Denial, others: readonly Denial[]): boolean {
-  return others.some((other) => other.field === field && other.entry === entry);
-}
-
-function isAutomaticFor({ automaticSince, instances: named }: HostGrant, key: string): boolean {
-  return automaticSince !== undefined && isDeepStrictEqual(named, [key]);
 }

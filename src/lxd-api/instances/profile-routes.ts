@@ -16,6 +16,7 @@ import { hideDevices, splitDevices } from './first-profile.ts';
 import { grantForProfile } from './grants.ts';
 import { readPoolsOfVolumes } from './read-surroundings.ts';
 import { readLayer, readOnlyFields, writeLayer } from './write-layer.ts';
+import { build, remove } from '../resources/writes.ts';
 
 export const profileRoutes: RouteGroup = {
   extensions: ['profile_usedby'],
@@ -88,12 +89,7 @@ async function createProfile(call: Call): Promise<Reply> {
   body.finish(readOnlyFields);
   if ((await findObject(call, profiles, name)) !== undefined)
     throw new LxdError(409, `Error inserting "${name}" into database: The profile already exists`);
-  const empty: Profile = {
-    apiVersion: profiles.apiVersion,
-    kind: profiles.kind,
-    metadata: { namespace: call.namespace, name },
-    spec: {},
-  };
+  const empty = build(call, profiles, { name }, { spec: {} });
   await call.clusterApi.create(
     profiles,
     await writeLayer(call, empty, layer, { poolsOfVolumes: new Map() }),
@@ -155,7 +151,7 @@ async function deleteProfile(call: Call): Promise<Reply> {
     throw new LxdError(403, 'The "default" profile cannot be deleted');
   // The API would accept the deletion, and defer it until the profile is unused.
   if (listUsers(profile).length > 0) throw new LxdError(400, 'Profile is currently in use');
-  await call.clusterApi.delete(profiles, profile.metadata, { uid: profile.metadata.uid ?? '' }, call.signal);
+  await remove(call, profiles, profile);
   await waitFor(call, profiles, profile, () => 'the profile is still in use', deletionMs);
   return sync();
 }

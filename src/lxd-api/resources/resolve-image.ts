@@ -14,10 +14,11 @@ import type { Call } from '../call.ts';
 import { listObjects } from '../objects.ts';
 import { LxdError } from '../reply.ts';
 import { discard } from './writes.ts';
+import { isOfLxdServer, pullImage } from './images/store-image.ts';
 
 type ImageType = NonNullable<Image['spec']['type']>;
 
-/** A server's `certificate` is not used: its ImageRemote decides what is trusted. */
+/** Only a server of LXD's API is checked against `certificate`. For any other, its ImageRemote decides what is trusted. */
 export const sourceFields = [
   'type',
   'alias',
@@ -39,13 +40,14 @@ export async function resolveImage(
 ): Promise<Image> {
   source.finish(sourceFields);
   const isRemote = source.text('server') !== undefined;
+  if (isRemote && !isOfLxdServer(source)) return pullCached(call, source, type, progress);
   // As in LXD, an image that the project has already is not downloaded from another LXD server.
   const known =
-    isRemote && source.text('protocol') === 'lxd'
-      ? (await readCatalog(call)).find(({ fingerprint }) => fingerprint === source.text('fingerprint'))
-      : undefined;
-  if (isRemote && known === undefined) return pullCached(call, source, type, progress);
-  const image = known?.primary ?? (await findLocal(call, source));
+    isRemote &&
+    (await readCatalog(call)).find(({ fingerprint }) => fingerprint === source.text('fingerprint'));
+  const image = known
+    ? known.primary
+    : await (isRemote ? pullImage(call, source, true) : findLocal(call, source));
   if (type !== undefined && imageType(image) !== type)
     throw new LxdError(
       400,

@@ -127,23 +127,15 @@ export function selectShownSnapshots(all: readonly Snapshot[]): readonly Snapsho
 
 /** A snapshot without settings, such as one of an earlier release, shows those that the instance has now. */
 export function showSnapshot(snapshot: Snapshot, instance: Instance, around: Surroundings) {
-  const {
-    architecture,
-    config,
-    devices,
-    ephemeral,
-    expanded_config,
-    expanded_devices,
-    profiles,
-    last_used_at,
-  } = showInstance(withSettingsOf(instance, snapshot) ?? instance, around);
+  const then = showInstance(withSettingsOf(instance, snapshot) ?? instance, around);
+  const { architecture, config, devices, ephemeral, profiles, last_used_at } = then;
   return {
     architecture,
     config,
     devices,
     ephemeral,
-    expanded_config,
-    expanded_devices,
+    expanded_config: then.expanded_config,
+    expanded_devices: then.expanded_devices,
     profiles,
     last_used_at,
     name: shortNameOf(snapshot),

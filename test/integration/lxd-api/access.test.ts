@@ -21,6 +21,7 @@ import { takeSocket } from '../../../src/cli/adopt/access.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { signOwnCertificate } from '../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../../src/membership/pki/keys.ts';
+import { valueAt } from '../../../src/base/json-object.ts';
 import { eventually } from '../../support/eventually.ts';
 import { createLxdClient, startLxdMember, type LxdMember } from '../../support/lxd-api.ts';
 import { lxdPrograms } from '../../support/old-hosts/old-programs.ts';
@@ -395,6 +396,24 @@ describe("LXD's API: access", function () {
       await member.api.get(roleBindings, { namespace: 'db', name: 'lxd-client:lxd-bob' }, signal),
       undefined,
     );
+  });
+
+  it('does not connect to a server that a tenant names', async () => {
+    const login = await trust('puller', ['web']);
+    const source = {
+      type: 'image',
+      protocol: 'lxd',
+      server: `https://${address}`,
+      certificate: ca,
+      fingerprint: 'a'.repeat(64),
+    };
+    const { metadata } = await ask(
+      'POST /1.0/images?project=web',
+      { ...login, headers: { 'content-type': 'application/json' } },
+      { source },
+    );
+    const ended = await ask(`GET /1.0/operations/${String(valueAt(metadata, ['id']))}/wait`, login);
+    assert.match(JSON.stringify(ended), /Only an administrator can pull/);
   });
 
   it('gives no more than the caller may grant', async () => {

@@ -15,7 +15,7 @@ import {
   storagePools,
 } from '../../../src/api/generated/resources.ts';
 import { valueAt } from '../../../src/base/json-object.ts';
-import { readSplitUpload } from '../../../src/lxd-api/resources/images/read-upload.ts';
+import { readUpload } from '../../../src/lxd-api/resources/images/read-upload.ts';
 import { startLxdMember, type LxdMember } from '../../support/lxd-api.ts';
 
 interface View {
@@ -58,11 +58,13 @@ describe("LXD's API: resources", function () {
   it('reads a split upload wherever its chunks end', async () => {
     const part = (name: string): string => `--B\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n`;
     const body = Buffer.from(`${part('metadata')}meta\r\n${part('rootfs.img')}ro\r\n--ot\r\n--B--\r\n`);
-    const byByte = (bytes: Buffer): Readable => Readable.from([...bytes].map((one) => Buffer.of(one)));
-    const { content, ...rest } = await readSplitUpload(byByte(body), 'B');
+    const headers = { 'content-type': 'multipart/form-data; boundary=B' };
+    const byByte = (bytes: Buffer) =>
+      Object.assign(Readable.from([...bytes].map((one) => Buffer.of(one))), { headers });
+    const { content, ...rest } = await readUpload(byByte(body));
     assert.deepEqual(rest, { metadataBytes: 4, type: 'virtual-machine' });
     assert.equal((await buffer(content)).toString(), 'metaro\r\n--ot');
-    const cut = await readSplitUpload(byByte(body.subarray(0, -9)), 'B');
+    const cut = await readUpload(byByte(body.subarray(0, -9)));
     await assert.rejects(buffer(cut.content), /ends too early/);
   });
 

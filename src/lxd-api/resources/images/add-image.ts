@@ -8,7 +8,6 @@ import { nameSnapshot, parseSnapshotWord } from '../../../api/storage/snapshot-n
 import { createDeadline } from '../../../base/deadline.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import type { Values } from '../../../lxd/lxd-objects.ts';
-import { uploadDisk } from '../../../restore/apply/stage-disk.ts';
 import { sendContent } from '../../../runtime/send-content.ts';
 import type { Body } from '../../body.ts';
 import type { Call } from '../../call.ts';
@@ -26,7 +25,8 @@ import {
   type ImageNotes,
 } from './catalog.ts';
 import { createImage, findByPrefix, readCatalog, waitForImage } from './image-access.ts';
-import { readSplitUpload, type Upload } from './read-upload.ts';
+import { readUpload } from './read-upload.ts';
+import { isOfLxdServer, pullImage, storeImage } from './store-image.ts';
 
 interface Details extends Pick<ImageNotes, 'expiresAt' | 'filename' | 'public'> {
   readonly aliases: readonly Alias[];
@@ -68,6 +68,11 @@ export async function addImage(call: Call): Promise<Reply> {
   if (compression !== undefined)
     throw new LxdError(400, 'The key "compression_algorithm" is only for publishing an instance');
   if (type !== 'image' && type !== 'url') throw new LxdError(400, `Invalid image source type "${type}"`);
+  if (isOfLxdServer(source))
+    return call.startOperation({
+      description,
+      run: async (inner) => finish(inner, await pullImage(inner, source), { ...details, mayExist: true }),
+    });
   const spec = {
     source: type === 'url' ? { url: source.text('url') ?? '' } : findRemoteSource(call, source),
     ...typeFor({ vm: source.text('image_type') === 'virtual-machine' }),
@@ -149,14 +154,8 @@ async function upload(call: Call): Promise<Reply> {
   }));
   const catalog = await readCatalog(call);
   for (const { name } of aliases) requireFreeAlias(catalog, name);
-  const boundary = /^multipart\/form-data;.*boundary="?([^";]{1,70})/.exec(
-    request.headers['content-type'] ?? '',
-  )?.[1];
-  const body: AsyncIterable<Buffer> = request.iterator({ destroyOnReturn: false });
-  const { content, metadataBytes, type }: Upload =
-    boundary === undefined ? { content: body } : await readSplitUpload(body, boundary);
   const digest = header('fingerprint') === '' ? undefined : `sha256:${header('fingerprint')}`;
-  const image = await storeImage(call, { content, metadataBytes }, { digest, type });
+  const image = await storeImage(call, await readUpload(request), { digest });
   const properties = Object.fromEntries(new URLSearchParams(header('properties')));
   const details = {
     aliases,
@@ -166,29 +165,6 @@ async function upload(call: Call): Promise<Reply> {
     ...markPublic(/^(1|true|yes|on)$/i.test(header('public'))),
   };
   return call.startOperation({ description, run: (inner) => finish(inner, image, details) });
-}
-
-async function storeImage(
-  call: Call,
-  {
-    content,
-    metadataBytes,
-  }: { readonly content: Upload['content']; readonly metadataBytes: number | undefined },
-  spec: Pick<Image['spec'], 'digest' | 'type'>,
-): Promise<Image> {
-  const name = generateImageName();
-  const image = await createImage(
-    call,
-    { ...spec, source: { file: name, member: call.server.memberName } },
-    name,
-  );
-  try {
-    await uploadDisk(call, image, metadataBytes ?? 0, content);
-    return image;
-  } catch (error) {
-    await discard(call, images, image);
-    throw error;
-  }
 }
 
 /** Moves an image that was published in a project to the one whose images that project shares. */

@@ -6,6 +6,7 @@ import { exportedAnnotation } from '../../../api/storage/snapshot-content.ts';
 import { compareText } from '../../../base/compare-text.ts';
 import { asObject, isJsonObject, parseJson } from '../../../base/json-object.ts';
 import type { Values } from '../../../lxd/lxd-objects.ts';
+import { never } from '../../../lxd/views/instance-view.ts';
 
 /*
  * LXD has one image for each fingerprint, with any number of aliases. Muster has one Image for each name. So an LXD image is all
@@ -80,8 +81,6 @@ export function viewAlias(image: Image) {
 export function ownProperties({ spec: { description }, status }: Image): Values {
   return { ...status?.properties, ...(description !== undefined && { description }) };
 }
-
-const never = '0001-01-01T00:00:00Z';
 
 function viewWritable({ primary }: CatalogEntry) {
   const { properties = ownProperties(primary), expiresAt, public: mark } = readNotes(primary);

@@ -1,17 +1,23 @@
+import type { IncomingMessage } from 'node:http';
 import { LxdError } from '../../reply.ts';
 
 export interface Upload {
   readonly content: AsyncIterable<Buffer>;
   /** For a split image, the size of the first file. */
-  readonly metadataBytes?: number;
+  readonly metadataBytes?: number | undefined;
   readonly type?: 'virtual-machine';
 }
 
 const maxMetadataBytes = 16 * 1_024 * 1_024;
 const maxHeaderBytes = 8_192;
 
-/** Reads the two files of a split image from `multipart/form-data`. Only the metadata is held in memory. */
-export async function readSplitUpload(body: AsyncIterable<Buffer>, boundary: string): Promise<Upload> {
+/** Reads a unified image, or the two files of a split one from `multipart/form-data`. Only the metadata is held in memory. */
+export async function readUpload(message: Pick<IncomingMessage, 'headers' | 'iterator'>): Promise<Upload> {
+  const body: AsyncIterable<Buffer> = message.iterator({ destroyOnReturn: false });
+  const boundary = /^multipart\/form-data;.*boundary="?([^";]{1,70})/.exec(
+    message.headers['content-type'] ?? '',
+  )?.[1];
+  if (boundary === undefined) return { content: body };
   const readUntil = createScanner(body);
   const delimiter = `\r\n--${boundary}`;
   const collect = async (end: string, maxBytes: number): Promise<Buffer> => {
