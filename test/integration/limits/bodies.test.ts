@@ -129,6 +129,7 @@ describe('limits: no request blocks a member', function () {
     const names: Record<string, string> = {
       name: 'one',
       snapshot: 'one',
+      backup: 'one',
       pool: 'local',
       address: '192.0.2.7',
     };
@@ -175,6 +176,8 @@ describe('limits: no request blocks a member', function () {
         'cluster/groups',
         'instances/one/snapshots',
         'storage-pools/local/volumes/custom/one/snapshots',
+        'instances/one/backups',
+        'storage-pools/local/volumes/custom/one/backups',
       ])
         await lxd.call('POST', `/1.0/${path}`, { name: 'one' });
       await lxd.call('POST', '/1.0/networks', { name: 'lan' });

@@ -118,7 +118,7 @@ describe("LXD's API: resources", function () {
   });
 
   it('shows the chosen subnet of a network, and keeps it and foreign fields through a PUT', async () => {
-    await member.call('POST', '/1.0/networks', { name: 'net0' });
+    await member.call('POST', '/1.0/networks', { name: 'net0', config: { 'ipv6.address': 'none' } });
     await member.api.mergePatch(
       networks,
       { name: 'net0' },
@@ -132,7 +132,7 @@ describe("LXD's API: resources", function () {
     const put = () => member.send('PUT', '/1.0/networks/net0', changed, { 'if-match': headers.etag ?? '' });
     assert.deepEqual([(await put()).code, (await put()).code], [200, 412]);
     assert.deepEqual((await member.api.get(networks, { name: 'net0' }, signal))?.spec, {
-      ...{ type: 'bridge', namespaces: [namespace], dns: { domain: 'lan' } },
+      ...{ type: 'bridge', namespaces: [namespace], dns: { domain: 'lan' }, ipv6: { address: 'none' } },
     });
     await member.call('DELETE', '/1.0/networks/net0');
   });
