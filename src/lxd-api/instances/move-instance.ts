@@ -45,8 +45,13 @@ export async function moveInstance(call: Call): Promise<Reply> {
     } as const;
     const isInPlace = targetNamespace === call.namespace && name === instance.metadata.name;
     if (isInPlace) return moveToPool(call, instance, pool, withoutSnapshots);
+    // An instance that already has the name would get the grant.
+    await requireFreeName({ ...call, namespace: targetNamespace }, name);
     await grantLike(call, instance, { ...instance, metadata: { namespace: targetNamespace, name } });
-    return startMigration(call, instance, (lasting) => runTransfer(lasting, instance, wanted));
+    return startMigration(call, instance, async (lasting) => {
+      await runTransfer(lasting, instance, wanted);
+      await revokeAutomatic(lasting, instance);
+    });
   }
   if (call.target === undefined || body.json['target'])
     return sendInstance(call, instance, body, {
@@ -71,9 +76,13 @@ async function rename(call: Call, former: Instance, name: string): Promise<Reply
   });
 }
 
-async function checkRename(call: Call, former: Instance, name: string): Promise<void> {
+async function requireFreeName(call: Call, name: string): Promise<void> {
   if ((await findObject(call, instances, name)) !== undefined)
     throw new LxdError(409, `Name "${name}" already in use`);
+}
+
+async function checkRename(call: Call, former: Instance, name: string): Promise<void> {
+  await requireFreeName(call, name);
   if (call.target !== undefined && isUp(former))
     throw new LxdError(400, 'Instance must be stopped to be renamed');
 }

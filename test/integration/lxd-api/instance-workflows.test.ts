@@ -180,6 +180,22 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     assert.deepEqual((await listGrants()).at(-1), { instances: ['near/n1'], nesting: true });
   });
 
+  it('moves a grant with its instance, and gives none to an instance that has the new name', async () => {
+    await patchCluster({ lxdAPI: { grantIn: ['*'] } });
+    await run('lxc storage create far dir && lxc init box v1 -c security.nesting=true && lxc init box v2');
+    const readVersion = async () =>
+      (await member().api.get(clusters, { name: 'cluster' }, signal))?.metadata.generation;
+    const before = await readVersion();
+    await fails('lxc move v1 v2 --storage far', /already in use/);
+    assert.equal(await readVersion(), before);
+    await run('lxc move v1 v3 --storage far');
+    const named = (await listGrants()).flatMap((grant) => grant.instances ?? []);
+    assert.deepEqual(
+      named.filter((key) => key.startsWith('default/v')),
+      ['default/v3'],
+    );
+  });
+
   it('takes limits from an instance type', async () => {
     await run('lxc init box t1 -t c1.5-m2 -c limits.memory=1GiB');
     const { config } = await show('t1');
