@@ -6,6 +6,7 @@ import type { Profile } from '../generated/profile.ts';
 import { expandPresent } from '../instance/expand-instance.ts';
 import { namesInstance } from '../instance/host-access.ts';
 import { keyOf, parseKey } from '../resource.ts';
+import { isOnLink } from './nic-grants.ts';
 
 /** What a Network grants to the instance (`routes`) or the forward (`listenAddresses`) with this `NAMESPACE/NAME`. */
 export interface NetworkNeed {
@@ -28,11 +29,13 @@ export function listRouteNeeds(instance: Instance, profiles: readonly Profile[])
     );
 }
 
-export function isMet({ key, field, subnet }: NetworkNeed, { spec }: Network): boolean {
-  return (spec.grants ?? []).some(
+/** A route to an address in the bridge's own subnet is met only by a grant of exactly that address. */
+export function isMet({ key, field, subnet }: NetworkNeed, network: Network): boolean {
+  const needsExact = field === 'routes' && isOnLink(subnet, network);
+  return (network.spec.grants ?? []).some(
     (grant) =>
       namesInstance(grant.instances, parseKey(key)) &&
-      grant[field]?.some((one) => containsSubnet(one, subnet)),
+      grant[field]?.some((one) => (needsExact ? one === subnet : containsSubnet(one, subnet))),
   );
 }
 

@@ -50,7 +50,7 @@ export function validateNicRequests(
 }
 
 /** Whether the route is a single address in the subnet of a bridge that does not span members, other than the gateway's. */
-function isOnLink(route: string, network: Network): boolean {
+export function isOnLink(route: string, network: Network): boolean {
   const [subnet = '', suffix] = route.includes(':')
     ? [network.status?.ipv6Address, '/128']
     : [network.status?.ipv4Address, '/32'];
