@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { backupLabel } from '../../api/cluster/backup.ts';
-import { members, profiles, restrictions, snapshots } from '../../api/generated/resources.ts';
+import { instances, members, profiles, restrictions, snapshots } from '../../api/generated/resources.ts';
 import type { RestrictionSpec } from '../../api/generated/restriction.ts';
 import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
 import { controllersGroup, membersGroup, restrictionName } from '../../api/names.ts';
@@ -63,22 +63,25 @@ function findAdded(
 }
 
 /** Checks an export, which is a read and so does not pass through admission. */
-export function checkMayExport(deps: WriteDeps, { info, user, kind }: ResourceContext): void {
+export function checkMayExport(deps: WriteDeps, { exchange, info, user, kind }: ResourceContext): void {
   const { group, resource, subresource, namespace = '', name = '' } = info;
-  if (group !== musterGroup || resource !== snapshots.plural) return;
+  const isWholeDisk = resource === instances.plural && exchange.url.searchParams.get('rsync') === 'send';
+  if (group !== musterGroup || (resource !== snapshots.plural && !isWholeDisk)) return;
   // Members may fetch disks from each other. A fetch by a linked cluster counts as an export.
   if (subresource === 'transfer' && user.groups.includes(membersGroup)) return;
-  checkMayTakeOut({ kind, user, place: { namespace, name } }, deps);
+  const asked = isWholeDisk ? 'a copy of the whole disk' : undefined;
+  checkMayTakeOut({ kind, user, place: { namespace, name } }, deps, asked);
 }
 
 /** Throws if the Restriction forbids taking disks out of the namespace. */
 export function checkMayTakeOut(
   { kind, user, place: { namespace = '', name } }: Pick<AdmissionRequest, 'kind' | 'place' | 'user'>,
   deps: WriteDeps,
+  asked = 'the content of a snapshot',
 ): void {
   const allowed = readRestrictionContext(deps, namespace)?.allowed;
   if (allowed === undefined || allowed.backups === true || maySetRestrictions(user, deps)) return;
-  const violation: Violation = { rule: 'backups', asked: 'the content of a snapshot' };
+  const violation: Violation = { rule: 'backups', asked };
   throw forbiddenWrite(kind, name, describeRefusal([violation], allowed, namespace, deps));
 }
 

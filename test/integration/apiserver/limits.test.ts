@@ -33,8 +33,13 @@ describe('apiserver: a tenant at its limits', function () {
 
   before(async () => {
     server = await startTestApiServer({
-      subresources: ['content', 'transfer'].map((name) => ({
-        ...{ group: 'muster.dev', plural: 'snapshots', name, verbs: ['get', 'update'] },
+      subresources: ['content', 'transfer', 'files'].map((name) => ({
+        ...{
+          group: 'muster.dev',
+          plural: name === 'files' ? 'instances' : 'snapshots',
+          name,
+          verbs: ['get', 'update'],
+        },
         handle: ({ response }) => Promise.resolve(void response.end('disk')),
       })),
     });
@@ -371,6 +376,17 @@ describe('apiserver: a tenant at its limits', function () {
         succeed(await create(tenant, kind, 'one', asked));
       });
     }
+
+    it('holds for rsync of a whole disk, but not for single files', async () => {
+      const { path, create, patch, restrict } = await openNamespace();
+      await restrict({});
+      succeed(await create(admin, 'Instance', 'web', { image: 'i' }));
+      const fetch = (query: string) => tenant.send('GET', `${path('Instance')}/web/files?${query}`);
+      refuse(await fetch('rsync=send'), 'a copy of the whole disk (requires backups: true)');
+      assert.equal((await fetch('path=/etc/hosts')).text, 'disk');
+      succeed(await patch(admin, 'Restriction', 'default', { backups: true }));
+      assert.equal((await fetch('rsync=send')).text, 'disk');
+    });
 
     it('holds for an export, but not for who may change it', async () => {
       const { path, create, patch, restrict } = await openNamespace();
