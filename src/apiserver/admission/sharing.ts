@@ -4,7 +4,7 @@ import type { Profile } from '../../api/generated/profile.ts';
 import { profiles } from '../../api/generated/resources.ts';
 import { listReferences, pluralOfSource } from '../../api/instance/inputs.ts';
 import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
-import { controllersGroup, defaultNamespace } from '../../api/names.ts';
+import { controllersGroup, defaultNamespace, spellingsAnnotation } from '../../api/names.ts';
 import {
   copyOfAnnotation,
   isSharing,
@@ -12,6 +12,7 @@ import {
   sharedKinds,
   sharingAnnotation,
 } from '../../api/sharing.ts';
+import { parseJson, valueAt } from '../../base/json-object.ts';
 import { checkRight } from '../authz/authorizer.ts';
 import { imagePrefix, profilePrefix } from '../quota/prefixes.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
@@ -56,6 +57,15 @@ function checkSwitch(
   after: KubernetesObject,
 ): void {
   const { kind, operation, place, user } = request;
+  // With this key, LXD's API sends every user's requests for the project's volumes to the namespace default.
+  const [was, is] = [before, after].map((one) =>
+    valueAt(parseJson(one?.metadata.annotations?.[spellingsAnnotation] ?? ''), [
+      'config',
+      'features.storage.volumes',
+    ]),
+  );
+  if (is !== undefined && !isDeepStrictEqual(was, is))
+    checkRight(deps.authorizer, user, { verb: operation, group: '', resource: namespaces.plural });
   for (const resource of sharedKinds) {
     const key = sharingAnnotation(resource);
     const value = after.metadata.annotations?.[key];

@@ -127,6 +127,12 @@ describe('lxd-api: projects, volumes and images with the real lxc', function () 
       eve.mergePatch(namespaces, { name: 'own' }, on, {}, signal),
       /cannot update resource "namespaces"/,
     );
+    await run('lxc project create model -c features.storage.volumes=false');
+    const { annotations = {} } = (await api.get(namespaces, { name: 'model' }, signal))?.metadata ?? {};
+    await assert.rejects(
+      eve.mergePatch(namespaces, { name: 'own' }, { metadata: { annotations } }, {}, signal),
+      /cannot update resource "namespaces"/,
+    );
     const digest = (await api.get(images, { namespace: 'default', name: 'box' }, signal))?.status?.digest;
     const metadata = { namespace: 'own', name: 'forged', annotations: { 'muster.dev/copy-of': 'box' } };
     const spec = { source: { file: 'shared', member: 'n1' }, digest };
