@@ -1,3 +1,4 @@
+import { backupLabel } from '../../api/cluster/backup.ts';
 import { instanceProfiles, instanceType } from '../../api/defaults.ts';
 import type { Image } from '../../api/generated/image.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -118,10 +119,12 @@ export function showInstance(instance: Instance, around: Surroundings): Instance
   };
 }
 
-/** Returns the snapshots of instances, oldest first, without backups and the temporary ones of a Transfer. */
+/** Returns the snapshots of instances, oldest first, without backups and the temporary ones of a Transfer or a cluster backup. */
 export function selectShownSnapshots(all: readonly Snapshot[]): readonly Snapshot[] {
   return selectSnapshots(all, 'Instance').filter(
-    (one) => one.metadata.labels?.[transferLabel] === undefined && !isLxdBackup(one),
+    (one) =>
+      (one.metadata.labels?.[transferLabel] ?? one.metadata.labels?.[backupLabel]) === undefined &&
+      !isLxdBackup(one),
   );
 }
 

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
+import { backupLabel } from '../../../src/api/cluster/backup.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
+import { snapshots } from '../../../src/api/generated/resources.ts';
 import { instanceRules } from '../../../src/lxd/instance-settings.ts';
 import { showConfig, writeConfig } from '../../../src/lxd/views/config-view.ts';
+import { selectShownSnapshots } from '../../../src/lxd/views/instance-view.ts';
 import { parseFilter } from '../../../src/lxd/views/parse-filter.ts';
 
 describe('lxd/views/config-view', () => {
@@ -62,5 +65,19 @@ describe('lxd/views/parse-filter', () => {
   it('refuses what is no filter', () => {
     for (const text of ['name', 'name is web', 'name eq a name eq b', 'name eq a and'])
       assert.throws(() => parseFilter(text), /Invalid filter/);
+  });
+});
+
+describe('lxd/views/instance-view', () => {
+  it("leaves out a cluster backup's snapshots, which a refresh would delete and a copy would send", () => {
+    const { apiVersion, kind } = snapshots;
+    const own = {
+      apiVersion,
+      kind,
+      metadata: { name: 'web.a' },
+      spec: { of: { kind: 'Instance', name: 'web' } },
+    } as const;
+    const temporary = { ...own, metadata: { name: 'web.b', labels: { [backupLabel]: 'nightly' } } };
+    assert.deepEqual(selectShownSnapshots([own, temporary]), [own]);
   });
 });
