@@ -17,6 +17,7 @@ import type { Call } from '../call.ts';
 import { getObject, listObjects } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { createOperation, endOperation, followInstance, followOperation, resourcesOf } from './follow.ts';
+import { revokeAutomatic } from './grants.ts';
 import { getInstance } from './read-surroundings.ts';
 
 interface StateChange {
@@ -135,6 +136,7 @@ async function stop(call: Call, instance: Instance, change: StateChange): Promis
   const stopped = await followInstance(call, changed, evaluateStop, change.timeoutMs);
   if (stopped?.spec.ephemeral === true)
     await waitFor(call, instances, stopped, () => 'deleting the ephemeral instance');
+  if (instance.spec.ephemeral === true) await revokeAutomatic(call, instance);
 }
 
 /** A failed instance that does not run counts as stopped. Otherwise `lxc delete --force`, which stops it first, could not delete it. */

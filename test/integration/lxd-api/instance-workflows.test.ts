@@ -196,6 +196,16 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     );
   });
 
+  it('removes the grant of an ephemeral instance that is stopped', async () => {
+    await patchCluster({ lxdAPI: { grantIn: ['*'] } });
+    const isGranted = async () =>
+      (await listGrants()).some((grant) => grant.instances?.[0] === 'default/brief');
+    await run('lxc launch box brief -e -c security.nesting=true && lxc restart -f brief');
+    assert.equal(await isGranted(), true);
+    await run('lxc stop -f brief');
+    assert.equal(await isGranted(), false);
+  });
+
   it('takes limits from an instance type', async () => {
     await run('lxc init box t1 -t c1.5-m2 -c limits.memory=1GiB');
     const { config } = await show('t1');
