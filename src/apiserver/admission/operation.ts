@@ -17,6 +17,7 @@ import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { checkRestore, listRestoreRights } from './restore-operation.ts';
 import { viewStore, type StoreView } from './store-view.ts';
+import { checkRestoredSettings } from './restored-settings.ts';
 
 /** The fields of each action. Any other would be ignored, so it is refused. */
 const actionFields: Readonly<Record<OperationSpec['action'], { required?: string[]; optional?: string[] }>> =
@@ -59,7 +60,11 @@ export const admitOperation: AdmissionRule = (request, deps) => {
   const isController = user.groups.includes(controllersGroup);
   const causes =
     before === undefined
-      ? [...checkFields(after.spec, isController), ...checkTarget(after, target, view)]
+      ? [
+          ...checkFields(after.spec, isController),
+          ...checkTarget(after, target, view),
+          ...checkRestoredSettings(after, target, view),
+        ]
       : checkUpdate(before.spec, after.spec);
   if (causes.length > 0) throw invalidObject(served, place.name, causes);
   if (before !== undefined) return undefined;
