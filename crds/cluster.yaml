@@ -322,6 +322,12 @@ spec:
                           type: string
                           maxLength: 127
                           pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?/(\*|[a-z]([a-z0-9-]*[a-z0-9])?))$
+                      instanceUID:
+                        description: >-
+                          Limits the grant to the instance with this UID, so that a later one of the same name does not inherit it.
+                          Automatic grants have it.
+                        type: string
+                        maxLength: 64
                       automaticSince:
                         description: >-
                           When lxdAPI.grantIn last extended this grant. LXD's API removes such a grant once its instance is gone.

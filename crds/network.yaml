@@ -426,6 +426,12 @@ spec:
                         format: int32
                         minimum: 0
                         maximum: 65535
+                      instanceUID:
+                        description: >-
+                          Limits the grant to the instance with this UID, so that a later one of the same name does not inherit it.
+                          Automatic grants have it.
+                        type: string
+                        maxLength: 64
                       automatic:
                         description: >-
                           Marks a grant that a request to LXD's API has made for one instance or forward. Deleting that through the

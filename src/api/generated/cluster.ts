@@ -203,6 +203,10 @@ export interface ClusterHostAcces {
    */
   instances?: string[] | undefined;
   /**
+   * Limits the grant to the instance with this UID, so that a later one of the same name does not inherit it. Automatic grants have it.
+   */
+  instanceUID?: string | undefined;
+  /**
    * When lxdAPI.grantIn last extended this grant. LXD's API removes such a grant once its instance is gone.
    */
   automaticSince?: string | undefined;

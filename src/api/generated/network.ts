@@ -245,6 +245,10 @@ export interface NetworkGrant {
    */
   maxPriority?: number | undefined;
   /**
+   * Limits the grant to the instance with this UID, so that a later one of the same name does not inherit it. Automatic grants have it.
+   */
+  instanceUID?: string | undefined;
+  /**
    * Marks a grant that a request to LXD's API has made for one instance or forward. Deleting that through the same API removes the grant.
    */
   automatic?: boolean | undefined;

@@ -1,15 +1,18 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Cluster } from '../generated/cluster.ts';
-import { type Denial, type HostGrant, findHostAccess, listDenied } from './host-access.ts';
+import { type Denial, type HostGrant, findHostAccess, listDenied, isGrantFor } from './host-access.ts';
 import type { Instance } from '../generated/instance.ts';
 import type { Profile } from '../generated/profile.ts';
 import { expandPresent } from './expand-instance.ts';
+import type { JsonObject } from '../../base/json-object.ts';
+import { formatTimestamp } from '../formats/timestamp.ts';
+import { keyOf } from '../resource.ts';
 
 // The entries of the Cluster's `spec.hostAccess` that an administrator's request to LXD's API has added for one instance.
 
 /** Returns undefined if nothing is left. */
 export function withoutEntries(
-  { instances: named, automaticSince, ...rights }: HostGrant,
+  { instances: named, automaticSince, instanceUID, ...rights }: HostGrant,
   unused: readonly Denial[],
 ): HostGrant | undefined {
   const kept = Object.entries(rights).flatMap(([name, value]: [string, unknown]) => {
@@ -17,7 +20,9 @@ export function withoutEntries(
     const left = [value].flat().filter((one) => !gone.some((entry) => entry === one));
     return left.length === 0 ? [] : [[name, Array.isArray(value) ? left : value] as const];
   });
-  return kept.length === 0 ? undefined : { instances: named, automaticSince, ...Object.fromEntries(kept) };
+  return kept.length === 0
+    ? undefined
+    : { instances: named, automaticSince, instanceUID, ...Object.fromEntries(kept) };
 }
 
 export function listUngranted(
@@ -35,4 +40,23 @@ export function isAmong({ field, entry }: Denial, others: readonly Denial[]): bo
 
 export function isAutomaticFor({ automaticSince, instances: named }: HostGrant, key: string): boolean {
   return automaticSince !== undefined && isDeepStrictEqual(named, [key]);
+}
+
+/** Returns the grants with the instance's automatic one extended. One of an earlier instance of that name is dropped. */
+export function withEntries(
+  grants: readonly HostGrant[],
+  instance: Instance,
+  added: readonly Denial[],
+  nowMs: number,
+): HostGrant[] {
+  const key = keyOf(instance);
+  const grant: JsonObject = {
+    ...grants.find((one) => isAutomaticFor(one, key) && isGrantFor(one, instance.metadata)),
+    instances: [key],
+    instanceUID: instance.metadata.uid,
+    automaticSince: formatTimestamp(nowMs),
+  };
+  for (const { field, entry } of added)
+    grant[field] = entry === undefined || [...new Set([grant[field] ?? [], entry].flat())];
+  return [...grants.filter((one) => !isAutomaticFor(one, key)), grant];
 }

@@ -31,11 +31,21 @@ export interface HostAccess {
   readonly rawLxc: boolean;
 }
 
+export type Grantee = ObjectName & { readonly uid?: string | undefined };
+
+export function isGrantFor(
+  {
+    instances = [],
+    instanceUID,
+  }: { readonly instances?: readonly string[] | undefined; readonly instanceUID?: string | undefined },
+  instance: Grantee,
+): boolean {
+  return namesInstance(instances, instance) && (instanceUID ?? instance.uid) === instance.uid;
+}
+
 /** Returns the instance's grants. They are in the Cluster, because tenants can edit their own instances and profiles. */
-export function findHostAccess(cluster: Cluster | undefined, instance: ObjectName): HostAccess {
-  const own = (cluster?.spec?.hostAccess ?? []).filter(({ instances = [] }) =>
-    namesInstance(instances, instance),
-  );
+export function findHostAccess(cluster: Cluster | undefined, instance: Grantee): HostAccess {
+  const own = (cluster?.spec?.hostAccess ?? []).filter((grant) => isGrantFor(grant, instance));
   return {
     paths: own.flatMap(({ paths = [] }) => paths),
     nodes: own.flatMap(({ nodes = [] }) => nodes),

@@ -4,13 +4,15 @@ import type { Instance } from '../generated/instance.ts';
 import type { Network } from '../generated/network.ts';
 import type { Profile } from '../generated/profile.ts';
 import { expandPresent } from '../instance/expand-instance.ts';
-import { namesInstance } from '../instance/host-access.ts';
+import { isGrantFor } from '../instance/host-access.ts';
 import { keyOf, parseKey } from '../resource.ts';
 import { isOnLink } from './nic-grants.ts';
 
 /** What a Network grants to the instance (`routes`) or the forward (`listenAddresses`) with this `NAMESPACE/NAME`. */
 export interface NetworkNeed {
   readonly key: string;
+  /** Of the instance, once it exists. */
+  readonly uid?: string | undefined;
   readonly field: 'listenAddresses' | 'routes';
   readonly network: string;
   readonly subnet: string;
@@ -24,25 +26,40 @@ export function listRouteNeeds(instance: Instance, profiles: readonly Profile[])
     .flatMap(({ nic }) => nic ?? [])
     .flatMap(({ network, ipv4Routes = [], ipv6Routes = [] }) =>
       [...ipv4Routes, ...ipv6Routes].map(
-        (subnet) => ({ key: keyOf(instance), field: 'routes', network, subnet }) as const,
+        (subnet) =>
+          ({ key: keyOf(instance), uid: instance.metadata.uid, field: 'routes', network, subnet }) as const,
       ),
     );
 }
 
 /** A route to an address in the bridge's own subnet is met only by a grant of exactly that address. */
-export function isMet({ key, field, subnet }: NetworkNeed, network: Network): boolean {
+export function isMet({ key, uid, field, subnet }: NetworkNeed, network: Network): boolean {
   const needsExact = field === 'routes' && isOnLink(subnet, network);
   return (network.spec.grants ?? []).some(
     (grant) =>
-      namesInstance(grant.instances, parseKey(key)) &&
+      isGrantFor(grant, { ...parseKey(key), uid }) &&
       grant[field]?.some((one) => (needsExact ? one === subnet : containsSubnet(one, subnet))),
   );
 }
 
 export function withAutomaticGrant(network: Network, need: NetworkNeed): Network {
   if (isMet(need, network)) return network;
-  const grant = { instances: [need.key], [need.field]: [need.subnet], automatic: true };
-  return { ...network, spec: { ...network.spec, grants: [...(network.spec.grants ?? []), grant] } };
+  const grant = {
+    instances: [need.key],
+    [need.field]: [need.subnet],
+    automatic: true,
+    instanceUID: need.uid,
+  };
+  // Drop what an earlier instance of this name has left.
+  const kept = network.spec.grants?.filter(
+    (one) =>
+      !(
+        one.automatic &&
+        one.instances.join() === need.key &&
+        !isGrantFor(one, { ...parseKey(need.key), uid: need.uid })
+      ),
+  );
+  return { ...network, spec: { ...network.spec, grants: [...(kept ?? []), grant] } };
 }
 
 export function withoutAutomaticGrants(
@@ -58,6 +75,13 @@ export function withoutAutomaticGrants(
         one[field]?.some((own) => own === (subnet ?? own)) &&
         isDeepStrictEqual(one.instances, [key])
       ),
+  );
+  return { ...network, spec: { ...network.spec, grants } };
+}
+
+export function withBoundRoutes(network: Network, key: string, instanceUID: string | undefined): Network {
+  const grants = network.spec.grants?.map((one) =>
+    one.automatic && one.routes && one.instances.join() === key ? { instanceUID, ...one } : one,
   );
   return { ...network, spec: { ...network.spec, grants } };
 }

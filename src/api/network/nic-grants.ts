@@ -1,7 +1,6 @@
 import type { InstanceDeviceNic } from '../generated/instance.ts';
 import type { Network } from '../generated/network.ts';
-import { namesInstance } from '../instance/host-access.ts';
-import type { ObjectName } from '../resource.ts';
+import { namesInstance, type Grantee, isGrantFor } from '../instance/host-access.ts';
 import { canonicalSubnet, containsSubnet, hostOfCidr } from '../../base/net/subnets.ts';
 import { spansMembers } from './network.ts';
 
@@ -21,12 +20,12 @@ interface Verdict {
  * instances.
  */
 export function validateNicRequests(
-  instance: ObjectName,
+  instance: Grantee,
   { ipv4Routes = [], ipv6Routes = [], priority = 0 }: InstanceDeviceNic,
   network: Network,
 ): Verdict {
   const { grants = [], unfilteredInstances = [] } = network.spec;
-  const own = grants.filter(({ instances }) => namesInstance(instances, instance));
+  const own = grants.filter((grant) => isGrantFor(grant, instance));
   const subnets = own.flatMap(({ routes = [] }) => routes);
   const asked = [...ipv4Routes, ...ipv6Routes];
   const allowed = asked.filter((route) => subnets.some((subnet) => containsSubnet(subnet, route)));

@@ -120,10 +120,13 @@ export function buildNetworkHost(
   const { hwaddr, ingressLimit, egressLimit } = nic;
   // Until it may use the addresses that it reserves, the NIC keeps its present ones.
   const { ipv4Address, ipv6Address } = findAwaited(instance, nic, network) === undefined ? nic : {};
-  const { granted, denied } = validateNicRequests({ namespace, name }, nic, network);
+  const { granted, denied } = validateNicRequests({ namespace, name, uid }, nic, network);
   const aliases = listDnsAliases({ metadata: { name }, spec });
   const isMachine = spec.type === 'virtual-machine';
-  const nicInfo = describeNic({ instance: { namespace, name }, isMachine, device, nic, denied }, network);
+  const nicInfo = describeNic(
+    { instance: { namespace, name, uid }, isMachine, device, nic, denied },
+    network,
+  );
   // No other instance can have the default MAC address.
   const isOwnHwaddr = hwaddr === undefined || holdsAddress({ status }, nic.network, hwaddr.toLowerCase());
   return {

@@ -17,9 +17,9 @@ import {
   withAutomaticGrant,
   withoutAutomaticGrants,
   type NetworkNeed,
+  withBoundRoutes,
 } from '../../api/network/automatic-grants.ts';
 import { keyOf } from '../../api/resource.ts';
-import type { JsonObject } from '../../base/json-object.ts';
 import type { Call } from '../call.ts';
 import { changeObject, findObject, getObject, listIfAllowed, listObjects } from '../objects.ts';
 import { isSharing } from '../../api/sharing.ts';
@@ -29,6 +29,7 @@ import {
   isAutomaticFor,
   withoutEntries,
   listUngranted,
+  withEntries,
 } from '../../api/instance/automatic-grants.ts';
 
 type Change = readonly [before: Instance | undefined, after: Instance];
@@ -98,7 +99,20 @@ export async function grantLike(call: Call, original: Instance, copy: Instance):
     return [[copy, listUngranted(cluster, copy, there).filter((one) => !isAmong(one, refused))]];
   });
   for (const need of listRouteNeeds(copy, there))
-    await grantRoute(call, copy, need, (network) => isMet({ ...need, key: keyOf(original) }, network));
+    await grantRoute(call, copy, need, (network) =>
+      isMet({ ...need, key: keyOf(original), uid: original.metadata.uid }, network),
+    );
+}
+
+/** Limits the grants that have preceded a copy to that copy. */
+export async function bindAutomatic(call: Call, copy: Instance): Promise<void> {
+  const [key, instanceUID] = [keyOf(copy), copy.metadata.uid];
+  if (!isGranting(call, copy.metadata.namespace ?? '')) return;
+  await changeGrants(call, ({ spec }) =>
+    (spec?.hostAccess ?? []).map((one) => (isAutomaticFor(one, key) ? { instanceUID, ...one } : one)),
+  );
+  for (const network of await listObjects(call, networks))
+    await changeObject(call, networks, network, (stored) => withBoundRoutes(stored, key, instanceUID));
 }
 
 /** Removes the automatic grant of an instance that is gone, so that a later one of that name does not inherit it. */
@@ -185,16 +199,8 @@ async function addGrants(
       key !== undefined && !present.has(key) && Date.parse(automaticSince) + orphanMs < nowMs;
     grants = grants.filter((grant) => !isOrphan(grant));
     for (const [instance, denied] of wanted) {
-      const key = keyOf(instance);
       call.onFailure((lasting) => withdraw(lasting, instance, denied));
-      const grant: JsonObject = {
-        ...grants.find((one) => isAutomaticFor(one, key)),
-        instances: [key],
-        automaticSince: formatTimestamp(nowMs),
-      };
-      for (const { field, entry } of denied)
-        grant[field] = entry === undefined || [...new Set([grant[field] ?? [], entry].flat())];
-      grants = [...grants.filter((one) => !isAutomaticFor(one, key)), grant];
+      grants = withEntries(grants, instance, denied, nowMs);
     }
     return grants;
   });

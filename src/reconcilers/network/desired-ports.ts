@@ -32,7 +32,7 @@ export function listDesiredPorts(
   return [...devices].flatMap(([device, { nic }]) => {
     const network = nic && getNetwork(nic.network);
     if (!nic || !network || !spansMembers(network) || !admitsNamespace(network, namespace)) return [];
-    const { routes, isUnfiltered } = validateNicRequests({ namespace, name }, nic, network).granted;
+    const { routes, isUnfiltered } = validateNicRequests({ namespace, name, uid }, nic, network).granted;
     const dnsAliases = listDnsAliases(instance);
     const port: NetworkPort = {
       apiVersion: musterApiVersion,

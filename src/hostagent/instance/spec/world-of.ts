@@ -29,7 +29,7 @@ export type WorldDeps = Uses<'memberName'> &
 /** Returns the objects that an instance can refer to, from this member's caches. */
 export function worldOf(
   { cephConfigFile, cgroupVersion, informers, memberName }: WorldDeps,
-  { namespace = 'default', name }: Instance['metadata'],
+  { namespace = 'default', name, uid }: Instance['metadata'],
 ): InstanceWorld {
   const inNamespace = (of: string): string => formatKey({ namespace, name: of });
   const leavesWithAnother = (volume: string): boolean =>
@@ -59,6 +59,6 @@ export function worldOf(
     isStandby: readReplicaState(informers.namespaces.get(namespace)).mode === 'standby',
     cpuModel: findCpuBaseline(informers.clusters.get(clusterName), informers.members.get(memberName)),
     featureLevel: informers.clusters.get(clusterName)?.status?.featureLevel,
-    hostAccess: findHostAccess(informers.clusters.get(clusterName), { namespace, name }),
+    hostAccess: findHostAccess(informers.clusters.get(clusterName), { namespace, name, uid }),
   };
 }

@@ -1,6 +1,6 @@
 import type { InstanceDeviceNic } from '../../../api/generated/instance.ts';
 import type { Network } from '../../../api/generated/network.ts';
-import { namesInstance } from '../../../api/instance/host-access.ts';
+import { namesInstance, type Grantee, isGrantFor } from '../../../api/instance/host-access.ts';
 import { defaultNamespace } from '../../../api/names.ts';
 import { admitsNamespace } from '../../../api/network/network.ts';
 import { isParentType, type ParentType } from '../../../api/network/parent-network.ts';
@@ -11,7 +11,7 @@ import type { NicSpec } from '../../device/driver.ts';
 import type { NetworkHost, ParentNic } from '../driver.ts';
 
 export interface DesiredNic {
-  readonly instance: ObjectName;
+  readonly instance: Grantee;
   readonly isMachine: boolean;
   readonly device: string;
   readonly nic: InstanceDeviceNic;
@@ -113,7 +113,7 @@ function describeDenied(
   type: ParentType,
   { grants = [], vlan }: Network['spec'],
 ): string | undefined {
-  const own = grants.filter(({ instances }) => namesInstance(instances, instance));
+  const own = grants.filter((grant) => isGrantFor(grant, instance));
   const ranges = own.flatMap(({ vlans = [] }) => vlans).map((range) => range.split('-').map(Number));
   const subnets = own.flatMap((grant) => grant.routes ?? []);
   const ids = [nic.vlan, ...(nic.taggedVlans ?? [])].filter((id) => id !== undefined);
