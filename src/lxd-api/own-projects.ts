@@ -28,9 +28,13 @@ export async function listUsableNetworks(call: Call): Promise<readonly Network[]
     );
 }
 
-/** As in LXD, a project does not show the networks that it may not use, even to an administrator. */
-export function allowsNetwork(allowed: RestrictionSpec | undefined, { metadata }: Network): boolean {
-  return allowed?.devices?.includes('nic') !== false && allowed?.networks?.includes(metadata.name) !== false;
+/** As in LXD, a project does not show the networks that it may not use, even to an administrator, nor any for p2p NICs. */
+export function allowsNetwork(allowed: RestrictionSpec | undefined, { metadata, spec }: Network): boolean {
+  return (
+    spec.type !== 'p2p' &&
+    allowed?.devices?.includes('nic') !== false &&
+    allowed?.networks?.includes(metadata.name) !== false
+  );
 }
 
 /** For a caller who may not read StoragePools. The objects are whole, so only their public fields may be shown. */

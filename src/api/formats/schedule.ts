@@ -112,7 +112,7 @@ function expandAlias(alias: string, seed: string): string {
       return `${minute} ${hour} 1 1 *`;
     default:
       throw new ScheduleError(
-        `"${alias}" is not a schedule: use @hourly, @daily, @midnight, @weekly, @monthly, @annually or @yearly`,
+        `"${alias}" is not a schedule: use @hourly, @daily, @midnight, @weekly, @monthly, @annually or @yearly, five cron fields, or for an instance @startup`,
       );
   }
 }

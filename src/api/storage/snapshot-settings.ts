@@ -40,7 +40,7 @@ export function formatSettings({ metadata, spec }: Instance): string {
  */
 export function withSettingsOf(
   instance: Instance,
-  { spec: { settings = '' } }: Pick<Snapshot, 'spec'>,
+  { spec: { settings = '' } }: { readonly spec: Pick<Snapshot['spec'], 'settings'> },
 ): Instance | undefined {
   const { spec: saved, spellings } = asObject(parseJson(settings));
   if (!isJsonObject(saved)) return undefined;

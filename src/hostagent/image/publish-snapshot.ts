@@ -13,6 +13,7 @@ import { locateSnapshot } from '../snapshot/locate-snapshot.ts';
 import { describeMetadata } from './describe-metadata.ts';
 import type { ImageSource } from './import-image.ts';
 import type { KeptTemplates } from './template/kept-templates.ts';
+import { withLxdNames } from '../../api/formats/lxd-name.ts';
 
 export interface PublishDeps {
   readonly snapshots: Pick<Informer<Snapshot>, 'get'>;
@@ -59,7 +60,7 @@ export async function publishSnapshot(
   const metadata = describeMetadata({
     architecture: machine(),
     createdAtMs: Date.parse(takenAt),
-    properties: { ...inherited, ...own, description: `Made from ${name}` },
+    properties: { ...inherited, ...own, description: `Made from ${withLxdNames(name)}` },
     templates: (await deps.templates.find(imageDigest)) ?? (await deps.templates.find(digest)),
   });
   return {

@@ -21,6 +21,7 @@ import { checkEtag, etagOf } from '../etag.ts';
 import { changeObject, listObjects } from '../objects.ts';
 import { created, LxdError, notFound, notSupported, sync, type Reply } from '../reply.ts';
 import { dropCredential, issueToken, trustTokens, logIn } from './trust-tokens.ts';
+import { toObjectName } from '../../api/formats/lxd-name.ts';
 
 interface CertificateView {
   readonly name: string;
@@ -156,7 +157,9 @@ async function removeCertificate(call: Call): Promise<Reply> {
 function readClient(body: Body, kept?: CertificateView): TrustedClient {
   const type = body.text('type') ?? 'client';
   if (type !== 'client') throw notSupported(`A certificate of the type "${briefLine(type, 40)}"`);
-  const projects = [...new Set(body.texts('projects') ?? kept?.projects)];
+  const projects = [
+    ...new Set(body.texts('projects')?.map((name) => toObjectName(name, 'project')) ?? kept?.projects),
+  ];
   if (projects.length > maxProjects)
     throw new LxdError(400, `A certificate can have at most ${maxProjects} projects`);
   if (!projects.every((project) => /^[a-z0-9-]{1,63}$/.test(project))) throw notFound('Project');

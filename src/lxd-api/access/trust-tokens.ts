@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Identity } from '../../api/generated/identity.ts';
 import { identities } from '../../api/generated/resources.ts';
-import { asObject, parseJson } from '../../base/json-object.ts';
+import { asObject, parseJson, type JsonObject } from '../../base/json-object.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import {
   addTrustedClient,
@@ -14,6 +14,7 @@ import type { Call, HttpsFacts, RouteGroup, LxdOperation } from '../call.ts';
 import { changeObject, listIfAllowed, listObjects } from '../objects.ts';
 import { LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { briefLine } from '../../base/plain-line.ts';
+import type { ObjectMeta } from '../../api/meta.ts';
 
 const lifeMs = 24 * 3_600_000;
 
@@ -86,29 +87,39 @@ function isPending({ clock }: Call, { spec: { trustToken } }: Identity): boolean
 
 /** The client builds the token from this operation's metadata. */
 function describeToken(
-  { server }: Call,
-  { metadata: { name, uid = '', creationTimestamp = '' }, spec: { trustToken } }: Identity,
+  call: Call,
+  { metadata, spec: { trustToken } }: Identity,
   secret: string,
-  https: HttpsFacts | undefined,
+  https?: HttpsFacts,
+): LxdOperation {
+  return showToken(call, metadata, 'Certificate add token', {
+    request: { name: trustToken?.name ?? metadata.name, type: 'client', token: true },
+    secret,
+    expiresAt: trustToken?.expiresAt ?? '',
+    addresses: [...(https?.addresses ?? [])],
+    fingerprint: https?.fingerprint ?? '',
+  });
+}
+
+/** The uid of the token's object is the operation's ID, so every member lists the token, also after a restart. */
+export function showToken(
+  call: Call,
+  object: ObjectMeta,
+  description: string,
+  metadata: JsonObject,
 ): LxdOperation {
   return {
-    id: uid,
+    id: object.uid ?? '',
     class: 'token',
-    description: 'Certificate add token',
-    location: server.memberName,
-    created_at: creationTimestamp,
-    updated_at: creationTimestamp,
+    description,
+    location: call.server.memberName,
+    created_at: object.creationTimestamp ?? '',
+    updated_at: object.creationTimestamp ?? '',
     status: 'Running',
     status_code: 103,
     resources: null,
     may_cancel: true,
     err: '',
-    metadata: {
-      request: { name: trustToken?.name ?? name, type: 'client', token: true },
-      secret,
-      expiresAt: trustToken?.expiresAt ?? '',
-      addresses: [...(https?.addresses ?? [])],
-      fingerprint: https?.fingerprint ?? '',
-    },
+    metadata,
   };
 }

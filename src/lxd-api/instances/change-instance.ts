@@ -2,7 +2,7 @@ import { findCondition } from '../../api/conditions.ts';
 import { toLxdName } from '../../api/formats/lxd-name.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
-import { instances, profiles } from '../../api/generated/resources.ts';
+import { instances, profiles, operations } from '../../api/generated/resources.ts';
 import {
   classifyProgress,
   evaluateChange,
@@ -27,11 +27,15 @@ import {
   followInstance,
   followOperation,
   resourcesOf,
+  startOn,
 } from './follow.ts';
 import { grantNew, revokeAutomatic } from './grants.ts';
 import { getInstance, readSurroundings } from './read-surroundings.ts';
 import { getSnapshot } from './snapshot-routes.ts';
 import { readLayer, readOnlyFields, readProfiles, refuseVolatile, writeInstance } from './write-layer.ts';
+import { formatSettings, withSettingsOf } from '../../api/storage/snapshot-settings.ts';
+import { readDiskID } from '../../api/storage/disk-requests.ts';
+import { removeAndWait } from '../resources/writes.ts';
 
 /** The reasons of `Ready` for a device that no retry can attach. */
 const deviceFaults = ['AddressTaken', 'DeviceNotHere', 'InvalidProxy', 'NotServed', 'WrongContentType'];
@@ -50,12 +54,7 @@ export async function changeInstance(call: Call): Promise<Reply> {
     return wanted;
   });
   const run = (waiting: Call): Promise<void> => followChange(waiting, before, changed);
-  if (!isPatch)
-    return call.startOperation({
-      description: 'Updating instance',
-      resources: resourcesOf(call, instance.metadata.name),
-      run,
-    });
+  if (!isPatch) return startOn(call, instance, 'Updating instance', run);
   await run(call).catch((error: unknown) => {
     throw error instanceof Error && error.name === 'Error' ? new LxdError(500, error.message) : error;
   });
@@ -154,12 +153,20 @@ async function restoreInstance(call: Call, instance: Instance, name: string): Pr
     snapshot: snapshot.metadata.name,
     withSettings: snapshot.spec.settings === undefined ? undefined : true,
   });
-  const resources = resourcesOf(call, instance.metadata.name);
-  return call.startOperation({
-    description: 'Restoring snapshot',
-    resources,
-    run: (lasting) => followUntilApplied(lasting, instance, operation),
-  });
+  call.onFailure((lasting) => takeBackRestore(lasting, instance, operation));
+  return startOn(call, instance, 'Restoring snapshot', (lasting) =>
+    followUntilApplied(lasting, instance, operation),
+  );
+}
+
+/** Cancels the Operation, which would erase the disk at some later time. The disk that stays gets its settings back. */
+async function takeBackRestore(call: Call, before: Instance, operation: Operation): Promise<void> {
+  await removeAndWait(call, operations, operation);
+  await changeObject(call, instances, await getObject(call, instances, before.metadata.name), (stored) =>
+    readDiskID(stored) === operation.spec.diskID
+      ? (withSettingsOf(stored, { spec: { settings: formatSettings(before) } }) ?? stored)
+      : stored,
+  );
 }
 
 /** The Operation also waits for addresses, which may never come. LXD does not, so the Operation is then cancelled. */
@@ -175,18 +182,14 @@ export async function rebuildInstance(call: Call): Promise<Reply> {
   body.finish();
   if (source.text('type') !== 'image') throw notSupported('A rebuild without an image');
   if (isUp(instance)) throw new LxdError(400, 'Instance must be stopped to be rebuilt');
-  return call.startOperation({
-    description: 'Rebuilding instance',
-    resources: resourcesOf(call, instance.metadata.name),
-    async run(lasting, report) {
-      const image = await resolveImage(lasting, source, instance.spec.type ?? 'container', (text) =>
-        report({ download_progress: text }),
-      );
-      await followOperation(
-        lasting,
-        await createOperation(lasting, instance, { action: 'Rebuild', image: image.metadata.name }),
-      );
-    },
+  return startOn(call, instance, 'Rebuilding instance', async (lasting, report) => {
+    const image = await resolveImage(lasting, source, instance.spec.type ?? 'container', (text) =>
+      report({ download_progress: text }),
+    );
+    await followOperation(
+      lasting,
+      await createOperation(lasting, instance, { action: 'Rebuild', image: image.metadata.name }),
+    );
   });
 }
 

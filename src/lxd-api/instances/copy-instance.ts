@@ -14,7 +14,7 @@ import { notSupported, type Reply } from '../reply.ts';
 import { runTransfer } from '../run-transfer.ts';
 import { followChange } from './change-instance.ts';
 import { createOperation, followOperation, resourcesOf } from './follow.ts';
-import { grantLike } from './grants.ts';
+import { grantLike, bindAutomatic } from './grants.ts';
 import { readSurroundings } from './read-surroundings.ts';
 import { getSnapshot, listSnapshots } from './snapshot-routes.ts';
 import { readLayer, readProfiles, writeInstance } from './write-layer.ts';
@@ -52,6 +52,7 @@ export async function copyInstance(call: Call, body: Body, empty: Instance): Pro
           await createOperation(lasting, original, { action: 'Copy', snapshot: snapshot?.metadata.name, to }),
         );
       const copy = await getObject(lasting, instances, to.name);
+      await bindAutomatic(lasting, copy);
       const overrides =
         (needsTransfer ? mergeDiff(withoutIdentity(original.spec), draft.spec) : undefined) ?? {};
       const changed = await changeObject(lasting, instances, copy, (stored) => ({

@@ -21,11 +21,12 @@ import { LxdError, type Reply } from '../reply.ts';
 import { resolveImage } from '../resources/resolve-image.ts';
 import { importBackup } from '../streams/import-backup.ts';
 import { copyInstance } from './copy-instance.ts';
-import { diskPatienceMs, followInstance, resourcesOf } from './follow.ts';
+import { diskPatienceMs, followInstance, startOn } from './follow.ts';
 import { grantNew } from './grants.ts';
 import { readSurroundings } from './read-surroundings.ts';
 import { readLayer, readProfiles, refuseVolatile, writeInstance } from './write-layer.ts';
 import { readInstanceType } from '../../lxd/read-instance-type.ts';
+import { build } from '../resources/writes.ts';
 
 const cleanUpMs = 5_000;
 
@@ -44,9 +45,8 @@ export async function createInstance(call: Call): Promise<Reply> {
   ]);
   const isRefresh = ['copy', 'migration'].includes(from) && source.flag('refresh') === true;
   if (taken !== undefined && !isRefresh) throw new LxdError(409, `Instance "${name}" already exists`);
-  const { apiVersion, kind } = instances;
   const spec = { running: body.flag('start') ?? false, placement };
-  const empty = { apiVersion, kind, metadata: { namespace: call.namespace, name }, spec };
+  const empty = build(call, instances, { name }, { spec });
   if (from === 'copy' && taken !== undefined)
     throw new LxdError(501, 'A refresh needs two remotes in Muster, such as two members, and --mode relay');
   if (from === 'copy') return copyInstance(call, body, empty);
@@ -96,23 +96,19 @@ async function draftInstance(call: Call, body: Body, empty: Instance, isCopy: bo
 
 function createFromImage(call: Call, body: Body, draft: Instance): Reply {
   const [source, type] = [body.object('source'), readType(call, body)];
-  return call.startOperation({
-    description: 'Creating instance',
-    resources: resourcesOf(call, draft.metadata.name),
-    async run(lasting, report) {
-      const progress = (text: string): void => report({ download_progress: text });
-      const image =
-        source.text('type') === 'none' ? undefined : await resolveImage(lasting, source, type, progress);
-      const isMachine = image !== undefined && imageType(image) === 'virtual-machine';
-      const spec = {
-        ...draft.spec,
-        ...(image && { image: image.metadata.name, from: undefined }),
-        ...(isMachine && { type: 'virtual-machine' as const }),
-      };
-      const created = await lasting.clusterApi.create(instances, { ...draft, spec }, lasting.signal);
-      await grantNew(lasting, [[undefined, created]]);
-      await followCreation(lasting, created);
-    },
+  return startOn(call, draft, 'Creating instance', async (lasting, report) => {
+    const progress = (text: string): void => report({ download_progress: text });
+    const image =
+      source.text('type') === 'none' ? undefined : await resolveImage(lasting, source, type, progress);
+    const isMachine = image !== undefined && imageType(image) === 'virtual-machine';
+    const spec = {
+      ...draft.spec,
+      ...(image && { image: image.metadata.name, from: undefined }),
+      ...(isMachine && { type: 'virtual-machine' as const }),
+    };
+    const created = await lasting.clusterApi.create(instances, { ...draft, spec }, lasting.signal);
+    await grantNew(lasting, [[undefined, created]]);
+    await followCreation(lasting, created);
   });
 }
 

@@ -11,6 +11,7 @@ import { isGranting } from './grants.ts';
 import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 import type { Call, OperationOrder } from '../call.ts';
 import { pathOf } from '../collection.ts';
+import type { Reply } from '../reply.ts';
 
 /** A disk that is being written reports no progress. */
 export const diskPatienceMs = 3 * 3_600_000;
@@ -24,6 +25,15 @@ const grantPatienceMs = 1_500;
 export function resourcesOf(call: Call, name: string): NonNullable<OperationOrder['resources']> {
   // The paths omit `?project=`, as in LXD 5.0, because clients take the name from the end of the path.
   return { containers: [pathOf(['containers', name])], instances: [pathOf([call.collection, name])] };
+}
+
+export function startOn(
+  call: Call,
+  { metadata }: Instance,
+  description: string,
+  run: OperationOrder['run'],
+): Reply {
+  return call.startOperation({ description, resources: resourcesOf(call, metadata.name), run });
 }
 
 /** Waits until `evaluate` is done, and fails when the instance stalls. Returns undefined if it is deleted. */

@@ -16,8 +16,8 @@ import { requirePool } from '../resources/volumes/volume-access.ts';
 import { runTransfer } from '../run-transfer.ts';
 import { followChange, isUp } from './change-instance.ts';
 import { readPlacement } from './create-instance.ts';
-import { diskPatienceMs, followInstance, resourcesOf } from './follow.ts';
-import { grantLike, revokeAutomatic } from './grants.ts';
+import { diskPatienceMs, followInstance, resourcesOf, startOn } from './follow.ts';
+import { grantLike, revokeAutomatic, bindAutomatic } from './grants.ts';
 import { getInstance } from './read-surroundings.ts';
 import { listSnapshots } from './snapshot-routes.ts';
 
@@ -50,6 +50,10 @@ export async function moveInstance(call: Call): Promise<Reply> {
     await grantLike(call, instance, { ...instance, metadata: { namespace: targetNamespace, name } });
     return startMigration(call, instance, async (lasting) => {
       await runTransfer(lasting, instance, wanted);
+      await bindAutomatic(
+        lasting,
+        await getObject({ ...lasting, namespace: targetNamespace }, instances, name),
+      );
       await revokeAutomatic(lasting, instance);
     });
   }
@@ -69,11 +73,7 @@ function startMigration(call: Call, { metadata }: Instance, run: OperationOrder[
 
 async function rename(call: Call, former: Instance, name: string): Promise<Reply> {
   await checkRename(call, former, name);
-  return call.startOperation({
-    description: 'Renaming instance',
-    resources: resourcesOf(call, former.metadata.name),
-    run: (lasting) => runRename(lasting, former, name),
-  });
+  return startOn(call, former, 'Renaming instance', (lasting) => runRename(lasting, former, name));
 }
 
 async function requireFreeName(call: Call, name: string): Promise<void> {
@@ -95,7 +95,6 @@ async function runRename(call: Call, former: Instance, name: string): Promise<vo
   await grantLike(call, former, created);
   await followInstance(call, created, classifyProgress).catch(async (error: unknown) => {
     await withdrawRename(call, created);
-    await revokeAutomatic({ ...call, signal: call.lasting }, created);
     throw error;
   });
   await waitFor(call, instances, former, () => 'deleting the former name');

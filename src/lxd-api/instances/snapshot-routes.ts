@@ -5,7 +5,7 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import { chooseName, nameSnapshot, nameSnapshotOf, shortNameOf } from '../../api/storage/snapshot-names.ts';
+import { chooseName, nameSnapshotOf, shortNameOf } from '../../api/storage/snapshot-names.ts';
 import { selectShownSnapshots, showInstance, showSnapshot } from '../../lxd/views/instance-view.ts';
 import { waitFor, waitUntil } from '../../runtime/wait-for.ts';
 import type { Body } from '../body.ts';
@@ -16,7 +16,7 @@ import { sendInstance } from '../migration/send-instance.ts';
 import { changeObject, checkName, findObject, listObjects } from '../objects.ts';
 import { LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { create, waitUntilReady, discard, remove } from '../resources/writes.ts';
-import { diskPatienceMs, resourcesOf } from './follow.ts';
+import { diskPatienceMs, resourcesOf, startOn } from './follow.ts';
 import { getInstance, readSurroundings } from './read-surroundings.ts';
 import { readOnlyFields } from './write-layer.ts';
 
@@ -64,7 +64,7 @@ async function readSnapshot(call: Call): Promise<Reply> {
 
 async function createSnapshot(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
-  const { name, namespace = '' } = instance.metadata;
+  const { name } = instance.metadata;
   const known = await listSnapshots(call, instance);
   const snapshot = checkName('snapshot', body.text('name') ?? chooseName(known));
   if (known.some((other) => shortNameOf(other) === snapshot))
@@ -76,10 +76,8 @@ async function createSnapshot(call: Call): Promise<Reply> {
   const expiresAt =
     body.text('expires_at') === undefined ? await readDefaultExpiry(call, instance) : readExpiry(body);
   body.finish();
-  const { apiVersion, kind } = snapshots;
-  const metadata = { namespace, name: nameSnapshot({ instance: name, snapshot }) };
   const spec = { of: { kind: 'Instance', name }, stateful, expiresAt } as const;
-  const created = await call.clusterApi.create(snapshots, { apiVersion, kind, metadata, spec }, call.signal);
+  const created = await create(call, snapshots, { name: nameSnapshotOf(spec.of, snapshot) }, { spec });
   return call.startOperation({
     description: 'Snapshotting instance',
     resources: resourcesOf(call, name),
@@ -126,11 +124,7 @@ async function changeSnapshot(call: Call): Promise<Reply> {
     checkEtag(call, etagOf([stored.spec.expiresAt]));
     return isKept ? stored : { ...stored, spec: { ...stored.spec, expiresAt } };
   });
-  return call.startOperation({
-    description: 'Updating snapshot',
-    resources: resourcesOf(call, instance.metadata.name),
-    run: () => Promise.resolve(),
-  });
+  return startOn(call, instance, 'Updating snapshot', () => Promise.resolve());
 }
 
 async function moveSnapshot(call: Call): Promise<Reply> {
@@ -167,11 +161,7 @@ async function deleteSnapshot(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const snapshot = await getSnapshot(call, instance, call.param('snapshot'));
   await remove(call, snapshots, snapshot);
-  return call.startOperation({
-    description: 'Deleting snapshot',
-    resources: resourcesOf(call, instance.metadata.name),
-    async run(lasting) {
-      await waitFor(lasting, snapshots, snapshot, () => 'waiting for its member');
-    },
+  return startOn(call, instance, 'Deleting snapshot', async (lasting) => {
+    await waitFor(lasting, snapshots, snapshot, () => 'waiting for its member');
   });
 }

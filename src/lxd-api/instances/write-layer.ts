@@ -24,6 +24,7 @@ import { readDeviceResolver } from './resolve-device.ts';
 import { create } from '../resources/writes.ts';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { containsSubnet } from '../../base/net/subnets.ts';
+import { isGranting } from './grants.ts';
 
 /** Read-only fields that clients send back after a GET. */
 export const readOnlyFields = [
@@ -102,13 +103,14 @@ async function checkAddresses(call: Call, nic: InstanceDeviceNic): Promise<void>
   }
 }
 
-/** LXD's p2p NIC names no network. Muster's needs one, which has no settings, so the first such NIC creates it. */
+/** LXD's p2p NIC names no network. Muster's needs one, which the first such NIC creates for the projects with automatic grants. */
 async function providePointToPoint(call: Call, devices: Layer['devices']): Promise<void> {
-  if (!Object.values(devices).some(({ nictype }) => nictype === 'p2p')) return;
+  if (!Object.values(devices).some(({ nictype }) => nictype === 'p2p') || !isGranting(call, call.namespace))
+    return;
   if (call.server.listNetworks().some(({ spec }) => spec.type === 'p2p')) return;
-  await create(call, networks, { name: 'p2p' }, { spec: { type: 'p2p' } }).catch(
-    ignoreReasons('AlreadyExists'),
-  );
+  const granting = [...call.server.listGrantingNamespaces()];
+  const spec = { type: 'p2p', namespaces: granting.includes('*') ? undefined : granting } as const;
+  await create(call, networks, { name: 'p2p' }, { spec }).catch(ignoreReasons('AlreadyExists'));
 }
 
 /** `shown` is absent for a new instance. Fields that equal it are not written, so they stay unset. */

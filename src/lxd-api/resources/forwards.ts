@@ -104,7 +104,11 @@ async function getGroup(call: Call): Promise<Group> {
 async function createForward(call: Call): Promise<Reply> {
   const [network, body] = [await getNetwork(call), await call.readBody()];
   const given = body.text('listen_address') ?? '';
-  if (isIP(given) === 0) throw new LxdError(400, 'listen_address must be an IP address');
+  if (
+    isIP(given) === 0 ||
+    ['0.0.0.0/8', '224.0.0.0/4', '::', 'ff00::/8'].some((one) => containsSubnet(one, given))
+  )
+    throw new LxdError(400, 'listen_address must be a unicast IP address');
   const spec = { network: network.metadata.name, listenAddress: canonicalIp(given), targets: [] };
   if ((await listGroups(call)).has(spec.listenAddress))
     throw new LxdError(409, 'A forward for that listen address already exists');

@@ -118,10 +118,9 @@ async function getNetwork(call: Call): Promise<Network> {
   throw notFound('Network');
 }
 
-/** LXD has no network behind a p2p NIC. */
 function isShown({ namespace, server }: Call, network: Network): boolean {
   const allowed = namespace === defaultNamespace ? undefined : server.findRestriction(namespace);
-  return network.spec.type !== 'p2p' && allowsNetwork(allowed, network);
+  return allowsNetwork(allowed, network);
 }
 
 function viewNetwork(call: Call, network: Network, users: readonly User[]) {
@@ -166,11 +165,8 @@ async function listNetworks(call: Call): Promise<Reply> {
 async function createNetwork(call: Call): Promise<Reply> {
   const body = await call.readBody();
   const name = checkName('network', body.text('name'));
-  const [given, description, config] = [
-    body.text('type'),
-    body.text('description'),
-    body.values('config') ?? {},
-  ];
+  const [given, description] = [body.text('type'), body.text('description')];
+  const config = body.values('config') ?? {};
   body.finish();
   if ((await findObject(call, networks, name)) !== undefined)
     throw new LxdError(409, 'The network already exists');

@@ -114,12 +114,8 @@ async function createPool(call: Call): Promise<Reply> {
   if (driver === undefined) throw new LxdError(400, 'No driver provided');
   if ((await findObject(call, storagePools, name)) !== undefined)
     throw new LxdError(409, `Storage pool "${name}" already exists`);
-  const blank = build(
-    call,
-    storagePools,
-    { name },
-    { spec: { driver, description, ...(driver === 'dir' && { dir: { optionalQuotas: true } }) } },
-  );
+  const spec = { driver, description, ...(driver === 'dir' && { dir: { optionalQuotas: true } }) };
+  const blank = build(call, storagePools, { name }, { spec });
   const definition = { name, type: driver, config };
   if (call.target === undefined) {
     await completePending(call, pools, definition, async (shared, configs) => {

@@ -48,7 +48,7 @@ const otherDevices = ['gpu', 'pci', 'proxy', 'unix-block', 'unix-char', 'usb'] a
 const count = (name: string) => ({
   path: ['hard', name],
   read: (value: string) => (/^(0|[1-9]\d{0,8})$/.test(value) ? value : undefined),
-  expects: 'a number',
+  expects: 'a number of 0 or more',
 });
 const size = (name: string) => ({
   path: ['hard', name],

@@ -218,6 +218,13 @@ describe("LXD's API: access", function () {
     assert.deepEqual([...new Set(codes)], [403, 429]);
   });
 
+  it('restricts a client to a project whose name has a capital', async () => {
+    await succeed('admin', 'project', 'create', 'Up');
+    const token = await issueToken('upper', '--restricted', '--projects', 'Up');
+    await succeed('upper', 'remote', 'add', 'prod', address, '--accept-certificate', '--password', token);
+    assert.match(await succeed('upper', 'project', 'list', 'prod:', '-f', 'csv'), /^Up \(current\)/);
+  });
+
   it('refuses a revoked and an expired token', async () => {
     const [revoked, expired] = [await issueToken('revoked'), await issueToken('expired')];
     await succeed('admin', 'config', 'trust', 'revoke-token', 'revoked');

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { clusters, instances, snapshots } from '../../../src/api/generated/resources.ts';
+import { clusters, instances, operations, snapshots } from '../../../src/api/generated/resources.ts';
 import type { InstanceView } from '../../../src/lxd/views/instance-view.ts';
 import { useLxc } from '../../support/lxc/use-lxc.ts';
 
@@ -14,7 +14,7 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     member().api.mergePatch(clusters, { name: 'cluster' }, { spec }, {}, signal);
   const listGrants = async () =>
     ((await member().api.get(clusters, { name: 'cluster' }, signal))?.spec?.hostAccess ?? []).map(
-      ({ automaticSince: _since, ...grant }) => grant,
+      ({ automaticSince: _since, instanceUID: _uid, ...grant }) => grant,
     );
 
   it('takes capitals, underscores and colons in names, and keeps similar names apart', async () => {
@@ -159,6 +159,48 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     await fails('lxc config set g3 security.privileged=true limits.cpu.priority=99', /cpuPriority/);
     await fails('lxc copy g3 g4 -c limits.cpu.priority=99', /cpuPriority/);
     assert.deepEqual(await listGrants(), [{ instances: ['default/g3'], nesting: true }]);
+  });
+
+  it('does not let a later instance of the same name inherit a grant, also of a copy', async () => {
+    await run('lxc init box h1 -c security.nesting=true && lxc copy h1 h2');
+    for (const name of ['h1', 'h2']) {
+      const { apiVersion, kind, spec } =
+        (await member().api.get(instances, at(name), signal)) ?? assert.fail();
+      await muster('delete', name);
+      await member().api.create(
+        instances,
+        { apiVersion, kind, metadata: at(name), spec: { ...spec, from: undefined } },
+        signal,
+      );
+      await fails(`lxc start ${name}`, /does not allow/);
+      await run(`lxc delete --force ${name}`);
+    }
+  });
+
+  it('changes nothing in a restore whose settings cannot be had', async () => {
+    await run(
+      'lxc profile create was && lxc init box k1 -p default -p was -c user.k=old -c security.nesting=true',
+    );
+    await run(
+      'lxc snapshot k1 s && lxc config set k1 user.k=new security.nesting= && lxc profile rename was is',
+    );
+    await fails('lxc restore k1 s', /no longer exists: Profile "was"/);
+    await run('lxc profile create was');
+    const { spec } = (await member().api.get(clusters, { name: 'cluster' }, signal)) ?? {};
+    await patchCluster({
+      hostAccess: spec?.hostAccess?.filter((one) => one.instances?.[0] !== 'default/k1'),
+    });
+    await fails('lxc restore k1 s', /does not allow/);
+    const { config, profiles } = await show('k1');
+    assert.deepEqual(
+      [config['user.k'], config['security.nesting'], profiles],
+      ['new', undefined, ['default', 'is']],
+    );
+    const { items } = await member().api.list(operations, { namespace: 'default' }, signal);
+    assert.deepEqual(
+      items.filter((one) => one.spec.of.name === 'k1'),
+      [],
+    );
   });
 
   it('grants what an imported instance asks for, or fails and leaves nothing', async () => {

@@ -150,7 +150,12 @@ describe('lxd-api: networks, ACLs and forwards with the real lxc', function () {
   it("grants a NIC's routes and raw.dnsmasq, and deletes forwards with their network", async () => {
     await run('lxc config device set c1 eth0 ipv4.routes=198.51.100.0/28');
     assert.deepEqual((await getLan())?.grants, [
-      { instances: ['default/c1'], routes: ['198.51.100.0/28'], automatic: true },
+      {
+        instances: ['default/c1'],
+        routes: ['198.51.100.0/28'],
+        automatic: true,
+        instanceUID: await run('lxc config get c1 volatile.uuid'),
+      },
     ]);
     await run('lxc network set lan raw.dnsmasq=dhcp-option=42,10.9.0.1 && lxc delete c1');
     assert.deepEqual((await getLan())?.grants, []);
@@ -173,16 +178,24 @@ describe('lxd-api: networks, ACLs and forwards with the real lxc', function () {
     await fails('lxc config device set r1 eth0 ipv4.address=203.0.113.7', /not within network "late"/);
   });
 
+  it('refuses a forward from an address that no host can have', async () => {
+    for (const address of ['0.0.0.0', '224.0.0.1', '::'])
+      await fails(`lxc network forward create late ${address}`, /unicast/);
+  });
+
   it('takes back a device that its member cannot attach', async () => {
     await fails('lxc config device add r1 eth1 nic network=other vlan=7', /does not support VLANs/);
     await run('lxc config device add r1 eth1 nic network=other vlan=1');
   });
 
-  it('creates a hidden network for the first p2p NIC', async () => {
+  it('creates a hidden network for the first p2p NIC, for the projects with automatic grants', async () => {
     await run(
       'lxc profile create wired && lxc profile device add wired eth1 nic nictype=p2p host_name=veth7',
     );
-    assert.equal((await member().api.get(networks, { name: 'p2p' }, signal))?.spec.type, 'p2p');
+    assert.deepEqual((await member().api.get(networks, { name: 'p2p' }, signal))?.spec, {
+      type: 'p2p',
+      namespaces: ['default'],
+    });
     assert.equal(await run('lxc profile device get wired eth1 nictype'), 'p2p');
     assert.doesNotMatch(await run('lxc network list -f csv'), /p2p/);
   });

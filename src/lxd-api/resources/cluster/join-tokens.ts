@@ -11,6 +11,7 @@ import { pathOf } from '../../collection.ts';
 import { getObject, listIfAllowed, listObjects } from '../../objects.ts';
 import { LxdError, type Reply } from '../../reply.ts';
 import { remove } from '../writes.ts';
+import { showToken } from '../../access/trust-tokens.ts';
 
 /** The cluster stores only a hash of the secret, so a listed token cannot be used. Clients need some text there. */
 const hiddenSecret = 'hidden';
@@ -19,23 +20,9 @@ function inSystem(call: Call): Call {
   return { ...call, namespace: systemNamespace };
 }
 
-/** The Secret's uid is the operation's id, so every member lists the token, also after a restart. */
-function viewToken({ server }: Call, { metadata }: Secret, { expiresAt, ...token }: JoinToken): LxdOperation {
-  const { uid: id = '', creationTimestamp: time = '' } = metadata;
-  return {
-    id,
-    class: 'token',
-    description: 'Cluster join token',
-    created_at: time,
-    updated_at: time,
-    status: 'Running',
-    status_code: 103,
-    resources: null,
-    may_cancel: true,
-    err: '',
-    location: server.memberName,
-    metadata: { ...token, expiresAt: expiresAt || '0001-01-01T00:00:00Z' },
-  };
+function viewToken(call: Call, { metadata }: Secret, token: JoinToken): LxdOperation {
+  const expiresAt = token.expiresAt || '0001-01-01T00:00:00Z';
+  return showToken(call, metadata, 'Cluster join token', { ...token, expiresAt });
 }
 
 export async function createJoinToken(call: Call): Promise<Reply> {

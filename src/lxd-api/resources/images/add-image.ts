@@ -27,6 +27,7 @@ import {
 import { createImage, findByPrefix, readCatalog, waitForImage } from './image-access.ts';
 import { readUpload } from './read-upload.ts';
 import { isOfLxdServer, pullImage, storeImage } from './store-image.ts';
+import { readHeader } from '../../streams/subresource.ts';
 
 interface Details extends Pick<ImageNotes, 'expiresAt' | 'filename' | 'public'> {
   readonly aliases: readonly Alias[];
@@ -145,9 +146,7 @@ async function publish(call: Call, name: string, details: Details, compression: 
 
 /** The body is passed straight to the member's importer, which enforces the quota and its free space. */
 async function upload(call: Call): Promise<Reply> {
-  const { request } = call;
-  const header = (name: string): string =>
-    String(request.headers[`x-lxd-${name}`] ?? request.headers[`x-incus-${name}`] ?? '');
+  const header = (name: string): string => readHeader(call, name) ?? '';
   const aliases = [...new URLSearchParams(header('aliases')).values()].map((name) => ({
     name,
     description: '',
@@ -155,7 +154,7 @@ async function upload(call: Call): Promise<Reply> {
   const catalog = await readCatalog(call);
   for (const { name } of aliases) requireFreeAlias(catalog, name);
   const digest = header('fingerprint') === '' ? undefined : `sha256:${header('fingerprint')}`;
-  const image = await storeImage(call, await readUpload(request), { digest });
+  const image = await storeImage(call, await readUpload(call.request), { digest });
   const properties = Object.fromEntries(new URLSearchParams(header('properties')));
   const details = {
     aliases,

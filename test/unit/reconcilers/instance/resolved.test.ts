@@ -176,7 +176,7 @@ describe('reconcilers/instance/resolved', () => {
       spec: { snapshots: { schedule: '@often' } },
       want:
         'ScheduleNotUnderstood: spec.snapshots.schedule: "@often" is not a schedule: use @hourly, ' +
-        '@daily, @midnight, @weekly, @monthly, @annually or @yearly',
+        '@daily, @midnight, @weekly, @monthly, @annually or @yearly, five cron fields, or for an instance @startup',
     },
     {
       name: 'begins with a snapshot that does not exist',
