@@ -1,4 +1,4 @@
-import { X509Certificate } from 'node:crypto';
+import type { X509Certificate } from 'node:crypto';
 import type { Body } from '../../body.ts';
 import type { Call } from '../../call.ts';
 import type { Image } from '../../../api/generated/image.ts';
