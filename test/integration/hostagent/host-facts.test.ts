@@ -10,8 +10,9 @@ const run = promisify(execFile);
 describe('hostagent/member/host-facts, on real interfaces', () => {
   it('tells the addresses of the host, and not those of the bridges that we made', async () => {
     const setUp = [
-      'ip link add eth0 type bridge && ip addr add 192.0.2.7/24 dev eth0',
-      `ip link add good type bridge && ip link set good alias ${linkAlias('n1')}`,
+      'ip link add eth0 up type bridge && ip addr add 192.0.2.7/24 dev eth0',
+      'ip link add idle type bridge && ip addr add 192.0.2.8/24 dev idle',
+      `ip link add good up type bridge && ip link set good alias ${linkAlias('n1')}`,
       'ip addr add 10.60.0.1/24 dev good',
     ].join(' && ');
     // Each command gets a network namespace of its own, with the same interfaces.
