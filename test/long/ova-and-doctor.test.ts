@@ -20,22 +20,26 @@ describe('long: the tiny guest', function () {
   const file = (name: string) => path.join(cluster().directory, name);
   const sh = (script: string) => runCommand('sh', ['-ec', `cd "$0"; ${script}`, cluster().directory]);
 
-  it('is booted, moved live and deleted by muster doctor --vm', async () => {
-    const [program, ...first] = musterProgram();
-    const words = ['doctor', '--vm', '-o', 'json', '--data-dir', cluster().lab.member(2).dataDirectory];
-    const { stdout } = await tryCommand(program, [...first, ...words], {
-      env: cluster().kubectlEnv,
-      timeoutMs: bootMs,
+  for (const [flag, firmware] of [
+    ['--vm', 'UEFI'],
+    ['--bios', 'BIOS'],
+  ] as const)
+    it(`is booted, moved live and deleted by muster doctor ${flag}`, async () => {
+      const [program, ...first] = musterProgram();
+      const words = ['doctor', flag, '-o', 'json', '--data-dir', cluster().lab.member(2).dataDirectory];
+      const { stdout } = await tryCommand(program, [...first, ...words], {
+        env: cluster().kubectlEnv,
+        timeoutMs: bootMs,
+      });
+      const { findings } = JSON.parse(stdout) as { findings: Finding[] };
+      const [boot, move, ...others] = findings.filter(({ subject }) => subject.startsWith('VM '));
+      assert.match(boot?.message ?? '', new RegExp(`^a ${firmware} guest booted on n2 and used its disk`));
+      assert.match(`${move?.state}: ${move?.message}`, /^good: the guest moved to n1/);
+      assert.deepEqual([others, await cluster().list(instances)], [[], []]);
+      await eventually('no image is left', 30_000, async () =>
+        assert.deepEqual(await cluster().list(images), []),
+      );
     });
-    const { findings } = JSON.parse(stdout) as { findings: Finding[] };
-    const [boot, move, ...others] = findings.filter(({ subject }) => subject.startsWith('VM '));
-    assert.match(boot?.message ?? '', /^a UEFI guest booted on n2 and used its disk/);
-    assert.match(`${move?.state}: ${move?.message}`, /^good: the guest moved to n1/);
-    assert.deepEqual([others, await cluster().list(instances)], [[], []]);
-    await eventually('no image is left', 30_000, async () =>
-      assert.deepEqual(await cluster().list(images), []),
-    );
-  });
 
   it('boots from an OVA with a compressed disk, unless that does not match its manifest', async () => {
     await writeFile(file('disk.raw'), buildTestDisk());

@@ -20,6 +20,7 @@ const patienceMs = 20_000;
 interface DoctorFlags extends GlobalFlags {
   readonly dataDir: string;
   readonly vm?: boolean;
+  readonly bios?: boolean;
   readonly output: 'json' | 'table' | 'yaml';
 }
 
@@ -45,7 +46,7 @@ export async function listFindings(flags: Omit<DoctorFlags, 'output'>): Promise<
     ...findings,
     ...evaluateHostChecks({ local, ownName, members }),
     ...evaluateSecureBoot(await readSecureBootTemplate(), instances),
-    ...(flags.vm === true ? await examineVm(flags, members, ownName) : []),
+    ...(flags.vm === true || flags.bios === true ? await examineVm(flags, members, ownName) : []),
   ];
 }
 
@@ -63,7 +64,7 @@ async function examineCluster({
 }
 
 async function examineVm(
-  { kubeconfig }: GlobalFlags,
+  { bios, kubeconfig }: Omit<DoctorFlags, 'output'>,
   members: ClusterReading['members'],
   ownName: string | undefined,
 ): Promise<readonly Finding[]> {
@@ -79,7 +80,7 @@ async function examineVm(
   const chosen = chooseMembers(members, ownName);
   return await withCluster(
     kubeconfig,
-    (connection) => tryVm(connection, chosen, interrupt.signal),
+    (connection) => tryVm(connection, chosen, bios === true ? 'BIOS' : 'UEFI', interrupt.signal),
     vmTrialMs,
   );
 }

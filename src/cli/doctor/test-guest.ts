@@ -26,9 +26,25 @@ const code = [
 ];
 const guids = ['a1311b5b6295d2118e3f00a0c969723b', '215b4e965964d2118e3900a0c969723b'];
 
-/** Builds a raw 2 MiB disk that boots under UEFI. The guest increments a counter on the disk, and reads each value back. */
+// The same loop as a boot sector, in real mode.
+const biosCode = [
+  '31c0 8ed8 8ed0 bc007c 89d5 6631ff', // ds = ss = 0; sp = 0x7c00; bp = the boot drive; edi = 0
+  'b442 e82500', // loop: io(extended read)
+  '66393e0080 752a 6647 66893e0080', // if ([0x8000] != edi) goto fail; [0x8000] = ++edi
+  'b443 e81200', // io(extended write)
+  `b0${toHex(marks.good)} baf803 ee`, // out to COM1
+  'b486 b90100 baa086 cd15 ebd6', // wait 100 ms; goto loop
+  'b000 89ea be007d cd13 7201 c3', // io: int 0x13 with the packet at 0x7d00; return if it succeeded
+  `b0${toHex(marks.bad)} baf803 ee f4 ebfd`, // fail: out to COM1, and halt
+];
+
+/** Builds a raw 2 MiB disk that boots under UEFI and under a BIOS. The guest increments a counter on the disk, and reads each value back. */
 export function buildTestDisk(): Buffer {
   const disk = Buffer.alloc((partition.start + partition.sectors) * sectorBytes);
+  disk.write(biosCode.join('').replaceAll(' ', ''), 0, 'hex');
+  // The disk address packet: one sector at 0x8000, from the end of the partition.
+  disk.write('1000010000800000', 0x100, 'hex');
+  disk.writeUInt32LE(partition.start + partition.sectors - 1, 0x108);
   disk.writeUInt8(0xef, 450);
   disk.writeUInt32LE(partition.start, 454);
   disk.writeUInt32LE(partition.sectors, 458);

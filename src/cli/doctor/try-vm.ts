@@ -18,6 +18,8 @@ import { openProgressLine } from '../shared/progress-line.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { buildTestDisk, marks } from './test-guest.ts';
 
+type Firmware = 'BIOS' | 'UEFI';
+
 const stepMs = 180_000;
 /** The time limit for all four steps: the import, the boot, the move and the deletion. */
 export const vmTrialMs = 4 * stepMs;
@@ -45,6 +47,7 @@ export function chooseMembers(members: readonly Member[], ownName?: string): rea
 export async function tryVm(
   connection: ClusterConnection,
   [source, target]: readonly Member[],
+  firmware: Firmware,
   interrupt: AbortSignal,
 ): Promise<readonly Finding[]> {
   if (source === undefined) {
@@ -66,7 +69,7 @@ export async function tryVm(
     findings.push(finding);
     return finding.state !== 'bad';
   };
-  if (await attempt('VM boot', (trial) => boot(trial, source))) {
+  if (await attempt('VM boot', (trial) => boot(trial, source, firmware))) {
     const message = `not tried: no other member is online, not evacuated, and runs VMs with ${source.status?.virtualMachines ?? ''}`;
     if (target === undefined) findings.push({ subject: 'VM live move', state: 'unknown', message });
     else await attempt('VM live move', (trial) => moveLive(trial, target.metadata.name));
@@ -81,7 +84,11 @@ interface Trial extends ClusterConnection {
   readonly name: string;
 }
 
-async function boot(trial: Trial, { metadata: { name: member }, status }: Member): Promise<Finding> {
+async function boot(
+  trial: Trial,
+  { metadata: { name: member }, status }: Member,
+  firmware: Firmware,
+): Promise<Finding> {
   const spec: InstanceSpec = {
     type: 'virtual-machine',
     image: 'import',
@@ -90,6 +97,7 @@ async function boot(trial: Trial, { metadata: { name: member }, status }: Member
     resources: { cpus: 1, memory: '256MiB' },
     // The test guest's UEFI application is not signed.
     security: { secureBoot: false },
+    ...(firmware === 'BIOS' && { boot: { firmware } }),
     migration: { stateful: true },
     placement: { member },
   };
@@ -99,7 +107,7 @@ async function boot(trial: Trial, { metadata: { name: member }, status }: Member
   const startMs = performance.now();
   await patch(trial, { running: true });
   await awaitRounds(trial);
-  const message = `a UEFI guest booted on ${member} and used its disk after ${secondsSince(startMs)} s`;
+  const message = `a ${firmware} guest booted on ${member} and used its disk after ${secondsSince(startMs)} s`;
   if (status?.virtualMachines === 'kvm') return good('VM boot', `${message}, under KVM`);
   const help = 'enable virtualization in the firmware of the host, and load kvm_intel or kvm_amd';
   return warning('VM boot', `${message}, but emulated: the member has no usable KVM`, help);

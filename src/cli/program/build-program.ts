@@ -124,6 +124,7 @@ function addDoctorCommand(program: Command): void {
       new Option('-o, --output <form>', 'output format').choices(['table', 'json', 'yaml']).default('table'),
     )
     .option('--vm', 'also boot a tiny VM on this host, move it live to another member, and delete it')
+    .option('--bios', 'like --vm, but boot the VM with a BIOS instead of UEFI')
     .addHelpText('after', '\nExit code: 0 no problems, 1 errors, 3 warnings only.')
     .action(does(async () => (await import('../doctor/doctor.ts')).examine));
 }
