@@ -371,6 +371,8 @@ export interface InstanceObservation {
   readonly isFrozen: boolean;
   /** The instance has crashed: its process exists, but can be neither thawed nor shut down. */
   readonly hasCrashed?: true;
+  /** A VM has run for minutes since its boot without reading from any drive. */
+  readonly isFirmwareHung?: true;
 }
 
 /** Counters since the start, except for memory and processes. */

@@ -6,9 +6,12 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { describeCpu } from '../../../src/hostagent/instance/qemu/cpu/cpu-model.ts';
 import { expandHostCpu } from '../../../src/hostagent/instance/qemu/cpu/read-host-cpu.ts';
-import { fitHotplugMib } from '../../../src/hostagent/instance/qemu/machine-shape.ts';
+import { fitHotplugMib } from '../../../src/hostagent/instance/qemu/cpu/address-bits.ts';
+import { FirmwareWatch } from '../../../src/hostagent/instance/qemu/firmware-watch.ts';
 import { qemuProgram } from '../../../src/hostagent/instance/qemu/qemu-args.ts';
 import { neverAborted as signal } from '../../support/build-objects.ts';
+import { eventually } from '../../support/eventually.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
 import { machineLimits, openEmptyMachine, type EmptyMachine } from '../../support/host/empty-machine.ts';
 
 /** Starts an emulated QEMU with these words, and returns what it has printed once it has run the QMP commands. */
@@ -66,6 +69,35 @@ describe("host: a virtual machine's platform", () => {
       tryQemu(['-cpu', 'Westmere,phys-bits=36', '-m', `${mib}M,slots=16,maxmem=${mib + more}M`]);
     for (const mib of [1_024, 3_000, 8_192]) assert.equal(start(mib, fitHotplugMib(mib, 36)).status, 0);
     assert.match(start(1_024, 32_768).stderr, /phys-bits too low/);
+  });
+
+  // A paused QEMU stands in for hung firmware, because only Debian 12's OVMF has a known way to hang.
+  it('reports a booted VM that reads from no disk for three minutes, until it does', async () => {
+    const clock = new FakeClock();
+    const watch = new FirmwareWatch(clock, machine.monitor);
+    const observeAfter = async (ms: number, { isBoot = true, isFrozen = false } = {}) => {
+      await clock.advance(ms);
+      return (await watch.observe({ atMs: 1, isBoot }, isFrozen, signal)).isFirmwareHung === true;
+    };
+    try {
+      await machine.desired({}, { isRunning: false });
+      await machine.driver.whileStill('default_vm', 600_000, async () => {
+        await machine.desired();
+        assert.deepEqual(
+          [
+            await observeAfter(0),
+            await observeAfter(600_000, { isFrozen: true }),
+            await observeAfter(179_000),
+          ],
+          [false, false, false],
+        );
+        await eventually('the report', 30_000, async () => assert(await observeAfter(1_000)));
+        assert.equal(await observeAfter(0, { isBoot: false }), false);
+      });
+      await eventually('a read', 120_000, async () => assert.equal(await observeAfter(0), false));
+    } finally {
+      await machine.remove();
+    }
   });
 
   it('refuses nesting without KVM', async () => {

@@ -1,8 +1,9 @@
 import { HostError } from '../../exec/host-error.ts';
 import type { InstanceSpec } from '../driver.ts';
-import { describeCpu, nestingFlags } from './cpu/cpu-model.ts';
+import { chooseAddressBits, findTooFewBits, fitHotplugMib } from './cpu/address-bits.ts';
+import { describeCpu, nestingFlags, type Accelerator, type ExpandedCpu } from './cpu/cpu-model.ts';
 import { expandHostCpu, readAddressBits } from './cpu/read-host-cpu.ts';
-import { fitHotplugMib, sizeOf } from './machine-shape.ts';
+import { sizeOf } from './machine-shape.ts';
 import type { Platform } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
 import { findMisfit, readFeatures, type Layout } from './migration/layout.ts';
@@ -21,14 +22,32 @@ export async function choosePlatform(
       'NotSupported',
       'security.nesting needs a member with KVM whose module has nested virtualization enabled',
     );
-  const cpuOption = describeCpu({ accelerator, baseline, isNesting, own, resumed });
-  if (resumed !== undefined)
-    return { platform: { accelerator, cpu: resumed.cpu, hotplugMib: resumed.hotplugMib }, cpuOption };
-  const hotplugMib = fitHotplugMib(
-    sizeOf(spec.limits).memoryMib,
-    await readAddressBits(accelerator, baseline !== undefined),
-  );
-  return { platform: { accelerator, cpu: baseline === undefined ? own : undefined, hotplugMib }, cpuOption };
+  const platform =
+    resumed === undefined
+      ? await choosePlatformForBoot(spec, accelerator, own)
+      : {
+          accelerator,
+          cpu: resumed.cpu,
+          hotplugMib: resumed.hotplugMib,
+          addressBits: resumed.addressBits,
+          hostAddressBits: resumed.hostAddressBits,
+        };
+  const { addressBits } = platform;
+  return {
+    platform,
+    cpuOption: describeCpu({ accelerator, baseline, isNesting, own, resumed, addressBits }),
+  };
+}
+
+async function choosePlatformForBoot(
+  spec: InstanceSpec,
+  accelerator: Accelerator,
+  own: ExpandedCpu | undefined,
+): Promise<Platform> {
+  const hostBits = await readAddressBits(accelerator);
+  const addressBits = accelerator === 'kvm' ? Math.min(hostBits, chooseAddressBits(spec)) : undefined;
+  const hotplugMib = fitHotplugMib(sizeOf(spec.limits).memoryMib, addressBits ?? hostBits);
+  return { accelerator, cpu: spec.cpuModel === undefined ? own : undefined, hotplugMib, addressBits };
 }
 
 /** Returns why this member cannot resume from memory with this layout, or undefined if it can. */
@@ -39,7 +58,10 @@ export async function findMisfitHere(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { accelerator, own } = await readOffer(tools, spec, layout, signal);
-  return findMisfit(layout, spec, await readFeatures(accelerator), own);
+  return (
+    findMisfit(layout, spec, await readFeatures(accelerator), own) ??
+    findTooFewBits(layout, await readAddressBits(accelerator))
+  );
 }
 
 async function readOffer(

@@ -108,6 +108,7 @@ export async function launchMachine(
     return {
       platform,
       atMs: clock.now(),
+      isBoot: resumed === undefined,
       spec: resumed === undefined ? spec : { ...spec, limits },
       process,
       cgroups,

@@ -2,7 +2,6 @@ import { machineDefaults, maxMachineNics } from '../../../api/instance/machines.
 import { mebibyte } from '../../../base/sizes.ts';
 import type { NicSpec } from '../../device/driver.ts';
 import { HostError } from '../../exec/host-error.ts';
-import { hotplugLimits } from '../backend/machine-changes.ts';
 import type { InstanceLimits, InstanceSpec } from '../driver.ts';
 
 /** The IDs of NICs by PCI slot. An empty string is a free slot. Guests name interfaces after the slot. */
@@ -17,16 +16,6 @@ export function sizeOf({
   memoryBytes = machineDefaults.memoryBytes,
 }: InstanceLimits): { readonly cpuCount: number; readonly memoryMib: number } {
   return { cpuCount, memoryMib: Math.ceil(memoryBytes / mebibyte) };
-}
-
-/** Returns how much hot-pluggable memory fits into the guest's physical addresses. */
-export function fitHotplugMib(memoryMib: number, addressBits: number): number {
-  // QEMU also needs 4 GiB for the low addresses, 32 GiB for PCI devices, and 1 GiB to align each slot.
-  const takenGib = 4 + 32 + hotplugLimits.memorySlots + Math.ceil(memoryMib / 1_024);
-  return Math.max(
-    0,
-    Math.min((2 ** (addressBits - 30) - takenGib) * 1_024, hotplugLimits.memoryBytes / mebibyte),
-  );
 }
 
 /** Existing devices keep their slots. New ones take the free slots in the order of their names. */

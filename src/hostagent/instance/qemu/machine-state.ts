@@ -5,6 +5,7 @@ import { readBootId, type ProcessIdentity } from '../../exec/process-identity.ts
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
 import type { InstanceSpec } from '../driver.ts';
+import type { AddressWidth } from './cpu/address-bits.ts';
 import type { Accelerator, ExpandedCpu } from './cpu/cpu-model.ts';
 import type { Slots } from './machine-shape.ts';
 
@@ -16,7 +17,7 @@ export interface MachineState {
 }
 
 /** The settings that a VM got from the member on which it booted. It keeps them on any member until it stops. */
-export interface Platform {
+export interface Platform extends AddressWidth {
   readonly accelerator: Accelerator;
   /** Absent under emulation and with a baseline, whose models are the same everywhere. */
   readonly cpu?: ExpandedCpu | undefined;
@@ -28,6 +29,8 @@ export interface MachineStart {
   /** Absent if an earlier release has started this QEMU. */
   readonly platform?: Platform;
   readonly atMs: number;
+  /** The guest began in its firmware, and not from saved memory. Absent if an earlier release has started this QEMU. */
+  readonly isBoot?: boolean;
   /** The effective definition: that of the start, plus later live changes. */
   readonly spec: InstanceSpec;
   readonly process: ProcessIdentity;

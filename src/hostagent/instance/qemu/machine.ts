@@ -18,6 +18,7 @@ import { findReachable } from '../backend/machine-changes.ts';
 import { refuseDefinition } from '../backend/refuse-definition.ts';
 import { diskStillMs } from '../backend/still-limit.ts';
 import { growMachine, readSize, throttleDisk } from './change-machine.ts';
+import { FirmwareWatch } from './firmware-watch.ts';
 import { GuestAgent } from './guest/guest-agent.ts';
 import { endMachine, launchMachine } from './launch-machine.ts';
 import { machineSettings, removeMachineCgroup } from './machine-cgroup.ts';
@@ -53,6 +54,7 @@ export class Machine {
   readonly tools: MachineTools;
   readonly #name: string;
   readonly #files: GuestFiles;
+  readonly #firmware: FirmwareWatch;
   readonly #mounts: GuestMounts;
   #qemuAgent: QemuAgent | undefined;
   #state: MachineState | undefined;
@@ -72,6 +74,7 @@ export class Machine {
     this.departure = new Departure(this.tools);
     this.inputs = new InputStore(home);
     this.#files = new GuestFiles(deps.clock, this.agent);
+    this.#firmware = new FirmwareWatch(deps.clock, this.tools.monitor);
     this.#mounts = new GuestMounts(deps.clock, this.agent, this.#files, () => this.#state?.start?.spec);
     this.agent.onUp = () => {
       this.#files.repeat();
@@ -140,12 +143,14 @@ export class Machine {
     };
     if (!(await isAlive(process)))
       return this.#saving === undefined ? started : { ...started, state: 'Changing' };
+    const pause = await this.pauses.observe(signal);
     return {
       ...started,
       state: 'Running',
       pid: process.pid,
       ...this.#files.observe(),
-      ...(await this.pauses.observe(signal)),
+      ...pause,
+      ...(await this.#firmware.observe(start, pause.isFrozen, signal)),
     };
   }
 

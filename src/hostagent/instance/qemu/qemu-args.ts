@@ -1,5 +1,6 @@
 import { sha256Hex } from '../../../base/sha256-hex.ts';
 import type { InstanceSpec } from '../driver.ts';
+import { chooseAddressBits } from './cpu/address-bits.ts';
 import { describeCpu, type Accelerator } from './cpu/cpu-model.ts';
 import { describeBoard } from './hardware/board.ts';
 import { describeFixedDevices, describePorts } from './hardware/fixed-devices.ts';
@@ -45,7 +46,10 @@ export function describeLaunch(
   accelerator: Accelerator,
   settings: LaunchSettings = {},
 ): Launch {
-  const { cpuOption = describeCpu({ accelerator, baseline: spec.cpuModel }), addedMib, nowMs } = settings;
+  const { addedMib, nowMs } = settings;
+  const cpuOption =
+    settings.cpuOption ??
+    describeCpu({ accelerator, baseline: spec.cpuModel, addressBits: chooseAddressBits(spec) });
   const taps = { queues: countQueues(spec), hasVhost: settings.hasVhost === true };
   const hasTpm = spec.devices.some(({ type }) => type === 'tpm');
   const options = [

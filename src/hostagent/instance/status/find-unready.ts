@@ -38,6 +38,12 @@ export async function findUnready(
   const { hostName, observed, resolution } = pass;
   const ask = (question: Question): number | undefined =>
     readyProbes.read(hostName, observed?.startedAtMs ?? 0, question) ?? (wasReady(pass) ? 0 : undefined);
+  if (observed?.isFirmwareHung === true)
+    return {
+      reason: 'FirmwareHung',
+      message:
+        'the VM has not left its firmware: it has read from no disk since it booted; restart it, with more memory if it hangs again',
+    };
   const { failure } = observed?.pendingFiles ?? {};
   if (observed?.pendingFiles !== undefined && (failure !== undefined || !wasReady(pass)))
     return {

@@ -203,7 +203,9 @@ function describeReady(facts: InstanceFacts, running: ConditionText): ConditionT
 
 /** Returns why a running instance does not answer. */
 export function findUnserving(facts: InstanceFacts): ConditionText | undefined {
-  return findUnreachable(facts) ?? (facts.unready && { status: 'False', ...facts.unready });
+  // Hung firmware is also the cause of a missing address.
+  const unreachable = facts.observed?.isFirmwareHung === true ? undefined : findUnreachable(facts);
+  return unreachable ?? (facts.unready && { status: 'False', ...facts.unready });
 }
 
 // The instance's root can add any number of addresses, and every watcher would receive them all.

@@ -42,6 +42,12 @@ function facts(more: Partial<InstanceFacts>): InstanceFacts {
 }
 
 describe('hostagent/instance/instance-status', () => {
+  it('reports hung firmware, and not the missing address that follows from it', () => {
+    const observed = { ...observe('Running'), runsWith, isFirmwareHung: true } as const;
+    const unready = { reason: 'FirmwareHung', message: '' };
+    assert.equal(reportInstance(facts({ observed, unready })).ready.reason, 'FirmwareHung');
+  });
+
   it('says what to do about a changed subnet', () => {
     const say = (one: ResolvedNic) =>
       reportInstance(facts({ observed: observe('Running'), addresses: [former], nics: [one] })).ready;

@@ -1,4 +1,5 @@
 import { asObject, parseJson } from '../../../../base/json-object.ts';
+import { describeAddressLimit } from './address-bits.ts';
 
 export type Accelerator = 'kvm' | 'tcg';
 
@@ -17,6 +18,7 @@ export interface CpuChoice {
   readonly isNesting?: boolean | undefined;
   /** This host's CPU, with nesting as requested. */
   readonly own?: ExpandedCpu | undefined;
+  readonly addressBits?: number | undefined;
   /** Set if the VM resumes from its memory. `cpu` is the CPU that it booted with, if that was recorded. */
   readonly resumed?: { readonly cpu?: ExpandedCpu | undefined } | undefined;
 }
@@ -27,7 +29,12 @@ const numberNames = ['family', 'model', 'stepping', 'min-level', 'min-xlevel'];
 const maxFlags = 1_000;
 
 /** Returns the value of `-cpu`. */
-export function describeCpu({ accelerator, baseline, isNesting = false, own, resumed }: CpuChoice): string {
+export function describeCpu(choice: CpuChoice): string {
+  const limit = choice.accelerator === 'kvm' ? describeAddressLimit(choice.addressBits) : [];
+  return [describeModel(choice), ...limit].join(',');
+}
+
+function describeModel({ accelerator, baseline, isNesting = false, own, resumed }: CpuChoice): string {
   // Without `enforce`, QEMU silently drops the features that the host lacks, even if the guest is using them.
   if (accelerator === 'tcg') return baseline === undefined ? 'Westmere' : `${baseline},enforce`;
   const nesting = nestingFlags.map(

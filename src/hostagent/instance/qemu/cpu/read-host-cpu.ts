@@ -6,7 +6,7 @@ import { nestingFlags, parseExpansion, type Accelerator, type ExpandedCpu } from
 
 const nobody = 65_534;
 const answerMs = 15_000;
-/** The number of address bits that QEMU gives an emulated CPU, and any named model. */
+/** The number of address bits that QEMU gives an emulated CPU. */
 const usualAddressBits = 40;
 
 /** Asks QEMU which CPU features it can give a guest on this host. Returns undefined if the query fails. */
@@ -46,9 +46,9 @@ export async function expandHostCpu(
 }
 
 /** How many physical address bits a guest can use. */
-export async function readAddressBits(accelerator: Accelerator, hasBaseline: boolean): Promise<number> {
+export async function readAddressBits(accelerator: Accelerator): Promise<number> {
   if (accelerator === 'tcg') return usualAddressBits;
   const [, bits = usualAddressBits] =
     /^address sizes\s*: (\d+) bits physical/m.exec(await readText('/proc/cpuinfo')) ?? [];
-  return Math.min(Number(bits), hasBaseline ? usualAddressBits : Infinity);
+  return Number(bits);
 }

@@ -6,6 +6,8 @@ import { readText } from '../../../exec/read-text.ts';
 import type { InstanceSpec } from '../../driver.ts';
 import { hotplugLimits } from '../../backend/machine-changes.ts';
 import { readDiskBytes } from '../change-machine.ts';
+import { parseAddressWidth, type AddressWidth } from '../cpu/address-bits.ts';
+import { readAddressBits } from '../cpu/read-host-cpu.ts';
 import { listLacking, parseExpandedCpu, type Accelerator, type ExpandedCpu } from '../cpu/cpu-model.ts';
 import { bayCounts } from '../devices/bays.ts';
 import { readDriveBays } from '../devices/member-devices.ts';
@@ -16,7 +18,7 @@ import { listTraits } from '../hardware/version.ts';
 import { listTies } from '../../backend/memory-ties.ts';
 
 /** What a QEMU needs, besides the definition, to load another one's memory. */
-export interface Layout {
+export interface Layout extends AddressWidth {
   readonly uid: string;
   /** A digest of the hardware that the guest sees. */
   readonly hardware: string;
@@ -47,13 +49,20 @@ export async function readLayout(
 ): Promise<Layout> {
   const { spec, platform } = start;
   const modules = await tools.monitor.list('query-memory-devices', {}, signal);
+  const accelerator = platform?.accelerator ?? (await tools.findAccelerator());
+  const isUnlimited =
+    accelerator === 'kvm' && spec.cpuModel === undefined && platform?.addressBits === undefined;
   return {
     uid: spec.uid,
     hardware: digestHardware(spec),
-    features: await readFeatures(platform?.accelerator ?? (await tools.findAccelerator()), spec.cpuModel),
+    features: await readFeatures(accelerator, spec.cpuModel),
     cpuModel: spec.cpuModel,
     cpu: platform?.cpu,
     hotplugMib: platform?.hotplugMib,
+    addressBits: platform?.addressBits,
+    hostAddressBits: isUnlimited
+      ? (platform?.hostAddressBits ?? (await readAddressBits(accelerator)))
+      : undefined,
     slots,
     addedMib: modules.map(({ data }) => (isJsonObject(data) ? Number(data['size']) / mebibyte : 0)),
     diskBytes: await readDiskBytes(tools.monitor, signal),
@@ -113,7 +122,9 @@ export function parseLayout(text: string): Layout | undefined {
   const { uid, hardware, features, slots, addedMib, diskBytes, cpuModel, hotplugMib, drives, ...rest } =
     parseFields(text);
   const cpu = parseExpandedCpu(rest['cpu']);
+  const width = parseAddressWidth(rest);
   const isWhole =
+    width !== undefined &&
     isWord(uid) &&
     isWord(hardware) &&
     (cpuModel === undefined || isBaseline(cpuModel)) &&
@@ -134,6 +145,7 @@ export function parseLayout(text: string): Layout | undefined {
         diskBytes,
         ...(cpuModel === undefined ? {} : { cpuModel }),
         ...(cpu && { cpu }),
+        ...width,
         ...(drives && { drives }),
         ...(rest['isDiskShared'] === true && { isDiskShared: true }),
         ...(hotplugMib === undefined ? {} : { hotplugMib }),

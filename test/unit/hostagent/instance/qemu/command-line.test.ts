@@ -55,7 +55,7 @@ const linesOfVersion1 = `--socket=monitor
 -sandbox on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny
 -machine pc-q35-7.2,sata=off,vmport=off,smm=off
 -accel kvm
--cpu host,vmx=off,svm=off
+-cpu host,vmx=off,svm=off,host-phys-bits=on,host-phys-bits-limit=39
 -smp 2,maxcpus=16,sockets=1,cores=16,threads=1
 -global ICH9-LPC.disable_s3=1
 -global ICH9-LPC.disable_s4=1
@@ -168,7 +168,7 @@ describe('the command line of a VM under KVM', () => {
       version2,
       { cpuModel: 'EPYC-Rome,xsaves=off' },
       {},
-      ['-cpu EPYC-Rome,xsaves=off,vmx=off,svm=off,enforce'],
+      ['-cpu EPYC-Rome,xsaves=off,vmx=off,svm=off,enforce,host-phys-bits=on,host-phys-bits-limit=39'],
       1,
     ],
     [
@@ -209,7 +209,7 @@ describe('the command line of a VM under KVM', () => {
       { nowMs },
       [
         '-machine pc-q35-7.2,sata=on,vmport=off,smm=off',
-        '-cpu host,vmx=off,svm=off,hv-relaxed=on,hv-vapic=on,hv-vpindex=on,hv-runtime=on,hv-time=on,hv-synic=on,hv-stimer=on,hv-stimer-direct=on,hv-tlbflush=on,hv-ipi=on,hv-spinlocks=0x1fff',
+        '-cpu host,vmx=off,svm=off,host-phys-bits=on,host-phys-bits-limit=39,hv-relaxed=on,hv-vapic=on,hv-vpindex=on,hv-runtime=on,hv-time=on,hv-synic=on,hv-stimer=on,hv-stimer-direct=on,hv-tlbflush=on,hv-ipi=on,hv-spinlocks=0x1fff',
         '-rtc base=2030-07-01T12:00:00,driftfix=slew',
         '-device virtio-serial-pci,bus=port2,max_ports=3',
         ...[0, 1, 2, 3].map((at) => `-device ide-cd,id=cd${at},bus=ide.${at}`),

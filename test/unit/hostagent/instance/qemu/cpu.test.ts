@@ -8,7 +8,7 @@ import {
   type ExpandedCpu,
 } from '../../../../../src/hostagent/instance/qemu/cpu/cpu-model.ts';
 import { createAcceleratorFinder } from '../../../../../src/hostagent/instance/qemu/find-accelerator.ts';
-import { fitHotplugMib } from '../../../../../src/hostagent/instance/qemu/machine-shape.ts';
+import { fitHotplugMib } from '../../../../../src/hostagent/instance/qemu/cpu/address-bits.ts';
 import {
   digestHardware,
   findMisfit,
@@ -69,7 +69,12 @@ describe('virtual machines: the CPU', () => {
     const valueOf = (name: string) => words[words.indexOf(name) + 1];
     assert.deepEqual(
       [jail.includes('--kvm'), ...['-accel', '-cpu', '-m'].map(valueOf)],
-      [true, 'kvm', 'host,vmx=off,svm=off', '1073741824B,slots=16,maxmem=12884901888B'],
+      [
+        true,
+        'kvm',
+        'host,vmx=off,svm=off,host-phys-bits=on,host-phys-bits-limit=39',
+        '1073741824B,slots=16,maxmem=12884901888B',
+      ],
     );
   });
 
