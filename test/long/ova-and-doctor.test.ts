@@ -63,6 +63,31 @@ describe('long: the tiny guest', function () {
     await muster('delete --force app');
   });
 
+  it('gets the further disks of an OVA as volumes, or is not imported at all', async () => {
+    const dataDisks = [{ mib: 4 }, { file: 'ovf:href="data.vmdk"', mib: 3 }];
+    await writeFile(file('more.ovf'), describeOvf({ dataDisks }));
+    await sh(`head -c 3M /dev/urandom >data.raw; tar -cf short.ova more.ovf disk.vmdk
+      qemu-img create -q -f vmdk -o subformat=streamOptimized data.vmdk 2T; tar -cf huge.ova more.ovf disk.vmdk data.vmdk
+      qemu-img convert -f raw -O vmdk -o subformat=streamOptimized data.raw data.vmdk
+      tar -cf more.ova more.ovf data.vmdk disk.vmdk`);
+    await assert.rejects(muster(`import ${file('short.ova')} more`), /lacks its disk data.vmdk/);
+    await assert.rejects(muster(`import ${file('huge.ova')} more`), /deleted again.*larger than 1 TiB/s);
+    await eventually('nothing is left', 60_000, async () =>
+      assert.deepEqual([await cluster().list(instances), await cluster().list(storageVolumes)], [[], []]),
+    );
+    await muster(`import ${file('more.ova')} more`);
+    const { spec } = await cluster().get(instances, 'more');
+    assert.deepEqual(
+      ['disk2', 'disk3'].map((name) => spec.devices?.[name]?.disk?.volume),
+      ['more-disk2', 'more-disk3'],
+    );
+    await sh(`cmp data.raw ${(await cluster().get(storageVolumes, 'more-disk3')).status?.path}/root.img`);
+    await muster('start more --no-wait');
+    await eventually('the guest counts', bootMs, async () => assert.match(await muster('log more'), /~~~/));
+    await muster('delete --force more');
+    await assert.rejects(muster(`import ${file('more.ova')} more`), /volume "more-disk2" already exists/);
+  });
+
   it('becomes a block volume from its raw disk', async () => {
     await assert.rejects(muster(`volume import local ${file('disk.vmdk')}`), /qemu-img convert -O raw/);
     await muster(`volume import local ${file('disk.raw')} data`);

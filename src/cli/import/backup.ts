@@ -13,12 +13,20 @@ export interface Backup {
   /** A backup has an instance, volumes or both. */
   readonly instance?: LxdInstance | undefined;
   readonly volume?: LxdVolume | undefined;
+  /** A VM's disks besides its root disk. */
+  readonly dataDisks?: readonly DataDisk[];
   /** Oldest first. */
   readonly snapshots: readonly LxdSnapshot[];
   /** Settings that have no equivalent in LXD. */
   readonly left: readonly string[];
-  /** Reads the whole file, and fails if it is incomplete. Returns the disks by snapshot name, with "" for the current disk. */
+  /** Reads the whole file, and fails if it is incomplete. Returns the disks by snapshot name or `DataDisk.key`, with "" for the current disk. */
   read(reading: Reading): Promise<ReadonlyMap<string, Disk>>;
+}
+
+export interface DataDisk {
+  /** Absent for an empty disk. */
+  readonly key?: string | undefined;
+  readonly bytes: number;
 }
 
 export interface Reading {

@@ -21,12 +21,13 @@ import { translateVolume } from '../../lxd/translate-instance.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { asClient, throwAsUsage } from '../shared/export-routes.ts';
 import { measureDisk, type Backup } from './backup.ts';
+import { attachDataDisks, planDataDisks } from './data-disks.ts';
 import { fitInstance, type FitFlags, type Here } from './fit-instance.ts';
 import { fitSnapshots, type FittedSnapshot } from './fit-snapshots.ts';
 import { openBackup } from './open-backup.ts';
 import { openExport } from './open-export.ts';
-import { readBackup } from './read-backup.ts';
-import { openSpool, type Spool } from './scratch-file.ts';
+import { readBackup, type FindDisk } from './read-backup.ts';
+import { openSpool } from './scratch-file.ts';
 import { upload, type LocalDisks } from './upload.ts';
 import { choosePlace, type PlaceFlags } from '../instance/shared/choose-place.ts';
 import { applyOverrides } from '../instance/shared/override-spec.ts';
@@ -56,12 +57,20 @@ export async function importAnyInstance(
     return importInstance(connection, file, given, flags);
   }
   const { wanted, snapshots } = await planInstance(connection, backup, { file, given }, flags);
+  const volumes = await planDataDisks(connection, wanted, backup.dataDisks ?? []);
   if (flags.dryRun === true) return void process.stdout.write(formatYaml(wanted));
   await using spool = await openSpool();
-  const disks = await convert(connection, backup, { file, snapshots, spool });
-  await upload(connection, { instance: { name: wanted.metadata.name, spec: wanted.spec } }, disks, {
-    isAtomic: true,
-  });
+  const findDisk = await readBackup(connection, backup, file, spool);
+  const { name } = wanted.metadata;
+  await upload(
+    connection,
+    { instance: { name, spec: wanted.spec } },
+    await collectDisks(findDisk, snapshots),
+    {
+      isAtomic: true,
+      complete: () => attachDataDisks(connection, name, volumes, findDisk),
+    },
+  );
 }
 
 async function importInstance(
@@ -173,7 +182,7 @@ export async function importAnyVolume(
     return void process.stdout.write(formatYaml({ apiVersion, kind, metadata, spec }));
   }
   await using spool = await openSpool();
-  const disks = await convert(connection, backup, { file, snapshots, spool });
+  const disks = await collectDisks(await readBackup(connection, backup, file, spool), snapshots);
   await upload(connection, { volume: { name, spec } }, disks, { target: flags.target, isAtomic: true });
 }
 
@@ -229,17 +238,7 @@ function announce(backup: Backup, file: string, left: readonly string[], notes: 
   return fitted.snapshots;
 }
 
-/** Repacks the disks of another program's backup into the spool. */
-async function convert(
-  connection: ClusterConnection,
-  backup: Backup,
-  {
-    file,
-    snapshots,
-    spool,
-  }: { readonly file: string; readonly snapshots: readonly FittedSnapshot[]; readonly spool: Spool },
-): Promise<LocalDisks> {
-  const findDisk = await readBackup(connection, backup, file, spool);
+async function collectDisks(findDisk: FindDisk, snapshots: readonly FittedSnapshot[]): Promise<LocalDisks> {
   const converted = [];
   for (const { was, ...snapshot } of snapshots) converted.push({ ...snapshot, disk: await findDisk(was) });
   return { disk: await findDisk(''), snapshots: converted };

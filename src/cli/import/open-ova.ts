@@ -1,4 +1,4 @@
-import { createHash, type Hash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { unescape } from 'node:querystring';
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
@@ -9,17 +9,24 @@ import { readText, showName, showText, type Entry } from '../../base/tar/entry.t
 import { readEntries } from '../../base/tar/read-entries.ts';
 import type { Backup, Disk, Reading } from './backup.ts';
 import { openContent, type Source } from './open-content.ts';
-import { parseOvf, type Appliance } from './parse-ovf.ts';
-import { spoolAll } from './scratch-file.ts';
+import { parseOvf, type DiskFile } from './parse-ovf.ts';
+import { spoolAll, type Spool } from './scratch-file.ts';
 
 const maxOvfBytes = 4 * 1024 ** 2;
 const algorithms = ['sha1', 'sha256', 'sha512'];
 
-/** The disk is sent unchanged: qemu-img reads it only in a member's sandbox, never on this host. */
+/** The disks are sent unchanged: qemu-img reads them only in a member's sandbox, never on this host. */
 export async function openOva(source: Source, name: string): Promise<Backup> {
-  const { instance, disk, left } = parseOvf(await readDescriptor(source), name);
-  const read = async (reading: Reading) => new Map([['', await readDisk(source, disk, reading)]]);
-  return { what: 'an OVA', instance, snapshots: [], left, read };
+  const { instance, disk, dataDisks: others, left } = parseOvf(await readDescriptor(source), name);
+  // No snapshot's name has a slash.
+  const keyOf = (file: DiskFile): string => `/${file.name}`;
+  const files = new Map([
+    ['', disk],
+    ...others.flatMap(({ file }) => (file ? [[keyOf(file), file] as const] : [])),
+  ]);
+  const dataDisks = others.map(({ file, bytes }) => ({ key: file && keyOf(file), bytes }));
+  const read = (reading: Reading) => readDisks(source, files, reading);
+  return { what: 'an OVA', instance, dataDisks, snapshots: [], left, read };
 }
 
 /** Reads the OVF descriptor. It should be the archive's first file, but not every tar command puts it there. */
@@ -41,45 +48,61 @@ function hasExtension({ name }: Entry, extension: string): boolean {
   return name.toLowerCase().endsWith(`.${extension}`) && !name.startsWith('._');
 }
 
-async function readDisk(source: Source, disk: Appliance['disk'], { spool, report }: Reading): Promise<Disk> {
+async function readDisks(
+  source: Source,
+  files: ReadonlyMap<string, DiskFile>,
+  { spool, report }: Reading,
+): Promise<ReadonlyMap<string, Disk>> {
   await using content = await openContent({ ...source, report });
-  // The manifest may come after the disk, so its algorithm is not known yet.
-  const hashes = new Map(algorithms.map((name) => [name, createHash(name)]));
-  async function* readFile({ content: pieces, name }: Entry): AsyncGenerator<Buffer> {
-    let end = 0;
-    for await (const { at, bytes } of pieces) {
-      if (at !== end)
-        throw new Error(`${showName(name)} is stored as a sparse file, which an OVA cannot have`);
-      end += bytes.length;
-      for (const hash of hashes.values()) hash.update(bytes);
-      yield bytes;
-    }
-  }
-  let range: Range | undefined;
+  const spooled = new Map<string, SpooledFile>();
   let manifest = '';
   for await (const entry of readEntries(content.reader)) {
     if (hasExtension(entry, 'mf')) manifest = await readText(entry, maxOvfBytes);
-    if (range !== undefined || !isNamed(entry, disk.name)) continue;
-    const stored = readFile(entry);
-    const reader = createByteReader(disk.isGzipped ? gunzip(stored) : stored);
-    if (detectDisk(await reader.peek(diskHeaderBytes)) === undefined)
-      throw new Error(`its disk ${showText(disk.name)} is neither vmdk, qcow2, vhdx, vdi nor raw`);
-    range = await spoolAll(spool, readSome(reader));
+    const file = files.values().find(({ name }) => !spooled.has(name) && isNamed(entry, name));
+    if (file !== undefined) spooled.set(file.name, await spoolFile(entry, file, spool));
   }
-  if (range === undefined) throw new Error(`it lacks its disk ${showText(disk.name)}`);
-  verifyDisk(manifest, disk.name, hashes);
-  const ranges = [range];
-  return { open: () => spool.read(ranges) };
+  const toDisk = ({ name }: DiskFile): Disk => {
+    const { range, digests } = spooled.get(name) ?? {};
+    if (range === undefined || digests === undefined) throw new Error(`it lacks its disk ${showText(name)}`);
+    verifyDisk(manifest, name, digests);
+    return { open: () => spool.read([range]) };
+  };
+  return new Map(files.entries().map(([key, file]) => [key, toDisk(file)]));
 }
 
-function verifyDisk(manifest: string, href: string, hashes: ReadonlyMap<string, Hash>): void {
+interface SpooledFile {
+  readonly range: Range;
+  /** By algorithm. The manifest may come after the disk, so its algorithm is not known yet. */
+  readonly digests: ReadonlyMap<string, string>;
+}
+
+async function spoolFile(entry: Entry, { name, isGzipped }: DiskFile, spool: Spool): Promise<SpooledFile> {
+  const hashes = algorithms.map((algorithm) => [algorithm, createHash(algorithm)] as const);
+  async function* readFile(): AsyncGenerator<Buffer> {
+    let end = 0;
+    for await (const { at, bytes } of entry.content) {
+      if (at !== end)
+        throw new Error(`${showName(entry.name)} is stored as a sparse file, which an OVA cannot have`);
+      end += bytes.length;
+      for (const [, hash] of hashes) hash.update(bytes);
+      yield bytes;
+    }
+  }
+  const reader = createByteReader(isGzipped ? gunzip(readFile()) : readFile());
+  if (detectDisk(await reader.peek(diskHeaderBytes)) === undefined)
+    throw new Error(`its disk ${showText(name)} is neither vmdk, qcow2, vhdx, vdi nor raw`);
+  const range = await spoolAll(spool, readSome(reader));
+  return { range, digests: new Map(hashes.map(([algorithm, hash]) => [algorithm, hash.digest('hex')])) };
+}
+
+function verifyDisk(manifest: string, href: string, digests: ReadonlyMap<string, string>): void {
   if (manifest.trim() === '') return;
   const lines = [...manifest.matchAll(/^\s*([\w-]+) ?\((.*)\) ?= ?([\da-f]+)/gim)];
   const [, algorithm = '', , digest = ''] = lines.find(([, , name = '']) => isSameFile(name, href)) ?? [];
-  const hash = hashes.get(algorithm.toLowerCase().replace(/2?-/, ''));
-  if (hash === undefined)
+  const actual = digests.get(algorithm.toLowerCase().replace(/2?-/, ''));
+  if (actual === undefined)
     throw new Error(`its manifest has no SHA1, SHA256 or SHA512 checksum of its disk ${showText(href)}`);
-  if (hash.digest('hex') !== digest.toLowerCase())
+  if (actual !== digest.toLowerCase())
     throw new Error(`its disk ${showText(href)} does not match the checksum in its manifest`);
 }
 

@@ -6,10 +6,17 @@ import { showText } from '../../base/tar/entry.ts';
 import type { LxdInstance, Values } from '../../lxd/lxd-objects.ts';
 import { unnamedPool } from './backup.ts';
 
+export interface DiskFile {
+  readonly name: string;
+  readonly isGzipped: boolean;
+}
+
 export interface Appliance {
   readonly instance: LxdInstance;
   /** The file of the first disk. */
-  readonly disk: { readonly name: string; readonly isGzipped: boolean };
+  readonly disk: DiskFile;
+  /** The other disks. One without a file is empty. */
+  readonly dataDisks: readonly { readonly file: DiskFile | undefined; readonly bytes: number }[];
   readonly left: readonly string[];
 }
 
@@ -56,11 +63,12 @@ export function parseOvf(text: string, fileName: string): Appliance {
   };
   const known = new Set([...Object.values(types), ...needless]);
   const left = [
-    ...others.map(({ name }) =>
-      name === undefined
-        ? 'a further disk, which is empty'
-        : `the further disk ${name}; extract it with tar, convert it to raw, and run "muster volume import"`,
-    ),
+    ...others
+      .filter((disk) => !canImport(disk))
+      .map(
+        ({ name = 'without a file', refusal = 'has no stated capacity' }) =>
+          `the further disk ${name}, which ${refusal}`,
+      ),
     ...items
       .filter((item) => !known.has(textOf(item, 'ResourceType') ?? ''))
       .map(
@@ -68,7 +76,15 @@ export function parseOvf(text: string, fileName: string): Appliance {
       ),
     ...(findAll(system, 'Property').length > 0 ? ['its OVF properties, which the guest does not get'] : []),
   ];
-  return { instance, disk: { name: root.name, isGzipped: root.isGzipped }, left };
+  const dataDisks = others.filter(canImport).map(({ name, isGzipped, bytes }) => ({
+    file: name === undefined ? undefined : { name, isGzipped },
+    bytes,
+  }));
+  return { instance, disk: { name: root.name, isGzipped: root.isGzipped }, dataDisks, left };
+}
+
+function canImport({ bytes, refusal }: ReturnType<typeof describeDisk>): boolean {
+  return refusal === undefined && bytes > 0;
 }
 
 function parseEnvelope(text: string): XmlElement | undefined {
@@ -112,6 +128,7 @@ function describeDisk(envelope: XmlElement | undefined, item: XmlElement) {
   );
   const compression = attributeOf(file, 'compression') ?? 'identity';
   const refusals = [
+    fileId !== undefined && file === undefined && 'is missing from the references of the descriptor',
     attributeOf(file, 'chunkSize') !== undefined &&
       'is split into chunks; join them, and import the disk alone',
     attributeOf(disk, 'parentRef') !== undefined && 'has only the changes to another disk',

@@ -5,8 +5,8 @@ import type { Spool } from './scratch-file.ts';
 import { showText } from '../../base/tar/entry.ts';
 import type { LocalDisk } from './upload.ts';
 
-/** Takes the snapshot's original name, or "" for the current disk. */
-type FindDisk = (name: string) => Promise<LocalDisk>;
+/** Takes the snapshot's original name, a data disk's key, or "" for the current disk. */
+export type FindDisk = (name: string) => Promise<LocalDisk>;
 
 /** Reads the whole backup before anything is created, and reports the files that are left out. */
 export async function readBackup(

@@ -39,6 +39,8 @@ interface UploadOptions {
   readonly isAtomic?: boolean;
   /** Success is not announced. */
   readonly isQuiet?: boolean;
+  /** Further work that must succeed before success is announced. */
+  readonly complete?: () => Promise<void>;
 }
 
 /** Sends an instance or a volume in one request, and follows the import to its end. */
@@ -46,7 +48,7 @@ export async function upload(
   connection: ClusterConnection,
   subject: Subject,
   disks: LocalDisks,
-  { target, isAtomic = false, isQuiet = false }: UploadOptions = {},
+  { target, isAtomic = false, isQuiet = false, complete }: UploadOptions = {},
 ): Promise<void> {
   const kind = subject.instance === undefined ? 'StorageVolume' : 'Instance';
   const { name = '' } = subject.instance ?? subject.volume ?? {};
@@ -76,6 +78,7 @@ export async function upload(
     throw new Error(
       `the member stopped responding after it accepted ${name}; the import continues in the cluster`,
     );
+  await complete?.();
   if (isQuiet) return;
   const count = `with ${disks.snapshots.length} snapshots`;
   console.error(

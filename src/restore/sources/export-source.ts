@@ -112,7 +112,10 @@ function describeDisk({ index, member }: ImportPlan, entry: string) {
   const disk = listDisks(index).get(entry);
   if (disk === undefined) throw damaged(`its index does not list ${showName(entry)}`);
   const { digest, metadataBytes } = disk;
-  return { digest, metadataBytes, member, type: entry === diskEntry ? index.instance?.spec.type : undefined };
+  // Without metadata, a block volume's content is a disk image such as a vmdk, which only a VM's Image may hold.
+  const isDiskImage = index.volume?.spec.contentType === 'block' && metadataBytes === 0;
+  const type = isDiskImage ? ('virtual-machine' as const) : index.instance?.spec.type;
+  return { digest, metadataBytes, member, type: entry === diskEntry ? type : undefined };
 }
 
 function verifyDisks(plan: ImportPlan, staged: Received['staged']): void {

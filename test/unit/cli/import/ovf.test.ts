@@ -51,7 +51,25 @@ describe('the descriptor of an OVA', () => {
     });
     assert.equal(instance.devices?.['root']?.['size'], '40960MiB');
     assert.equal(instance.expanded_devices?.['eth0']?.['hwaddr'], '08:00:27:aa:bb:cc');
-    assert.deepEqual(left, ['a further disk, which is empty', 'the device Serial 1']);
+    assert.deepEqual(left, [
+      'the further disk without a file, which has no stated capacity',
+      'the device Serial 1',
+    ]);
+  });
+
+  it('lists the further disks in their order, and leaves out one that is split', () => {
+    const { dataDisks, left } = parse({
+      dataDisks: [
+        { file: 'ovf:href="b.vmdk"', mib: 3 },
+        { mib: 5 },
+        { file: 'ovf:href="c.vmdk" ovf:chunkSize="9"', mib: 1 },
+      ],
+    });
+    assert.deepEqual(dataDisks, [
+      { file: { name: 'b.vmdk', isGzipped: false }, bytes: 3 * 2 ** 20 },
+      { file: undefined, bytes: 5 * 2 ** 20 },
+    ]);
+    assert.match(left.join(), /^the further disk c.vmdk, which is split/);
   });
 
   it('uses the default deployment option', () => {
