@@ -17,6 +17,7 @@ export const notRotated: Readonly<Record<string, string>> = {
   'long/log-and-metric-tools.test.ts': needsConda,
   'long/opentofu.test.ts': needsConda,
   'long/pages.test.ts': needsConda,
+  'long/slow-destination.test.ts': needsConda,
   'long/stock-host.test.ts': needsConda,
   'long/architectures.test.ts': needsDownload,
   'long/cloud-init.test.ts': needsDownload,

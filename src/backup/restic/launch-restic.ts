@@ -1,14 +1,13 @@
-import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { execFile, spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { constants } from 'node:fs';
 import { chown, mkdir, mkdtemp, open, rm, writeFile } from 'node:fs/promises';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isThere } from '../../base/is-there.ts';
-import { findReleaseRoot } from '../../base/release-root.ts';
+import { promisify } from 'node:util';
+import { canJail, describeJail, findProgram, jailEnvironment, resticUser } from '../jail.ts';
 
 export type ResticProcess = ChildProcessWithoutNullStreams;
 
@@ -21,10 +20,9 @@ export interface Launch {
   readonly workDirectory?: string | undefined;
 }
 
-const jailProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-vm');
-// The user ID of restic's jail, just above those of git's jails. The ID is fixed, because the cache outlives the process.
-const jailUser = 2_100_000_000;
 const jailPort = 8_000;
+const helpMs = 60_000;
+const stuckFlag = '--stuck-request-timeout';
 
 /**
  * Starts restic, which reaches its repository only through `serve`, and so never has the destination's credentials. Under root it
@@ -32,20 +30,28 @@ const jailPort = 8_000;
  */
 export async function launchRestic(launch: Launch, stack: AsyncDisposableStack): Promise<ResticProcess> {
   const program = await findRestic();
+  const args = [...(await listPatienceFlags(program)), ...launch.args];
   // The work of a large request is bounded by the caller's deadline.
   const server = createServer({ requestTimeout: 0, keepAliveTimeout: 0 });
   stack.defer(() => server.close().closeAllConnections());
-  const isJailed = process.getuid?.() === 0 && (await isThere(jailProgram));
-  return (isJailed ? launchJailed : launchAsUser)(program, launch, server, stack);
+  return ((await canJail()) ? launchJailed : launchAsUser)(program, { ...launch, args }, server, stack);
+}
+
+/**
+ * Newer releases of restic abort a request after five silent minutes, but a write is answered only when it is stored and read
+ * back. The caller's deadline decides instead. Releases before 0.17.1 reject the flag.
+ */
+async function listPatienceFlags(program: string): Promise<readonly string[]> {
+  const options = { env: {}, timeout: helpMs, killSignal: 'SIGKILL' } as const;
+  const { stdout } = await promisify(execFile)(program, ['--help'], options).catch((cause: unknown) => {
+    throw new Error('cannot start restic', { cause });
+  });
+  return stdout.includes(stuckFlag) ? [`${stuckFlag}=24h`] : [];
 }
 
 export async function findRestic(): Promise<string> {
-  // oxlint-disable-next-line muster/no-environment -- the jail needs the program's path, so this does the search that spawn would
-  const directories = [...(process.env['PATH'] ?? '').split(':'), '/usr/bin'].filter((one) =>
-    one.startsWith('/'),
-  );
-  for (const path of directories.map((directory) => join(directory, 'restic')))
-    if (await isThere(path, constants.X_OK)) return path;
+  const program = await findProgram('restic');
+  if (program !== undefined) return program;
   throw new Error('incremental backups need restic 0.14 or later: run "apt-get install restic" on this host');
 }
 
@@ -67,22 +73,11 @@ async function launchJailed(
   // The server is closed before the directory descriptor, because it removes its socket by a path that uses the descriptor.
   stack.defer(() => void server.close());
   await once(server.on('request', serve).listen(door), 'listening');
-  for (const path of [etc, disk, passwordFile, door]) await chown(path, jailUser, jailUser);
+  for (const path of [etc, disk, passwordFile, door]) await chown(path, resticUser, resticUser);
   // restic has read the password file by the time it connects. The file is removed then, in case this process is killed later.
   server.once('connection', () => void rm(passwordFile, { force: true }).catch(() => undefined));
   const words = [
-    // The database and the instances get the CPU first, and the OOM killer picks restic first.
-    ...[
-      'choom',
-      '--adjust=500',
-      '--',
-      'prlimit',
-      '--core=0',
-      '--',
-      jailProgram,
-      'jail',
-      `--user=${jailUser}`,
-    ],
+    ...describeJail(resticUser),
     ...[`--disk=${disk}`, `--etc=${etc}`, `--door=${jailPort}`, `--program=${program}`],
     ...['--', 'env', 'TMPDIR=/disk', 'HOME=/disk', '/program', `--repo=rest:http://127.0.0.1:${jailPort}/`],
     ...[
@@ -90,7 +85,7 @@ async function launchJailed(
       ...(workDirectory === undefined ? ['--no-cache'] : ['--cache-dir=/disk/restic', '--cleanup-cache']),
     ],
   ];
-  return spawn('nice', [...words, ...args], { env: { PATH: '/usr/bin:/bin' } });
+  return spawn('nice', [...words, ...args], { env: jailEnvironment });
 }
 
 /** Other users can connect to the loopback port, so the URL has a secret, which only restic's environment holds. */

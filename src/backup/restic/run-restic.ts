@@ -5,6 +5,7 @@ import { briefLine } from '../../base/plain-line.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { Chunks } from '../backup-store.ts';
 import { launchRestic, type Launch, type ResticProcess } from './launch-restic.ts';
+import { repairCache } from './repair-cache.ts';
 import type { RepositoryFiles } from './repository-files.ts';
 import type { RestSession } from './rest-session.ts';
 
@@ -60,6 +61,9 @@ export async function* runRestic(
   yield* child.stdout as AsyncIterable<Buffer>;
   const failure = await ended;
   signal.throwIfAborted();
+  // restic's message does not show whether its cache is the cause. If the repair fails too, restic's failure matters more.
+  if (failure instanceof ResticError && launch.workDirectory !== undefined)
+    await repairCache(launch.workDirectory, signal).catch(() => undefined);
   if (failure !== undefined) throw failure;
 }
 

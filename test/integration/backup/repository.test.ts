@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Readable } from 'node:stream';
@@ -85,6 +85,33 @@ describe('backup: a restic repository', function () {
     }
     await assert.rejects(save(open(), overtaken()), /a later backup has taken over/);
     assert.equal(await count('snapshots'), 1);
+  });
+
+  it('removes only the damaged files from its cache, while another backup uses it', async () => {
+    const workDirectory = path.join(directory, 'work');
+    const cached = new Repository({ backupStore: store, key: undefined, workDirectory }, 'cached.restic');
+    const saveSome = () => save(cached, Readable.from([randomBytes(9)]));
+    const listCache = async () =>
+      (await readdir(workDirectory, { recursive: true })).filter((one) => /\/..\/[\da-f]{64}$/.test(one));
+    await cached.create(work);
+    await saveSome();
+    const before = await listCache();
+    const index = before.find((one) => one.includes('/index/')) ?? assert.fail('no index is cached');
+    async function* meanwhile(): Chunks {
+      // More than a pipe holds, so restic has loaded the index when it continues.
+      yield randomBytes(2_000_000);
+      const file = path.join(workDirectory, index);
+      await writeFile(file, Buffer.alloc((await stat(file)).size));
+      // restic 0.14 fails here, and later releases recover by themselves.
+      await saveSome().catch(() => undefined);
+      const after = await listCache();
+      assert.deepEqual(
+        before.filter((one) => one !== index && !after.includes(one)),
+        [],
+      );
+    }
+    await save(cached, meanwhile());
+    await saveSome();
   });
 
   it('is read completely while a prune moves its data', async () => {

@@ -1,0 +1,32 @@
+import { constants } from 'node:fs';
+import { join } from 'node:path';
+import { isThere } from '../base/is-there.ts';
+import { findReleaseRoot } from '../base/release-root.ts';
+
+const jailProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-vm');
+/** The user ID of restic's jail, just above those of git's jails. It is fixed, because the cache outlives the process. */
+export const resticUser = 2_100_000_000;
+export const jailEnvironment = { PATH: '/usr/bin:/bin' };
+
+/** The jail needs root, and a helper that only the Debian package has. */
+export async function canJail(): Promise<boolean> {
+  return process.getuid?.() === 0 && (await isThere(jailProgram));
+}
+
+/** Returns the arguments of `nice` that start a jail. Its options, `--` and the command follow. `limits` are flags of prlimit. */
+export function describeJail(user: number, limits: readonly string[] = []): readonly string[] {
+  return [
+    // The database and the instances get the CPU first, and the OOM killer picks the jail first.
+    ...['choom', '--adjust=500', '--', 'prlimit', '--core=0', ...limits, '--'],
+    ...[jailProgram, 'jail', `--user=${user}`],
+  ];
+}
+
+/** Searches PATH as spawn would, and then the system's directories, because the jail needs a program's path. */
+export async function findProgram(name: string): Promise<string | undefined> {
+  // oxlint-disable-next-line muster/no-environment -- this does the search that spawn would
+  const searched = (process.env['PATH'] ?? '').split(':').filter((one) => one.startsWith('/'));
+  for (const directory of [...searched, '/usr/bin', '/usr/sbin', '/sbin'])
+    if (await isThere(join(directory, name), constants.X_OK)) return join(directory, name);
+  return undefined;
+}

@@ -1,0 +1,26 @@
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { canJail, describeJail, jailEnvironment, resticUser } from '../jail.ts';
+
+const repairMs = 5 * 60_000;
+// A cached file is named after the SHA-256 of its content. One that is still being written has another name.
+const script = `
+  find /disk/restic -type f -regextype posix-extended -regex '.*/[0-9a-f]{64}' |
+    while read -r file; do [ "$(sha256sum <"$file")" = "\${file##*/}  -" ] || rm -f "$file"; done`;
+
+/**
+ * Removes the damaged files from restic's cache. restic does not sync them, and 0.14 fails on one in every later run. The rest
+ * stays, because other restic processes may be using the cache, and a missing file is only a cache miss to them.
+ */
+export async function repairCache(workDirectory: string, signal: AbortSignal): Promise<void> {
+  if (!(await canJail())) return;
+  // The jail's user controls this tree, so root does not walk it.
+  const jail = [...describeJail(resticUser), `--disk=${join(workDirectory, 'cache')}`];
+  await promisify(execFile)('nice', [...jail, '--', 'sh', '-c', script], {
+    env: jailEnvironment,
+    timeout: repairMs,
+    killSignal: 'SIGKILL',
+    signal,
+  });
+}
