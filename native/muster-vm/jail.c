@@ -1,7 +1,8 @@
 /*
  * A root file system with the host's programs and libraries, read-only; a few harmless devices; each shown file or directory
  * under its own name, read-only; and one writable directory, /disk. It has no network, no /proc, and no way to gain
- * privileges. Options add a directory as /etc, a program from elsewhere as /program, and the host's network.
+ * privileges. Options add a directory as /etc, a program from elsewhere as /program, the host's network, and a /proc
+ * with only the user's own processes, through which a program can open an inherited file that has no name.
  */
 #include "vm.h"
 
@@ -91,6 +92,10 @@ void enter_jail(const struct options *options)
 	if (options->etc != NULL) {
 		must(mkdir("etc", 0755), "making", "/etc");
 		bind_at(options->etc, "etc", MS_RDONLY | MS_NOEXEC);
+	}
+	if (options->has_proc) {
+		must(mkdir("proc", 0755), "making", "/proc");
+		must(mount("proc", "proc", "proc", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, "subset=pid,hidepid=invisible"), "making", "/proc");
 	}
 	must(mkdir("disk", 0755), "making", "/disk");
 	if (options->disk != NULL)

@@ -1,7 +1,7 @@
 /*
- * muster-vm: runs QEMU and its tools, git, kustomize, skopeo and restic, which read tenants' data, without privileges on this host.
+ * muster-vm: runs QEMU and its tools, git, kustomize, skopeo, restic and e2fsck, which read tenants' data, without privileges on this host.
  *
- *   muster-vm jail  JAIL [--etc=FOLDER] [--program=FILE] [--network | --door=PORT...] -- PROGRAM...
+ *   muster-vm jail  JAIL [--etc=FOLDER] [--program=FILE] [--proc] [--network | --door=PORT...] -- PROGRAM...
  *                                          executes the program; for --door, see relays.c
  *   muster-vm start JAIL --home=FOLDER [--cgroup=FOLDER]... [--socket=NAME]... [--tap=NAME]... TAPS [--tpm] [--file=DEVICE --flags=LETTERS] -- QEMU...
  *                                          prints the process id of QEMU, which keeps running: see supervise.c
@@ -75,7 +75,7 @@ static void read_options(int count, char **words, struct options *options)
 		{ "etc", required_argument, NULL, 'E' },    { "program", required_argument, NULL, 'X' },
 		{ "network", no_argument, NULL, 'W' },      { "door", required_argument, NULL, 'D' },
 		{ "queues", required_argument, NULL, 'q' }, { "vhost", no_argument, NULL, 'v' },
-		{ "ledger", required_argument, NULL, 'G' },
+		{ "ledger", required_argument, NULL, 'G' }, { "proc", no_argument, NULL, 'O' },
 		{ NULL, 0, NULL, 0 },
 	};
 
@@ -103,6 +103,7 @@ static void read_options(int count, char **words, struct options *options)
 		case 'E': options->etc = optarg; break;
 		case 'X': options->program = optarg; break;
 		case 'W': options->has_network = true; break;
+		case 'O': options->has_proc = true; break;
 		case 'D': add(&options->relays, optarg); break;
 		case 'q': options->queues = strtoul(optarg, NULL, 10); break;
 		case 'v': options->has_vhost = true; break;

@@ -26,7 +26,7 @@ struct options {
 	const char *disk, *home, *peer, *name, *flags, *below, *file, *rules, *etc, *program;
 	pid_t qemu;
 	unsigned queues;
-	bool has_kvm, has_vhost, has_tpm, has_network;
+	bool has_kvm, has_vhost, has_tpm, has_network, has_proc;
 	struct list shown, cgroups, sockets, taps, pci_devices, fuse, relays;
 };
 

@@ -1,12 +1,12 @@
 import type { FileHandle } from 'node:fs/promises';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
-import { systemCodeOf } from '../../base/system-code-of.ts';
 import { corrupt, isExt4, openFileSystem, superblockEnd } from './ext4/file-system.ts';
 import { readTree } from './ext4/read-tree.ts';
+import { prepareReplay, refuseUnfrozen, replayJournal } from './ext4/replay-journal.ts';
 import type { Disk } from './open-disk.ts';
 import { listPartitions, type Partition, type ReadAt } from './partitions.ts';
 import { readSubtree } from './read-subtree.ts';
-import { writeContent } from './write-file.ts';
+import { cropSpool, fillSpool, type Spool } from './spool.ts';
 
 export interface RawDiskOptions {
   /** An empty file into which the disk is copied, because a backup can only be read sequentially. */
@@ -18,43 +18,56 @@ export interface RawDiskOptions {
 }
 
 const diskFile = 'root.img';
+const otherWays = `pass --raw to pull the disk as /${diskFile}, or restore it with --as`;
 
-/** Returns the files inside the raw disk of a VM or block volume. Nothing is mounted, and no other program sees the disk. */
+/** Returns the files inside the raw disk of a VM or block volume. Nothing is mounted. */
 export async function openRawDisk(packed: Disk, options: RawDiskOptions, signal: AbortSignal): Promise<Disk> {
-  const { spool, partition: wanted, report, onRead } = options;
-  const whole = { number: 0, start: 0, sizeBytes: await fillSpool(packed, spool) };
+  const { partition: wanted, report, onRead } = options;
+  const spool = await copyDisk(packed, options.spool);
+  const whole = { number: 0, start: 0, sizeBytes: spool.sizeBytes };
+  const advance = (): void => {
+    signal.throwIfAborted();
+    onRead();
+  };
   const open =
     ({ start, sizeBytes }: Partition): ReadAt =>
     async (at, lengthBytes) => {
-      signal.throwIfAborted();
-      onRead();
+      advance();
       if (at + lengthBytes > sizeBytes) throw corrupt('it refers to data beyond its end');
-      return (await spool.read(Buffer.alloc(lengthBytes), 0, lengthBytes, start + at)).buffer;
+      return (await spool.file.read(Buffer.alloc(lengthBytes), 0, lengthBytes, start + at)).buffer;
     };
+  const partitions = await listPartitions(open(whole), whole.sizeBytes);
   const readable: Partition[] = [];
-  for (const one of await listPartitions(open(whole), whole.sizeBytes))
+  for (const one of partitions)
     if (one.sizeBytes >= superblockEnd && (await isExt4(open(one)))) readable.push(one);
   const chosen = choosePartition(readable, wanted);
   if (chosen.number !== 0) report(`reading partition ${describe(chosen)}`);
-  const fileSystem = await openFileSystem(open(chosen));
-  if (fileSystem.needsRecovery)
+  const larger = partitions.filter(({ number, sizeBytes }) => number !== 0 && sizeBytes > chosen.sizeBytes);
+  for (const one of wanted === undefined ? larger : [])
     report(
-      'the file system was not frozen, and its journal is not replayed: the latest changes may be missing',
+      `partition ${describe(one)} is larger, but has no ext2, ext3 or ext4 file system; for its files, ${otherWays}`,
     );
+  let fileSystem = await openFileSystem(open(chosen));
+  if (fileSystem.needsRecovery) {
+    const program = await prepareReplay(fileSystem);
+    report('the file system was not frozen: replaying its journal in the temporary copy');
+    await cropSpool(spool, chosen, advance);
+    await replayJournal(program, spool.file, signal);
+    fileSystem = await openFileSystem(open({ ...chosen, start: 0 }));
+    // e2fsck can exit with 0 after it has skipped a damaged transaction, and records that only in the superblock.
+    if (fileSystem.needsRecovery || fileSystem.hasErrors)
+      throw refuseUnfrozen('it has errors after the replay of its journal');
+  }
   return { read: (name = '') => readTree(fileSystem, name), isVerifiedAtEnd: false };
 }
 
-async function fillSpool(packed: Disk, spool: FileHandle): Promise<number> {
-  let sizeBytes = 0;
+async function copyDisk(packed: Disk, file: FileHandle): Promise<Spool> {
+  let spool: Spool = { file, sizeBytes: 0, filled: new Set() };
   for await (const entry of readSubtree(packed, diskFile)) {
     if (entry.type !== 'file') throw new Error(`/${diskFile} is not a file`);
-    ({ sizeBytes } = entry);
-    await writeContent(spool, entry).catch((error: unknown) => {
-      if (!['ENOSPC', 'EDQUOT', 'EFBIG'].includes(systemCodeOf(error) ?? '')) throw error;
-      throw new Error('not enough space for a temporary copy of its disk; set TMPDIR to another directory');
-    });
+    spool = await fillSpool(file, entry);
   }
-  return sizeBytes;
+  return spool;
 }
 
 function choosePartition(readable: readonly Partition[], wanted: number | undefined): Partition {
@@ -64,7 +77,7 @@ function choosePartition(readable: readonly Partition[], wanted: number | undefi
   if (chosen !== undefined) return chosen;
   const lack = `${wanted === undefined ? 'its disk' : `partition ${wanted}`} has no ext2, ext3 or ext4 file system`;
   if (readable.length > 0) throw new Error(`${lack}; these have one: ${readable.map(describe).join(', ')}`);
-  throw new Error(`${lack}; pass --raw to pull the disk as /${diskFile}, or restore it with --as`);
+  throw new Error(`${lack}; ${otherWays}`);
 }
 
 function describe({ number, sizeBytes }: Partition): string {

@@ -65,8 +65,14 @@ describe('backup: files in an ext4 file system', function () {
 
   const change = (request: string): string => `mkfs.ext4 -q -d tree disk; debugfs -w -R '${request}' disk`;
 
-  it('warns of a journal that is not replayed', async () => {
-    assert.match((await extract(change('feature needs_recovery'))).join(), /journal is not replayed/);
+  it('names a larger partition that it cannot read', async () => {
+    const lines = await extract(
+      `printf ',8M\\n,\\n' | sfdisk -q disk; mkfs.ext4 -qF -E offset=1048576 -d tree disk 8M`,
+    );
+    assert.match(
+      lines.join('\n'),
+      /^reading partition 1 .*\npartition 2 \(23.*\) is larger, but has no ext2/,
+    );
   });
 
   for (const [name, format, want] of [

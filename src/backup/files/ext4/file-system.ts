@@ -4,8 +4,11 @@ import type { ReadAt } from '../partitions.ts';
 export interface FileSystem {
   readonly read: ReadAt;
   readonly blockBytes: number;
-  /** Whether it was mounted and not frozen, so that its journal may have later changes. */
+  /** Whether it was in use. Its inodes may then be outdated, and point to blocks that other files have reused. */
   readonly needsRecovery: boolean;
+  readonly hasErrors: boolean;
+  /** `writeback` is an internal journal that may commit an inode before its data. */
+  readonly journal: 'external' | 'internal' | 'none' | 'writeback';
   readonly readInode: (number: number) => Promise<Inode>;
 }
 
@@ -25,6 +28,9 @@ export interface Inode {
 const superblockAt = 1_024;
 export const superblockEnd = 2_048;
 const features = { recover: 0x4, metaGroups: 0x10, wide: 0x80 } as const;
+const states = { clean: 0x1, errors: 0x2 } as const;
+const hasJournal = 0x4;
+const writebackMode = 0x60;
 /** All incompatible features but compression, an external journal's own device and data in directory entries. */
 const knownFeatures = 0x3_e7d6;
 
@@ -62,7 +68,20 @@ export async function openFileSystem(read: ReadAt): Promise<FileSystem> {
       await read(table * blockBytes + ((number - 1) % inodesPerGroup) * inodeBytes, inodeBytes),
     );
   }
-  return { read, blockBytes, needsRecovery: (incompatible & features.recover) !== 0, readInode };
+  const state = superblock.readUInt16LE(0x3a);
+  // Without a journal, the only sign of a mount is that the clean flag is missing.
+  const needsRecovery = (incompatible & features.recover) !== 0 || (state & states.clean) === 0;
+  const hasErrors = (state & states.errors) !== 0;
+  return { read, blockBytes, needsRecovery, hasErrors, journal: classifyJournal(superblock), readInode };
+}
+
+function classifyJournal(superblock: Buffer): FileSystem['journal'] {
+  if ((superblock.readUInt32LE(0x5c) & hasJournal) === 0) return 'none';
+  if (superblock.readUInt32LE(0xe0) === 0) return 'external';
+  const isDefault = (superblock.readUInt32LE(0x100) & writebackMode) === writebackMode;
+  return isDefault || superblock.toString('latin1', 0x200, 0x240).includes('data=writeback')
+    ? 'writeback'
+    : 'internal';
 }
 
 function locateDescriptor(
