@@ -28,9 +28,10 @@ int begin_copy(struct copy *copy, int from, const char *path)
 	return copy->done == NULL || copy->buffer == NULL ? ENOMEM : 0;
 }
 
+/* Linux's server reports a short clone, as ZFS 2.2.0 to 2.2.2 produces, only if the request has a length. FICLONE sends none. */
 bool clone_on_server(struct copy *copy)
 {
-	return ioctl(copy->to, FICLONE, copy->from) == 0;
+	return ioctl(copy->to, FICLONERANGE, &(struct file_clone_range){ .src_fd = copy->from, .src_length = copy->size }) == 0;
 }
 
 static bool is_zero(const char *bytes, size_t length)
