@@ -330,6 +330,9 @@ spec:
                 kernel:
                   description: The release of its kernel.
                   type: string
+                hostname:
+                  description: Its host name, by which an NFS server tells its clients apart.
+                  type: string
                 addresses:
                   description: The host's IP addresses, except those of loopback, managed networks and interfaces that are down.
                   type: array

@@ -165,6 +165,10 @@ export interface MemberStatus {
    */
   kernel?: string | undefined;
   /**
+   * Its host name, by which an NFS server tells its clients apart.
+   */
+  hostname?: string | undefined;
+  /**
    * The host's IP addresses, except those of loopback, managed networks and interfaces that are down.
    */
   addresses?: string[] | undefined;

@@ -1,4 +1,4 @@
-import { availableParallelism, machine, release, totalmem } from 'node:os';
+import { availableParallelism, hostname, machine, release, totalmem } from 'node:os';
 import type { MemberStatus } from '../../api/generated/member.ts';
 import { listGpus, listUsbDevices } from '../device/hardware.ts';
 import type { CommandRunner } from '../exec/command.ts';
@@ -6,7 +6,7 @@ import type { Link } from '../network/list-links.ts';
 
 export type HostFacts = Pick<
   MemberStatus,
-  'addresses' | 'architecture' | 'capacity' | 'hardware' | 'kernel' | 'virtualMachines'
+  'addresses' | 'architecture' | 'capacity' | 'hardware' | 'hostname' | 'kernel' | 'virtualMachines'
 >;
 
 export async function readHostFacts(commands: CommandRunner, signal: AbortSignal): Promise<HostFacts> {
@@ -15,6 +15,7 @@ export async function readHostFacts(commands: CommandRunner, signal: AbortSignal
   return {
     architecture: machine(),
     kernel: release(),
+    hostname: hostname(),
     hardware: await listHardware(),
     capacity: { cpus: availableParallelism(), memoryBytes: totalmem() },
     addresses: [...parseHostAddresses(links)],

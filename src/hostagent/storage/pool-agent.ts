@@ -17,6 +17,7 @@ import { reportHealth, type HealthDeps } from './health/report-health.ts';
 import { explainMissing, listTraces, planPool } from './plan.ts';
 import { findOrphans } from './shared/find-orphans.ts';
 import { evaluateDuty, waitsForGuests } from './shared/pool-duty.ts';
+import { requireUniqueHostname } from './shared/require-unique-hostname.ts';
 import type { HostPaths } from '../host-paths.ts';
 import { guardSource, mayTouch } from './guard-source.ts';
 
@@ -118,7 +119,9 @@ async function reconcilePool(
   const source = isKnown ? known.source : (wanted ?? driver.defaultSource(deps.defaultDirectory, name));
   const record = { uid, driver: driver.name, source, settings: settingsOf(stored, deps), member: memberName };
   const { pool } = locatePool(drivers, name, record);
+  const beforeOpen = (): Promise<void> => requireUniqueHostname(deps, stored, isKnown, signal);
   if (!isKnown) {
+    await beforeOpen();
     if (
       known !== undefined &&
       known.source !== source &&
@@ -131,7 +134,7 @@ async function reconcilePool(
   const { usage: measured, ...observed } = await converge(
     deps,
     driver,
-    { pool, isMade, isKnown, ...sizeOf(stored) },
+    { pool, isMade, isKnown, beforeOpen, ...sizeOf(stored) },
     signal,
   );
   const had = known ?? (observed.exists ? {} : sizeOf(stored));
@@ -221,6 +224,8 @@ interface WantedPool {
   readonly isKnown: boolean;
   readonly pool: PoolRef;
   readonly isMade: boolean;
+  /** Throws if this member must not open the pool. */
+  readonly beforeOpen: () => Promise<void>;
   /** The size of a loop file that is created for the pool. */
   readonly sizeBytes?: number;
 }
@@ -228,12 +233,14 @@ interface WantedPool {
 async function converge(
   { logger, paths }: PoolAgentDeps,
   driver: StorageDriver,
-  { pool, isMade, isKnown, ...desired }: WantedPool,
+  { pool, isMade, isKnown, beforeOpen, ...desired }: WantedPool,
   signal: AbortSignal,
 ): Promise<PoolObservation & { readonly usage: PoolUsage }> {
   try {
     await guardSource(paths, { driver, pool }, !isKnown, signal);
-    const observed = await (isMade ? findMade(driver, pool, signal) : driver.observe(pool, signal));
+    const observed = await (isMade
+      ? findMade({ driver, pool }, beforeOpen, signal)
+      : driver.observe(pool, signal));
     const faults: string[] = [];
     for (const step of planPool(observed, desired)) {
       await driver.apply(pool, step, signal).catch((error: unknown) => {
@@ -255,9 +262,14 @@ async function converge(
 }
 
 /** The backing storage may have to be mounted first, as after a boot of the host. */
-async function findMade(driver: StorageDriver, pool: PoolRef, signal: AbortSignal): Promise<PoolObservation> {
+async function findMade(
+  { driver, pool }: LocatedPool,
+  beforeOpen: WantedPool['beforeOpen'],
+  signal: AbortSignal,
+): Promise<PoolObservation> {
   const found = await driver.observe(pool, signal);
   if (found.exists) return found;
+  await beforeOpen();
   await driver.apply(pool, { action: 'openPool' }, signal);
   const opened = await driver.observe(pool, signal);
   const missing = explainMissing(pool, opened);

@@ -10,10 +10,10 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { StoragePool } from '../../../src/api/generated/storage-pool.ts';
-import { storagePools } from '../../../src/api/generated/resources.ts';
+import { members, storagePools } from '../../../src/api/generated/resources.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker, type CommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { createRecordStore } from '../../../src/hostagent/record-store.ts';
@@ -23,6 +23,7 @@ import { createDirDriver } from '../../../src/hostagent/storage/dir/dir-driver.t
 import { createSmartCheck } from '../../../src/hostagent/storage/health/smart-check.ts';
 import { createIdBook } from '../../../src/hostagent/storage/id-book.ts';
 import { createPoolFiles } from '../../../src/hostagent/storage/pool-files.ts';
+import { createNfsDriver } from '../../../src/hostagent/storage/nfs/nfs-driver.ts';
 import { createPoolAgent, type PoolRecord } from '../../../src/hostagent/storage/pool-agent.ts';
 import { FakeClock } from '../../support/fake-clock.ts';
 import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.ts';
@@ -79,6 +80,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
       drivers: {
         dir: createDirDriver({ ...trees, directory: at('pools') }),
         cephfs: createCephfsDriver({ ...trees, directory: at('pools') }),
+        nfs: createNfsDriver({ ...trees, directory: at('pools'), mappingsDirectory: at('mappings') }),
         btrfs: createBtrfsDriver({ ...trees, directory: at('pools') }),
       },
       pools: {
@@ -96,6 +98,7 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     });
     const read = () => clusterApi.get(storagePools, { name });
     return {
+      clusterApi,
       records,
       readUid: async () => (await read())?.metadata.uid ?? assert.fail('there is no pool'),
       /** One pass; answers what the member then says of its part. */
@@ -153,6 +156,22 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     assert.deepEqual(await world.runAsKeeper(false), [name]);
     assert.deepEqual(await world.runAsKeeper(true, { deletionTimestamp: someTime }), [name]);
     assert.deepEqual(await world.runAsKeeper(false, { deletionTimestamp: someTime }), []);
+  });
+
+  it('does not mount an NFS export while another member has its host name', async () => {
+    const world = await open(name, { driver: 'nfs', nfs: { server: 'nas.invalid', path: '/export' } });
+    const kind = { apiVersion: 'muster.dev/v1alpha1', kind: 'Member' } as const;
+    await world.clusterApi.create(members, {
+      ...kind,
+      metadata: { name: 'm2' },
+      spec: { address: '192.0.2.2:8443' },
+    });
+    const reported = { status: { hostname: hostname() } };
+    await world.clusterApi.mergePatch(members, { name: 'm2' }, reported, { subresource: 'status' });
+    assert.deepEqual(await world.runAsKeeper(true), []);
+    const [part] = (await world.clusterApi.get(storagePools, { name }))?.status?.members ?? [];
+    assert.equal(part?.state, 'Unavailable');
+    assert.match(part.message ?? '', /members m1 and m2 both have the host name/);
   });
 
   it('grows a pool in a file, and keeps it in use when it is told to shrink', async () => {

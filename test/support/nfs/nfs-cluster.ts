@@ -90,7 +90,7 @@ export async function addNfsPools(
 interface NfsClient {
   /** A temporary directory, which has space for the server too. */
   readonly directory: string;
-  /** Enters a mount namespace in which the helper comes first in the PATH of musterd's commands. */
+  /** Enters a mount namespace in which the helper comes first in the PATH of musterd's commands, and gives each member its own host name. */
   readonly launcher: readonly string[];
 }
 
@@ -107,7 +107,9 @@ export async function installNfsClient(stack: AsyncDisposableStack, name: string
   });
   stack.defer(() => void holder.stdin.end());
   await once(holder.stdout, 'data');
-  return { directory, launcher: ['nsenter', `--mount=/proc/${holder.pid}/ns/mnt`, '--'] };
+  const rename = 'hostname "host-$(stat -Lc %i /proc/self/ns/net)" && exec "$@"';
+  const named = ['unshare', '--uts', 'sh', '-c', rename, 'rename'];
+  return { directory, launcher: ['nsenter', `--mount=/proc/${holder.pid}/ns/mnt`, '--', ...named] };
 }
 
 /** Writes the program `mount.nfs4` into the directory. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { decodeName, encodeName } from '../../../../src/hostagent/storage/nfs/entry-names.ts';
 import { findUnsafeOption } from '../../../../src/hostagent/storage/nfs/nfs-export.ts';
+import { findHostnameObstacle } from '../../../../src/hostagent/storage/shared/require-unique-hostname.ts';
 
 describe('hostagent/storage/nfs', () => {
   it('fits every name of a disk into a directory entry, and reads it back', () => {
@@ -21,4 +22,27 @@ describe('hostagent/storage/nfs', () => {
     for (const option of ['vers=3', 'vers=4.0', 'soft', 'softerr', 'nolock', 'local_lock=posix'])
       assert.equal(findUnsafeOption([...safe, option]), option);
   });
+
+  for (const [name, hostnames, isKnown, state, want] of [
+    ['mounts with a host name of its own', ['a', 'b'], false, 'Created', /^$/],
+    ['mounts beside a member that reports no host name', ['a', undefined], false, 'Created', /^$/],
+    [
+      'refuses a newcomer with the host name of another member',
+      ['a', 'a'],
+      false,
+      'Pending',
+      /m1 and m2 both/,
+    ],
+    ['waits until a newcomer has reported its host name', [undefined, 'b'], false, 'Created', /not reported/],
+    ['mounts again beside a refused member with its host name', ['a', 'a'], true, 'Unavailable', /^$/],
+    ['refuses to mount again under the host name of a user of the pool', ['b', 'a'], true, 'Created', /both/],
+  ] as const)
+    it(name, () => {
+      const all = hostnames.map((hostname, index) => ({
+        metadata: { name: `m${index + 1}` },
+        status: { hostname },
+      }));
+      const pool = { status: { members: [{ name: 'm2', state }] } };
+      assert.match(findHostnameObstacle({ name: 'm1', hostname: 'a', isKnown }, pool, all) ?? '', want);
+    });
 });

@@ -1,0 +1,49 @@
+import { hostname } from 'node:os';
+import type { Member } from '../../../api/generated/member.ts';
+import { members } from '../../../api/generated/resources.ts';
+import type { StoragePool } from '../../../api/generated/storage-pool.ts';
+import type { AgentTools } from '../../agent-tools.ts';
+import { HostError } from '../../exec/host-error.ts';
+
+interface Mounter {
+  readonly name: string;
+  readonly hostname: string;
+  /** Whether this member has had the pool before. */
+  readonly isKnown: boolean;
+}
+
+/**
+ * Call it before a pool is mounted. An NFS server takes two clients with one host name for one that keeps rebooting, and so
+ * drops the locks of the first as soon as the second connects.
+ */
+export async function requireUniqueHostname(
+  { clusterApi, memberName }: Pick<AgentTools, 'clusterApi' | 'memberName'>,
+  pool: StoragePool,
+  isKnown: boolean,
+  signal: AbortSignal,
+): Promise<void> {
+  if (pool.spec.driver !== 'nfs') return;
+  const { items } = await clusterApi.list(members, {}, signal);
+  const obstacle = findHostnameObstacle({ name: memberName, hostname: hostname(), isKnown }, pool, items);
+  if (obstacle !== undefined) throw new HostError('Unavailable', `mounting the NFS export: ${obstacle}`);
+}
+
+export function findHostnameObstacle(
+  self: Mounter,
+  pool: Pick<StoragePool, 'status'>,
+  all: readonly Pick<Member, 'metadata' | 'status'>[],
+): string | undefined {
+  const named = all
+    .filter(({ status }) => status?.hostname === self.hostname)
+    .map((one) => one.metadata.name);
+  const hasPool = (name: string): boolean =>
+    pool.status?.members?.some((part) => part.name === name && part.state === 'Created') === true;
+  // A newcomer that was refused must not keep an established member from its disks after a reboot.
+  const twin = named.find((name) => name !== self.name && (!self.isKnown || hasPool(name)));
+  if (twin !== undefined)
+    return `members ${self.name} and ${twin} both have the host name ${self.hostname}, so the server would drop their locks; change one with "hostnamectl set-hostname"`;
+  // Each newcomer publishes its name before it looks, so of two that arrive together, at least one sees the other.
+  return self.isKnown || named.includes(self.name)
+    ? undefined
+    : 'this member has not reported its host name yet';
+}
