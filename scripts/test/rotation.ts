@@ -23,6 +23,7 @@ export const notRotated: Readonly<Record<string, string>> = {
   'long/cloud-init.test.ts': needsDownload,
   'long/docker.test.ts': needsDownload,
   'long/host-shutdown.test.ts': needsDownload,
+  'long/kvm-host.test.ts': needsDownload,
   'long/hosts-from-maas.test.ts': needsDownload,
   'long/image-proxy.test.ts': needsDownload,
   'long/mixed-disruptions.test.ts': needsDownload,

@@ -15,6 +15,14 @@ const packages = [
   ...['btrfs-progs', 'busybox-static', 'fuse3', 'swtpm'],
 ];
 
+const qemuPackages = [
+  'qemu-system-x86',
+  'qemu-utils',
+  'ovmf',
+  'genisoimage',
+  ...(suite === 'bookworm' ? [] : ['virtiofsd']),
+];
+
 // lxcfs is only downloaded, so that apt installs it together with the package, under the running systemd.
 const script = `
 printf 'MODULES=list\\nCOMPRESS=zstd\\nRESUME=none\\n' >/etc/initramfs-tools/conf.d/virtio
@@ -50,8 +58,9 @@ mke2fs -q -F -t ext4 -E assume_storage_prezeroed=1 -d root out/disk.img
 `;
 
 /** Returns a directory with a Debian server without Muster: `disk.img`, `vmlinuz`, `initrd`, and root's SSH `key`. */
-export async function provideHostDisk(): Promise<string> {
-  const stack = await ensureLayer(await ensureHostLayers(suite, 'for muster'), packages);
+export async function provideHostDisk(hasQemu: boolean): Promise<string> {
+  const server = await ensureLayer(await ensureHostLayers(suite, 'for muster'), packages);
+  const stack = hasQemu ? await ensureLayer(server, qemuPackages) : server;
   const recipe = [script, pack, ...stack.map((layer) => path.basename(layer))].join();
   return buildOnce('stock-host', recipe, 'd', async (work) => {
     await runOnStack(stack, script, { shared: work });

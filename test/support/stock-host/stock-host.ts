@@ -29,21 +29,23 @@ const kernelFlags = [
   ...['norandmaps', 'init_on_alloc=0'],
 ];
 
-/** A Debian 13 server in QEMU, with two CPUs. Its only neighbor is a network namespace that leads nowhere. */
+/** A Debian 13 server in QEMU. Its only neighbor is a network namespace that leads nowhere. */
 export class StockHost {
   readonly directory = describeTestDirectory('stock');
   readonly #namespace = path.basename(this.directory);
   #qemu: ChildProcess | undefined;
 
-  async create(): Promise<void> {
-    const base = await provideHostDisk();
+  /** With `hasKvm`, the host has one AMD CPU with SVM and 48 address bits, and loads the real `kvm_amd`. */
+  async create({ hasKvm = false } = {}): Promise<void> {
+    const base = await provideHostDisk(hasKvm);
     await this.remove();
     await mkdir(this.directory, { recursive: true });
     const prepare = `cd "$0"; cp "$1/key" .; qemu-img create -q -f qcow2 -b "$1/disk.img" -F raw disk.qcow2`;
     await runCommand('sh', ['-ec', prepare, this.directory, base]);
     await runCommand('sh', ['-ec', networkScript, this.#namespace]);
     const machine = [
-      ...['-machine', 'q35', '-accel', 'tcg,tb-size=1024', '-cpu', 'Nehalem', '-smp', '2', '-m', '4G'],
+      ...['-machine', 'q35', '-accel', 'tcg,tb-size=1024', '-m', '4G'],
+      ...(hasKvm ? ['-cpu', 'EPYC,+svm,+npt,phys-bits=48', '-smp', '1'] : ['-cpu', 'Nehalem', '-smp', '2']),
       ...[
         '-nodefaults',
         '-display',
