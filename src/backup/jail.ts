@@ -1,3 +1,4 @@
+import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
 import { constants } from 'node:fs';
 import { join } from 'node:path';
 import { isThere } from '../base/is-there.ts';
@@ -20,6 +21,14 @@ export function describeJail(user: number, limits: readonly string[] = []): read
     ...['choom', '--adjust=500', '--', 'prlimit', '--core=0', ...limits, '--'],
     ...[jailProgram, 'jail', `--user=${user}`],
   ];
+}
+
+/** Starts a short job in a jail. `words` begin with those of `describeJail`. */
+export function spawnJailed(
+  words: readonly string[],
+  options: Required<Pick<SpawnOptions, 'signal' | 'stdio' | 'timeout'>>,
+): ChildProcess {
+  return spawn('nice', words, { ...options, env: jailEnvironment, killSignal: 'SIGKILL' });
 }
 
 /** Searches PATH as spawn would, and then the system's directories, because the jail needs a program's path. */

@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { canJail, describeJail, jailEnvironment, resticUser } from '../jail.ts';
+import { canJail, describeJail, resticUser, spawnJailed } from '../jail.ts';
 
 const repairMs = 5 * 60_000;
 // A cached file is named after the SHA-256 of its content. One that is still being written has another name.
@@ -17,10 +16,12 @@ export async function repairCache(workDirectory: string, signal: AbortSignal): P
   if (!(await canJail())) return;
   // The jail's user controls this tree, so root does not walk it.
   const jail = [...describeJail(resticUser), `--disk=${join(workDirectory, 'cache')}`];
-  await promisify(execFile)('nice', [...jail, '--', 'sh', '-c', script], {
-    env: jailEnvironment,
+  const child = spawnJailed([...jail, '--', 'sh', '-c', script], {
+    stdio: 'ignore',
     timeout: repairMs,
-    killSignal: 'SIGKILL',
     signal,
   });
+  await once(child, 'close');
+  if (child.exitCode !== 0)
+    throw new Error(`checking the cache of restic ended with ${child.signalCode ?? child.exitCode}`);
 }

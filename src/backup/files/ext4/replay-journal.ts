@@ -1,8 +1,7 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { FileHandle } from 'node:fs/promises';
 import { briefLine } from '../../../base/plain-line.ts';
-import { canJail, describeJail, findProgram, jailEnvironment, resticUser } from '../../jail.ts';
+import { canJail, describeJail, findProgram, resticUser, spawnJailed } from '../../jail.ts';
 import type { FileSystem } from './file-system.ts';
 
 const replayMinutes = 10;
@@ -55,11 +54,9 @@ export async function replayJournal(program: string, file: FileHandle, signal: A
     // With -p, e2fsck fails where -y would discard a damaged journal. The file has no other name than its descriptor.
     ...['env', 'EXT2FS_NO_MTAB_OK=1', '/program', '-p', '-E', 'journal_only', '/proc/self/fd/3'],
   ];
-  const child = spawn('nice', words, {
-    env: jailEnvironment,
+  const child = spawnJailed(words, {
     stdio: ['ignore', 'pipe', 'pipe', file.fd],
     timeout: replayMinutes * 60_000,
-    killSignal: 'SIGKILL',
     signal,
   });
   let output = '';
