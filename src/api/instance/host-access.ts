@@ -1,3 +1,4 @@
+import type { NetworkGrant } from '../generated/network.ts';
 import type { Cluster, ClusterSpec } from '../generated/cluster.ts';
 import type { InstanceDevice, InstanceDeviceProxy, InstanceDeviceUsb } from '../generated/instance.ts';
 import type { Network } from '../generated/network.ts';
@@ -37,7 +38,7 @@ export function isGrantFor(
   {
     instances = [],
     instanceUID,
-  }: { readonly instances?: readonly string[] | undefined; readonly instanceUID?: string | undefined },
+  }: Pick<NetworkGrant, 'instanceUID'> & { readonly instances?: readonly string[] | undefined },
   instance: Grantee,
 ): boolean {
   return namesInstance(instances, instance) && (instanceUID ?? instance.uid) === instance.uid;
