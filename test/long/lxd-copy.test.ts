@@ -222,6 +222,8 @@ describe('long: lxc copy between Muster and LXD', function () {
     await run('lxc image copy -q old:box local: --alias pulled && lxc image delete pulled');
     await run('lxc image show old:box | sed "s/^public: false/public: true/" | lxc image edit old:box');
     await run('lxc init -q old:box local:boxed && lxc delete boxed');
+    // To relay a public image, lxc 5.0 asks the source for its alias as if that were a fingerprint.
+    await run('lxc image show old:box | sed "s/^public: true/public: false/" | lxc image edit old:box');
     await run('lxc image copy -q old:box local: --mode relay --alias box');
     await run('lxc image delete old:box; lxc image copy -q local:box old: --alias box');
     await run('lxc image delete old:box; lxc init -q local:box old:boxed; lxc copy -q local:busy old:pulled');
