@@ -19,7 +19,7 @@ import { serveSftp } from './serve-sftp.ts';
 import { SessionSlots } from './session-slots.ts';
 import { serveInstanceState, serveMemberState } from './serve-state.ts';
 
-/** Without a host, rsync is not served. */
+/** Omits the rsync route if there is no host. */
 type Found = Partial<Pick<RsyncDeps, 'clusterApi' | 'host'>> & { readonly driver: InstanceDriver };
 
 export interface InstanceSubresourcesDeps extends ServingDeps<Found> {

@@ -24,7 +24,7 @@ export function refuseUnfrozen(cause: string, advice = otherWays): Error {
 /** Returns the path of e2fsck, or throws the reason why this journal cannot be replayed here. */
 export async function prepareReplay({ journal }: FileSystem): Promise<string> {
   if (journal !== 'internal') throw refuseUnfrozen(obstacles[journal]);
-  // A tenant wrote the disk, and whoever reads a backup has the keys to all of it. So e2fsck never runs outside the jail.
+  // A tenant wrote the disk, and this process has the keys to the whole backup. So e2fsck never runs outside the jail.
   if (!(await canJail()))
     throw refuseUnfrozen(
       'its journal is replayed only in a jail',
