@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
@@ -129,9 +130,11 @@ describe("host: a virtual machine's platform", () => {
       await write('write -P 1 0 20M');
       await write('write -P 2 20M 40M');
       sh('mount -o remount,size=256m "$0"');
-      const log = sh(`cat "$0/../machines/default_vm/qemu.log"`).toString();
-      // The second write is refused, with the error on which QEMU pauses a guest.
-      assert.deepEqual(log.match(/write failed: .*/g), ['write failed: No space left on device']);
+      // The second write is refused, with the error on which QEMU pauses a guest. Another process writes the log.
+      await eventually('the error in the log', 30_000, async () => {
+        const log = await readFile(join(machine.places.machines, 'default_vm/qemu.log'), 'utf8');
+        assert.deepEqual(log.match(/write failed: .*/g), ['write failed: No space left on device']);
+      });
       await machine.driver.apply({ action: 'kill', name: 'default_vm' }, signal);
       sh(`qemu-io -r -f raw -t none -c 'read -q -P 1 0 20M' "$1/root.img"`);
     } finally {
