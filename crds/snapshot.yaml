@@ -166,6 +166,11 @@ spec:
                       description: When it was taken.
                       type: string
                       format: date-time
+                    sequence:
+                      description: The status.sequence that it had.
+                      type: integer
+                      format: int64
+                      minimum: 0
                 group:
                   description: >-
                     The names of the Snapshots to take at one moment, including this one. Each must have the same list, and all
@@ -226,6 +231,11 @@ spec:
                   description: When the snapshot was taken; absent until then. It does not contain later writes.
                   type: string
                   format: date-time
+                sequence:
+                  description: Orders the snapshots that were taken within one second. A later one has a higher value.
+                  type: integer
+                  format: int64
+                  minimum: 0
                 conditions:
                   description: >-
                     Placed: it has a member. Ready: it has been taken and is available.

@@ -151,6 +151,12 @@ spec:
                           When it was taken.
                         type: string
                         format: date-time
+                      sequence:
+                        description: >-
+                          Its status.sequence.
+                        type: integer
+                        format: int64
+                        minimum: 0
                       expiresAt:
                         description: >-
                           When it was to expire.

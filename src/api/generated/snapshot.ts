@@ -92,6 +92,10 @@ export interface SnapshotRenamedFrom {
    * When it was taken.
    */
   takenAt: string;
+  /**
+   * The status.sequence that it had.
+   */
+  sequence?: number | undefined;
 }
 /**
  * What the controllers and the member report.
@@ -109,6 +113,10 @@ export interface SnapshotStatus {
    * When the snapshot was taken; absent until then. It does not contain later writes.
    */
   takenAt?: string | undefined;
+  /**
+   * Orders the snapshots that were taken within one second. A later one has a higher value.
+   */
+  sequence?: number | undefined;
   /**
    * Placed: it has a member. Ready: it has been taken and is available.
    */

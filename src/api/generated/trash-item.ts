@@ -89,6 +89,10 @@ export interface TrashItemSnapshot {
    */
   takenAt: string;
   /**
+   * Its status.sequence.
+   */
+  sequence?: number | undefined;
+  /**
    * When it was to expire.
    */
   expiresAt?: string | undefined;

@@ -30,11 +30,15 @@ export function selectSnapshots(all: readonly Snapshot[], kind: string): readonl
   // Prefer `takenAt`, because a rename or a transfer recreates the objects but keeps that field.
   const timeOf = ({ metadata, status }: Snapshot): string =>
     status?.takenAt ?? metadata.creationTimestamp ?? '';
-  // The revision breaks ties: timestamps have whole seconds, and a script can take several snapshots within one second.
+  // Timestamps have whole seconds. The revision is the last resort, because each update changes it.
+  const sequenceOf = ({ status }: Snapshot): number => status?.sequence ?? Number.MAX_SAFE_INTEGER;
   const revisionOf = ({ metadata }: Snapshot): number => Number(metadata.resourceVersion ?? 0);
   return all
     .filter(({ metadata, spec }) => spec.of.kind === kind && metadata.labels?.[standbyLabel] === undefined)
-    .toSorted((a, b) => compareText(timeOf(a), timeOf(b)) || revisionOf(a) - revisionOf(b));
+    .toSorted(
+      (a, b) =>
+        compareText(timeOf(a), timeOf(b)) || sequenceOf(a) - sequenceOf(b) || revisionOf(a) - revisionOf(b),
+    );
 }
 
 /** Returns the snapshot's name without the prefix of its instance or volume. */

@@ -121,7 +121,12 @@ export const admitSnapshotRename: AdmissionRule = (
   if (problem !== undefined) throw refuse(problem);
   const { metadata, spec, status } = former;
   const { description, expiresAt, settings, stateful } = spec;
-  const origin = spec.renamedFrom ?? { name, uid: metadata.uid, takenAt: status?.takenAt };
+  const origin = spec.renamedFrom ?? {
+    name,
+    uid: metadata.uid,
+    takenAt: status?.takenAt,
+    sequence: status?.sequence,
+  };
   return {
     object: {
       ...wanted,

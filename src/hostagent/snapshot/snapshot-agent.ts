@@ -252,10 +252,11 @@ async function report(
   const { clock, events } = deps;
   const draft = structuredClone(stored);
   const status = (draft.status ??= {});
-  if (ready.status === 'True')
-    status.takenAt ??=
-      (stored.spec.renamedFrom ?? stored.spec.from)?.takenAt ??
-      formatTimestamp(readTakenMs(stored, clock.now()));
+  if (ready.status === 'True' && status.takenAt === undefined) {
+    const { from, renamedFrom } = stored.spec;
+    status.takenAt = (renamedFrom ?? from)?.takenAt ?? formatTimestamp(readTakenMs(stored, clock.now()));
+    status.sequence = renamedFrom?.sequence ?? Math.floor(clock.now());
+  }
   say(draft, status, readyCondition, ready, clock.now());
   await commitDraft(deps, resource, stored, draft, signal);
   const before = findCondition(stored.status, readyCondition)?.reason;

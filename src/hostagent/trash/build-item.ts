@@ -83,12 +83,14 @@ function describeSnapshot(snapshot: Snapshot, erasedAt: string): NonNullable<Tra
     name,
     uid,
     takenAt = status?.takenAt,
+    sequence = status?.sequence,
   } = spec.renamedFrom ?? { name: metadata.name, uid: uidOf(snapshot) };
   if (takenAt === undefined) return [];
   return [
     {
       name: shortNameOf(snapshot),
       takenAt,
+      sequence,
       expiresAt: isTemporary(snapshot) ? erasedAt : spec.expiresAt,
       description: spec.description?.slice(0, 256),
       settings: spec.settings,

@@ -116,7 +116,7 @@ export function renameSnapshot(
     },
     spec: {
       of: { kind: 'Instance', name: heir },
-      renamedFrom: spec.renamedFrom ?? { name, uid, takenAt },
+      renamedFrom: spec.renamedFrom ?? { name, uid, takenAt, sequence: status?.sequence },
       description: spec.description,
       settings: spec.settings,
       // A snapshot that is being deleted has moved with the disk too, and needs an object, already expired, to be removed.

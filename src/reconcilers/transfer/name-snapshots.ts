@@ -1,7 +1,7 @@
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { transferLabel } from '../../api/link/replica.ts';
-import { standbyLabel } from '../../api/storage/snapshot-names.ts';
+import { selectSnapshots } from '../../api/storage/snapshot-names.ts';
 import { nameVolumeSnapshot } from '../../api/storage/snapshot-source.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 
@@ -16,14 +16,13 @@ export function nameOwnSnapshot({ kind, name }: SnapshotOf, own: string): string
   return kind === 'Instance' ? `${name}.${own}` : nameVolumeSnapshot(name, own);
 }
 
-/** Returns the manual and scheduled snapshots, without those that are broken, expired or being deleted. */
+/** Returns the manual and scheduled snapshots, oldest first, without those that are broken, expired or being deleted. */
 export function listHistory(all: readonly Snapshot[], of: SnapshotOf, nowMs: number): readonly Snapshot[] {
-  return all.filter(
+  return selectSnapshots(all, of.kind).filter(
     ({ metadata: { labels = {}, deletionTimestamp }, spec, status }) =>
-      spec.of.kind === of.kind &&
       spec.of.name === of.name &&
       deletionTimestamp === undefined &&
-      [transferLabel, standbyLabel].every((label) => labels[label] === undefined) &&
+      labels[transferLabel] === undefined &&
       (status?.takenAt === undefined || isTrue(status, 'Ready')) &&
       !(Date.parse(spec.expiresAt ?? '') <= nowMs),
   );

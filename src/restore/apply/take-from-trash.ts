@@ -140,7 +140,12 @@ async function recreateSnapshot({ own }: Job, subject: Subject, kept: Kept): Pro
     },
     spec: {
       ...plain.spec,
-      renamedFrom: { name: kept.storedName, uid: kept.storedUID, takenAt: kept.takenAt },
+      renamedFrom: {
+        name: kept.storedName,
+        uid: kept.storedUID,
+        takenAt: kept.takenAt,
+        sequence: kept.sequence,
+      },
     },
   };
   await outlastElection(() => own.clusterApi.create(snapshots, snapshot, own.signal)).catch(

@@ -20,4 +20,13 @@ describe('api/storage/snapshot-names', () => {
     ];
     assert.deepEqual(selectSnapshots(listed, 'Instance').map(shortNameOf), ['renamed', 'c', 'b', 'a']);
   });
+
+  it('keeps the order within a second when an earlier snapshot is updated or renamed', () => {
+    const takenAt = '2026-01-01T00:00:00Z';
+    const listed = [
+      { ...snapshot('late', takenAt, '100'), status: { takenAt, sequence: 2 } },
+      { ...snapshot('early', takenAt, '200'), status: { takenAt, sequence: 1 } },
+    ];
+    assert.deepEqual(selectSnapshots(listed, 'Instance').map(shortNameOf), ['early', 'late']);
+  });
 });
