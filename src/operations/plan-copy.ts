@@ -13,9 +13,10 @@ import { applyMergePatch } from '../base/merge-patch.ts';
 import { mergeDiff } from '../runtime/commit.ts';
 import { nameSnapshotFor, planSnapshotWait } from './plan-snapshot.ts';
 import { fail, follow, hasDisk, isInstance, succeed, type Facts, type Step, type Target } from './step.ts';
+import { isGrantAwaited } from '../api/instance/awaited-grant.ts';
 
 /** An annotation on the object that an Operation has created, with the UID of that Operation. */
-const createdByAnnotation = 'muster.dev/created-by-operation';
+export const createdByAnnotation = 'muster.dev/created-by-operation';
 /** The expiry of the temporary snapshot, longer than any operation. The snapshot is normally deleted when the operation ends. */
 const snapshotLifeMs = 8 * 86_400_000;
 
@@ -41,7 +42,7 @@ export function followCreated(facts: Facts<Target | undefined>): Step | undefine
   if (result === undefined) return undefined;
   if (!isCreatedBy(facts) && !(isImage(result) && result.spec.refresh === metadata.uid)) return undefined;
   if (status?.applied !== true) return { kind: 'applied' };
-  return isImage(result) ? followImage(facts, result) : followCopy(facts.nowMs, result);
+  return isImage(result) ? followImage(facts, result) : followCopy(facts, result);
 }
 
 function takeSnapshot(facts: Facts): Step {
@@ -104,9 +105,10 @@ function isImage(object: KubernetesObject): object is Image {
   return object.kind === images.kind;
 }
 
-function followCopy(nowMs: number, result: Target): Step {
+function followCopy({ nowMs, operation }: Facts<Target | undefined>, result: Target): Step {
   // A user has already changed the copy, so a failure, such as that of its start, must not delete it.
   if (hasDisk(result) && (result.metadata.generation ?? 1) > 1) return succeed();
+  if (isGrantAwaited(operation, result, nowMs)) return { kind: 'wait', message: 'waiting for a grant' };
   // A stopped copy does not wait for a member with free capacity.
   const isOld = nowMs - Date.parse(result.metadata.creationTimestamp ?? '') > patienceMs;
   const unplaced = isInstance(result) && isOld ? findUnplaced(result) : undefined;

@@ -11,7 +11,7 @@ import { isOnLink } from './nic-grants.ts';
 /** What a Network grants to the instance (`routes`) or the forward (`listenAddresses`) with this `NAMESPACE/NAME`. */
 export interface NetworkNeed {
   readonly key: string;
-  /** Of the instance, once it exists. */
+  /** Of the instance. A forward's grant has none. */
   readonly uid?: string | undefined;
   readonly field: 'listenAddresses' | 'routes';
   readonly network: string;
@@ -75,13 +75,6 @@ export function withoutAutomaticGrants(
         one[field]?.some((own) => own === (subnet ?? own)) &&
         isDeepStrictEqual(one.instances, [key])
       ),
-  );
-  return { ...network, spec: { ...network.spec, grants } };
-}
-
-export function withBoundRoutes(network: Network, key: string, instanceUID: string | undefined): Network {
-  const grants = network.spec.grants?.map((one) =>
-    one.automatic && one.routes && one.instances.join() === key ? { instanceUID, ...one } : one,
   );
   return { ...network, spec: { ...network.spec, grants } };
 }

@@ -31,6 +31,7 @@ import { requireModes, requireSameVolumes } from './plan.ts';
 import { resourceOf } from './side.ts';
 import { fitAddresses, requireCreatable, requireResolved } from './within-cluster.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
+import { isGrantAwaited } from '../../api/instance/awaited-grant.ts';
 
 /** Marks a Profile that a transfer has created. Replicators keep it in sync with its original. */
 const carriedAnnotation = 'muster.dev/carried';
@@ -51,6 +52,7 @@ export const prepare: Phase = async (passage) => {
       isRunning = shouldRun(original);
     }
     const copy = await ensureCopy(passage, pair, original, member);
+    if (isGrantAwaited(passage.stored, copy, passage.nowMs)) return waitFor('a grant', target, copy);
     requireResolved(passage, copy);
     requireCreatable(passage, copy);
     if (copy.spec.hold !== passage.run) waits.push(await prepareExisting(passage, pair, original, copy));

@@ -5,19 +5,20 @@ import { withSettingsOf } from '../../api/storage/snapshot-settings.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
 import { showWritable } from '../../lxd/views/instance-view.ts';
 import { pickSpellings } from '../../lxd/views/spellings.ts';
-import { buildCopyTarget } from '../../operations/plan-copy.ts';
+import { buildCopyTarget, createdByAnnotation } from '../../operations/plan-copy.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
 import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { changeObject, checkName, getObject } from '../objects.ts';
 import { notSupported, type Reply } from '../reply.ts';
-import { runTransfer } from '../run-transfer.ts';
+import { startTransfer } from '../run-transfer.ts';
 import { followChange } from './change-instance.ts';
 import { createOperation, followOperation, resourcesOf } from './follow.ts';
-import { grantLike, bindAutomatic } from './grants.ts';
 import { readSurroundings } from './read-surroundings.ts';
 import { getSnapshot, listSnapshots } from './snapshot-routes.ts';
 import { readLayer, readProfiles, writeInstance } from './write-layer.ts';
+import { type CopyJob, copyWithGrant } from './grant-copy.ts';
+import type { TransferSpec } from '../../api/generated/transfer.ts';
 
 /** Copies an instance. `empty` is the Instance built from the request, whose name and spec override those of the original. */
 export async function copyInstance(call: Call, body: Body, empty: Instance): Promise<Reply> {
@@ -37,7 +38,6 @@ export async function copyInstance(call: Call, body: Body, empty: Instance): Pro
   if (isElsewhere && snapshot !== undefined) throw notSupported('A copy of a snapshot to another project');
   const model = (snapshot && withSettingsOf(original, snapshot)) ?? original;
   const draft = await describeCopy(call, body, { empty, original: model });
-  await grantLike(call, model, draft);
   // An Operation copies one disk, at once where the pool can clone it. A Transfer also takes snapshots, and leaves the project.
   const needsTransfer = isElsewhere || (!isBare && (await listSnapshots(there, original)).length > 0);
   const to = buildCopyTarget(original, empty.metadata.name, draft.spec);
@@ -45,14 +45,12 @@ export async function copyInstance(call: Call, body: Body, empty: Instance): Pro
     description: 'Creating instance',
     resources: resourcesOf(call, to.name),
     async run(lasting) {
-      if (needsTransfer) await transferCopy(lasting, original, draft, isBare);
-      else
-        await followOperation(
-          lasting,
-          await createOperation(lasting, original, { action: 'Copy', snapshot: snapshot?.metadata.name, to }),
-        );
+      await copyWithGrant(lasting, model, draft, (marks) =>
+        needsTransfer
+          ? startTransfer(lasting, original, describeTransfer(call, draft, isBare), marks)
+          : startCopy(lasting, original, { action: 'Copy', snapshot: snapshot?.metadata.name, to }, marks),
+      );
       const copy = await getObject(lasting, instances, to.name);
-      await bindAutomatic(lasting, copy);
       const overrides =
         (needsTransfer ? mergeDiff(withoutIdentity(original.spec), draft.spec) : undefined) ?? {};
       const changed = await changeObject(lasting, instances, copy, (stored) => ({
@@ -91,15 +89,22 @@ async function describeCopy(
   return { ...draft, spec: withoutIdentity(draft.spec) };
 }
 
-function transferCopy(
+async function startCopy(...order: Parameters<typeof createOperation>): Promise<CopyJob> {
+  const created = await createOperation(...order);
+  return {
+    isCreatorOf: ({ metadata }) => metadata.annotations?.[createdByAnnotation] === created.metadata.uid,
+    follow: () => followOperation(order[0], created),
+  };
+}
+
+function describeTransfer(
   call: Call,
-  original: Instance,
   { metadata: { name }, spec }: Instance,
   withoutSnapshots: boolean,
-): Promise<void> {
+): Omit<TransferSpec, 'of'> {
   if (spec.placement?.clusterGroup !== undefined)
     throw notSupported('A copy with snapshots to a cluster group');
   const pool = Object.values(spec.devices ?? {}).find(({ disk }) => disk?.path === '/')?.disk?.pool;
   const place = { targetNamespace: call.namespace, member: spec.placement?.member, pool };
-  return runTransfer(call, original, { mode: 'Copy', name, withoutSnapshots, ...place });
+  return { mode: 'Copy', name, withoutSnapshots, ...place };
 }

@@ -78,8 +78,11 @@ export function createOperation(
   call: Call,
   target: Instance | StorageVolume,
   request: OperationRequest,
+  annotations?: Record<string, string>,
 ): Promise<Operation> {
-  return call.clusterApi.create(operations, buildOperation(target, request) as Operation, call.signal); // the server generates its name
+  const { metadata, ...rest } = buildOperation(target, request);
+  const wanted = { ...rest, metadata: { ...metadata, ...(annotations && { annotations }) } };
+  return call.clusterApi.create(operations, wanted as Operation, call.signal); // the server generates its name
 }
 
 /** Throws unless the Operation succeeds or `isEnough` returns true. */

@@ -17,7 +17,6 @@ import {
   withAutomaticGrant,
   withoutAutomaticGrants,
   type NetworkNeed,
-  withBoundRoutes,
 } from '../../api/network/automatic-grants.ts';
 import { keyOf } from '../../api/resource.ts';
 import type { Call } from '../call.ts';
@@ -34,7 +33,7 @@ import {
 
 type Change = readonly [before: Instance | undefined, after: Instance];
 
-/** The grant of a copy precedes its instance, which may take this long to appear. */
+/** A grant is kept this long after its instance was last seen, because a list may lag behind a creation. */
 const orphanMs = 3_600_000;
 
 /** Whether the caller's request is to grant what it asks for. The API still checks each write of a grant. */
@@ -102,17 +101,6 @@ export async function grantLike(call: Call, original: Instance, copy: Instance):
     await grantRoute(call, copy, need, (network) =>
       isMet({ ...need, key: keyOf(original), uid: original.metadata.uid }, network),
     );
-}
-
-/** Limits the grants that have preceded a copy to that copy. */
-export async function bindAutomatic(call: Call, copy: Instance): Promise<void> {
-  const [key, instanceUID] = [keyOf(copy), copy.metadata.uid];
-  if (!isGranting(call, copy.metadata.namespace ?? '')) return;
-  await changeGrants(call, ({ spec }) =>
-    (spec?.hostAccess ?? []).map((one) => (isAutomaticFor(one, key) ? { instanceUID, ...one } : one)),
-  );
-  for (const network of await listObjects(call, networks))
-    await changeObject(call, networks, network, (stored) => withBoundRoutes(stored, key, instanceUID));
 }
 
 /** Removes the automatic grant of an instance that is gone, so that a later one of that name does not inherit it. */

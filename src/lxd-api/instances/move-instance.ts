@@ -13,13 +13,14 @@ import { sendInstance } from '../migration/send-instance.ts';
 import { changeObject, checkName, findObject, getObject, listObjects } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { requirePool } from '../resources/volumes/volume-access.ts';
-import { runTransfer } from '../run-transfer.ts';
+import { startTransfer } from '../run-transfer.ts';
 import { followChange, isUp } from './change-instance.ts';
 import { readPlacement } from './create-instance.ts';
 import { diskPatienceMs, followInstance, resourcesOf, startOn } from './follow.ts';
-import { grantLike, revokeAutomatic, bindAutomatic } from './grants.ts';
+import { grantLike, revokeAutomatic } from './grants.ts';
 import { getInstance } from './read-surroundings.ts';
 import { listSnapshots } from './snapshot-routes.ts';
+import { copyWithGrant } from './grant-copy.ts';
 
 /** `POST /instances/NAME` renames, or with `migration` and `?target=` moves to another member. */
 export async function moveInstance(call: Call): Promise<Reply> {
@@ -45,14 +46,11 @@ export async function moveInstance(call: Call): Promise<Reply> {
     } as const;
     const isInPlace = targetNamespace === call.namespace && name === instance.metadata.name;
     if (isInPlace) return moveToPool(call, instance, pool, withoutSnapshots);
-    // An instance that already has the name would get the grant.
     await requireFreeName({ ...call, namespace: targetNamespace }, name);
-    await grantLike(call, instance, { ...instance, metadata: { namespace: targetNamespace, name } });
+    const draft = { ...instance, metadata: { namespace: targetNamespace, name } };
     return startMigration(call, instance, async (lasting) => {
-      await runTransfer(lasting, instance, wanted);
-      await bindAutomatic(
-        lasting,
-        await getObject({ ...lasting, namespace: targetNamespace }, instances, name),
+      await copyWithGrant(lasting, instance, draft, (marks) =>
+        startTransfer(lasting, instance, wanted, marks),
       );
       await revokeAutomatic(lasting, instance);
     });

@@ -177,6 +177,21 @@ describe('lxd-api: names, snapshots, moves and grants with the real lxc', functi
     }
   });
 
+  it('never stores a grant of a copy without its UID, which would outlive a failure of the member', async () => {
+    const { resourceVersion } = await member().api.list(clusters, {}, signal);
+    await run('lxc init box u1 -c security.nesting=true && lxc copy u1 u2');
+    await run('lxc snapshot u1 && lxc copy u1 u3 && lxc start u2 u3 && lxc delete --force u1 u2 u3');
+    for await (const event of member().api.watch(clusters, { resourceVersion }, signal)) {
+      if (event.type === 'BOOKMARK') continue;
+      const grants = event.object.spec?.hostAccess ?? [];
+      assert.deepEqual(
+        grants.filter(({ instanceUID }) => instanceUID === undefined),
+        [],
+      );
+      if (grants.some(({ instances: named }) => named?.[0] === 'default/u3')) break;
+    }
+  });
+
   it('changes nothing in a restore whose settings cannot be had', async () => {
     await run(
       'lxc profile create was && lxc init box k1 -p default -p was -c user.k=old -c security.nesting=true',
