@@ -88,6 +88,15 @@ describe('long: the tiny guest', function () {
     await assert.rejects(muster(`import ${file('more.ova')} more`), /volume "more-disk2" already exists/);
   });
 
+  it('takes a raw further disk without a partition table, unless it has another size than declared', async () => {
+    await writeFile(file('raw.ovf'), describeOvf({ dataDisks: [{ file: 'ovf:href="data.raw"', mib: 3 }] }));
+    await sh('tar -cf raw.ova raw.ovf disk.vmdk data.raw');
+    await muster(`import ${file('raw.ova')} raw`);
+    await sh(`cmp data.raw ${(await cluster().get(storageVolumes, 'raw-disk2')).status?.path}/root.img`);
+    await sh('truncate -s 2M data.raw; tar -cf raw.ova raw.ovf disk.vmdk data.raw');
+    await assert.rejects(muster(`import ${file('raw.ova')} odd`), /data.raw is neither vmdk/);
+  });
+
   it('becomes a block volume from its raw disk', async () => {
     await assert.rejects(muster(`volume import local ${file('disk.vmdk')}`), /qemu-img convert -O raw/);
     await muster(`volume import local ${file('disk.raw')} data`);

@@ -1,5 +1,5 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { instances, profiles, storageVolumes } from '../../api/generated/resources.ts';
+import { instances, profiles, storageVolumes, clusters } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { expandPresent } from '../../api/instance/expand-instance.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
@@ -15,9 +15,14 @@ import { waitForVolume } from '../volume/volume-access.ts';
 import type { DataDisk } from './backup.ts';
 import type { FindDisk } from './read-backup.ts';
 import { upload } from './upload.ts';
+import type { DeleteOptions } from '../../runtime/cluster-api.ts';
+import { clusterName } from '../../api/names.ts';
+import { ignoreReasons } from '../../api/api-error.ts';
 
 /** A VM has 32 positions for attached disks. */
 const maxDataDisks = 32;
+/** From this feature level on, a member fills a block volume from a disk image. */
+const dataDisksLevel = 5;
 const cleanupMs = 60_000;
 
 /** A block volume for one of a VM's further disks. */
@@ -39,6 +44,13 @@ export async function planDataDisks(
       `the VM has ${disks.length} further disks, and at most ${maxDataDisks} can be attached`,
     );
   const { clusterApi, namespace, signal } = connection;
+  const cluster = await clusterApi
+    .get(clusters, { name: clusterName }, signal)
+    .catch(ignoreReasons('Forbidden'));
+  if ((cluster?.status?.featureLevel ?? dataDisksLevel) < dataDisksLevel) {
+    console.error('Left out: its further disks, until all members are upgraded');
+    return [];
+  }
   const known = await listIfAllowed(connection, profiles, namespace);
   const { devices } = expandPresent(instance, (name) =>
     known?.find(({ metadata }) => metadata.name === name),
@@ -78,8 +90,12 @@ export async function attachDataDisks(
   if (planned.length === 0) return;
   const { clusterApi, namespace, signal } = connection;
   const created: string[] = [];
+  // The UID protects another instance that takes the name during the upload.
+  const {
+    metadata: { uid = '' },
+    status: { member } = {},
+  } = await getInstance(connection, name);
   try {
-    const member = (await getInstance(connection, name)).status?.member;
     for (const { key, volume } of planned) {
       const subject = { name: volume.metadata.name, spec: volume.spec };
       if (key === undefined) {
@@ -99,9 +115,15 @@ export async function attachDataDisks(
     const devices = Object.fromEntries(
       planned.map(({ device, volume }) => [device, { type: 'disk', disk: { volume: volume.metadata.name } }]),
     );
-    await clusterApi.mergePatch(instances, { name, namespace }, { spec: { devices } }, {}, signal);
+    await clusterApi.mergePatch(
+      instances,
+      { name, namespace },
+      { metadata: { uid }, spec: { devices } },
+      {},
+      signal,
+    );
   } catch (cause) {
-    await takeBack(connection, instances, name);
+    await takeBack(connection, instances, name, { uid });
     for (const volume of created) await takeBack(connection, storageVolumes, volume);
     throw new Error(`importing the further disks of ${name}, which has been deleted again`, { cause });
   }
@@ -111,11 +133,12 @@ async function takeBack(
   { clusterApi, namespace }: ClusterConnection,
   resource: Resource<KubernetesObject>,
   name: string,
+  preconditions: Pick<DeleteOptions, 'uid'> = {},
 ): Promise<void> {
   await deleteTemporary(
     clusterApi,
     resource,
-    { name: { name, namespace } },
+    { name: { name, namespace }, ...preconditions },
     AbortSignal.timeout(cleanupMs),
   ).catch((error: unknown) =>
     console.error(`Cannot delete ${resource.kind} ${name}: ${describeError(error)}`),

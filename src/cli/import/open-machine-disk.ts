@@ -15,17 +15,15 @@ export function openMachineDisk(
   format: DiskFormat,
   capacityBytes?: number,
 ): Backup {
-  async function readDisk({ spool, leaveOut, report }: Reading): Promise<Disk> {
+  async function readDisk(reading: Reading): Promise<Disk> {
+    const { spool, report } = reading;
     await using content = await openContent({ ...source, report });
     if (format !== 'raw') {
       if (content.compression === undefined) return { open: () => createReadStream(source.file) };
       const range = await spoolAll(spool, readSome(content.reader));
       return { open: () => spool.read([range]) };
     }
-    const writer = createTreeWriter(spool, leaveOut);
-    const sizeBytes = content.sizeBytes ?? (await measure({ ...source, report }));
-    await writer.add(describeFile(diskFile, sizeBytes, readPieces(content.reader, sizeBytes)));
-    return spooledDisk(spool, await writer.end(), packMetadata({ architecture: 'x86_64' }));
+    return packRawDisk(reading, content.reader, content.sizeBytes ?? (await measure({ ...source, report })));
   }
   return {
     what: `a disk in the format ${format}`,
@@ -39,6 +37,16 @@ export function openMachineDisk(
     left: [],
     read: async (reading) => new Map([['', await readDisk(reading)]]),
   };
+}
+
+export async function packRawDisk(
+  { spool, leaveOut }: Reading,
+  reader: ByteReader,
+  sizeBytes: number,
+): Promise<Disk> {
+  const writer = createTreeWriter(spool, leaveOut);
+  await writer.add(describeFile(diskFile, sizeBytes, readPieces(reader, sizeBytes)));
+  return spooledDisk(spool, await writer.end(), packMetadata({ architecture: 'x86_64' }));
 }
 
 /** Reads the whole disk, because the size of a compressed one is known only at its end. */

@@ -7,10 +7,11 @@ import type { Range } from '../../base/nameless-file.ts';
 import { createByteReader, readSome } from '../../base/tar/byte-reader.ts';
 import { readText, showName, showText, type Entry } from '../../base/tar/entry.ts';
 import { readEntries } from '../../base/tar/read-entries.ts';
-import type { Backup, Disk, Reading } from './backup.ts';
+import type { Backup, Disk, Reading, DataDisk } from './backup.ts';
 import { openContent, type Source } from './open-content.ts';
 import { parseOvf, type DiskFile } from './parse-ovf.ts';
 import { spoolAll, type Spool } from './scratch-file.ts';
+import { packRawDisk } from './open-machine-disk.ts';
 
 const maxOvfBytes = 4 * 1024 ** 2;
 const algorithms = ['sha1', 'sha256', 'sha512'];
@@ -25,7 +26,7 @@ export async function openOva(source: Source, name: string): Promise<Backup> {
     ...others.flatMap(({ file }) => (file ? [[keyOf(file), file] as const] : [])),
   ]);
   const dataDisks = others.map(({ file, bytes }) => ({ key: file && keyOf(file), bytes }));
-  const read = (reading: Reading) => readDisks(source, files, reading);
+  const read = (reading: Reading) => readDisks(source, files, dataDisks, reading);
   return { what: 'an OVA', instance, dataDisks, snapshots: [], left, read };
 }
 
@@ -51,8 +52,10 @@ function hasExtension({ name }: Entry, extension: string): boolean {
 async function readDisks(
   source: Source,
   files: ReadonlyMap<string, DiskFile>,
-  { spool, report }: Reading,
+  dataDisks: readonly DataDisk[],
+  reading: Reading,
 ): Promise<ReadonlyMap<string, Disk>> {
+  const { spool, report } = reading;
   await using content = await openContent({ ...source, report });
   const spooled = new Map<string, SpooledFile>();
   let manifest = '';
@@ -61,22 +64,30 @@ async function readDisks(
     const file = files.values().find(({ name }) => !spooled.has(name) && isNamed(entry, name));
     if (file !== undefined) spooled.set(file.name, await spoolFile(entry, file, spool));
   }
-  const toDisk = ({ name }: DiskFile): Disk => {
-    const { range, digests } = spooled.get(name) ?? {};
-    if (range === undefined || digests === undefined) throw new Error(`it lacks its disk ${showText(name)}`);
+  const disks = new Map<string, Disk>();
+  for (const [key, { name }] of files) {
+    const found = spooled.get(name);
+    if (found === undefined) throw new Error(`it lacks its disk ${showText(name)}`);
+    const { digests, hasSignature, range, sizeBytes } = found;
+    // A raw data disk may have no partition table, so only its size identifies it.
+    if (!hasSignature && !dataDisks.some((one) => one.key === key && one.bytes === sizeBytes))
+      throw new Error(`its disk ${showText(name)} is neither vmdk, qcow2, vhdx, vdi nor raw`);
     verifyDisk(manifest, name, digests);
-    return { open: () => spool.read([range]) };
-  };
-  return new Map(files.entries().map(([key, file]) => [key, toDisk(file)]));
+    const open = () => spool.read([range]);
+    disks.set(key, hasSignature ? { open } : await packRawDisk(reading, createByteReader(open()), sizeBytes));
+  }
+  return disks;
 }
 
 interface SpooledFile {
   readonly range: Range;
+  readonly sizeBytes: number;
+  readonly hasSignature: boolean;
   /** By algorithm. The manifest may come after the disk, so its algorithm is not known yet. */
   readonly digests: ReadonlyMap<string, string>;
 }
 
-async function spoolFile(entry: Entry, { name, isGzipped }: DiskFile, spool: Spool): Promise<SpooledFile> {
+async function spoolFile(entry: Entry, { isGzipped }: DiskFile, spool: Spool): Promise<SpooledFile> {
   const hashes = algorithms.map((algorithm) => [algorithm, createHash(algorithm)] as const);
   async function* readFile(): AsyncGenerator<Buffer> {
     let end = 0;
@@ -89,10 +100,14 @@ async function spoolFile(entry: Entry, { name, isGzipped }: DiskFile, spool: Spo
     }
   }
   const reader = createByteReader(isGzipped ? gunzip(readFile()) : readFile());
-  if (detectDisk(await reader.peek(diskHeaderBytes)) === undefined)
-    throw new Error(`its disk ${showText(name)} is neither vmdk, qcow2, vhdx, vdi nor raw`);
+  const hasSignature = detectDisk(await reader.peek(diskHeaderBytes)) !== undefined;
   const range = await spoolAll(spool, readSome(reader));
-  return { range, digests: new Map(hashes.map(([algorithm, hash]) => [algorithm, hash.digest('hex')])) };
+  return {
+    range,
+    sizeBytes: range.end - range.start,
+    hasSignature,
+    digests: new Map(hashes.map(([algorithm, hash]) => [algorithm, hash.digest('hex')])),
+  };
 }
 
 function verifyDisk(manifest: string, href: string, digests: ReadonlyMap<string, string>): void {
