@@ -1,6 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { syncNames } from '../base/sync-to-disk.ts';
 import { systemCodeOf } from '../base/system-code-of.ts';
 import { hostErrorFrom } from './exec/host-error.ts';
 import { listDirectory } from './exec/list-directory.ts';
@@ -34,6 +35,8 @@ export function createRecordStore<T extends object>(directory: string): RecordSt
     },
     async put(name, record) {
       await writeFileAtomic(pathOf(name), JSON.stringify(record));
+      // After a power failure, a disk in another file system must not exist without its record.
+      await syncNames(directory);
     },
     async remove(name) {
       await rm(pathOf(name), { force: true });

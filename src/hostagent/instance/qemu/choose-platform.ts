@@ -58,10 +58,11 @@ export async function findMisfitHere(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { accelerator, own } = await readOffer(tools, spec, layout, signal);
-  return (
-    findMisfit(layout, spec, await readFeatures(accelerator), own) ??
-    findTooFewBits(layout, await readAddressBits(accelerator))
-  );
+  const misfits = [
+    findMisfit(layout, spec, await readFeatures(accelerator), own),
+    findTooFewBits(layout, await readAddressBits(accelerator)),
+  ];
+  return misfits.filter((one) => one !== undefined).join('; ') || undefined;
 }
 
 async function readOffer(

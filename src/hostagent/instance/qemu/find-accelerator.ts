@@ -18,7 +18,8 @@ const needed = [
   ['/usr/bin/genisoimage', 'genisoimage'],
 ] as const;
 const nobody = 65_534;
-const probeMs = 15_000;
+// Generous, because a host is busy while it boots, and each VM that starts after a failed probe is emulated.
+const probeMs = 60_000;
 const retryMs = 5 * 60_000;
 
 /** Returns why this host cannot run VMs, or undefined if it can. */

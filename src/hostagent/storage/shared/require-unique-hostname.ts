@@ -5,6 +5,9 @@ import type { StoragePool } from '../../../api/generated/storage-pool.ts';
 import type { AgentTools } from '../../agent-tools.ts';
 import { HostError } from '../../exec/host-error.ts';
 
+/** From this feature level on, members report `status.hostname`. */
+const hostnameLevel = 5;
+
 interface Mounter {
   readonly name: string;
   readonly hostname: string;
@@ -40,10 +43,15 @@ export function findHostnameObstacle(
     pool.status?.members?.some((part) => part.name === name && part.state === 'Created') === true;
   // A newcomer that was refused must not keep an established member from its disks after a reboot.
   const twin = named.find((name) => name !== self.name && (!self.isKnown || hasPool(name)));
+  // Renaming the twin would not help: Linux keeps its name towards the server until the export is unmounted.
   if (twin !== undefined)
-    return `members ${self.name} and ${twin} both have the host name ${self.hostname}, so the server would drop their locks; change one with "hostnamectl set-hostname"`;
+    return `members ${self.name} and ${twin} both have the host name ${self.hostname}, so the server would drop their locks; change that of ${self.name} with "hostnamectl set-hostname"`;
   // Each newcomer publishes its name before it looks, so of two that arrive together, at least one sees the other.
-  return self.isKnown || named.includes(self.name)
+  // The CRDs of an older leader drop that field.
+  const isUpgrading = all.some(
+    ({ status }) => (status?.featureLevels?.newest ?? hostnameLevel) < hostnameLevel,
+  );
+  return self.isKnown || isUpgrading || named.includes(self.name)
     ? undefined
     : 'this member has not reported its host name yet';
 }

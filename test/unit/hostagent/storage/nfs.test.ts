@@ -45,4 +45,9 @@ describe('hostagent/storage/nfs', () => {
       const pool = { status: { members: [{ name: 'm2', state }] } };
       assert.match(findHostnameObstacle({ name: 'm1', hostname: 'a', isKnown }, pool, all) ?? '', want);
     });
+
+  it('mounts without a report of its host name while a member of an earlier release may lead', () => {
+    const all = [{ metadata: { name: 'm2' }, status: { featureLevels: { oldest: 1, newest: 4 } } }];
+    assert.equal(findHostnameObstacle({ name: 'm1', hostname: 'a', isKnown: false }, {}, all), undefined);
+  });
 });

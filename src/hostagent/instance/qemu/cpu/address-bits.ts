@@ -8,7 +8,7 @@ export interface AddressWidth {
   /** The limit that the VM booted with. */
   readonly addressBits?: number | undefined;
   /**
-   * For a VM that an earlier release booted without a limit: the width of that host. It is not used as a limit, because
+   * For a VM that an earlier release booted without a limit: the widest host that it has run on. It is not used as a limit, because
    * Linux reports fewer bits than the guest saw if the host encrypts its memory.
    */
   readonly hostAddressBits?: number | undefined;

@@ -60,8 +60,9 @@ export async function readLayout(
     cpu: platform?.cpu,
     hotplugMib: platform?.hotplugMib,
     addressBits: platform?.addressBits,
+    // After a reboot of the guest on this host, its firmware has seen this host's width.
     hostAddressBits: isUnlimited
-      ? (platform?.hostAddressBits ?? (await readAddressBits(accelerator)))
+      ? Math.max(platform?.hostAddressBits ?? 0, await readAddressBits(accelerator))
       : undefined,
     slots,
     addedMib: modules.map(({ data }) => (isJsonObject(data) ? Number(data['size']) / mebibyte : 0)),
