@@ -24,6 +24,8 @@ export const notRotated: Readonly<Record<string, string>> = {
   'long/docker.test.ts': needsDownload,
   'long/host-shutdown.test.ts': needsDownload,
   'long/kvm-host.test.ts': needsDownload,
+  'long/kvm-moves.test.ts': needsDownload,
+  'long/kvm-power-cuts.test.ts': needsDownload,
   'long/hosts-from-maas.test.ts': needsDownload,
   'long/image-proxy.test.ts': needsDownload,
   'long/mixed-disruptions.test.ts': needsDownload,

@@ -12,7 +12,7 @@ import { stepMs, StockHost } from '../support/stock-host/stock-host.ts';
 // The guests use a BIOS, because OVMF under KVM makes the outer QEMU fail an assertion.
 describe(`long: VMs under KVM on an emulated Debian host (${suite})`, function () {
   this.timeout(4 * stepMs);
-  const host = new StockHost();
+  const host = new StockHost('kvm');
   const muster = (line: string) => host.muster(line.split(' '));
   const inside = async (script: string) =>
     (await host.muster(['exec', 'vm', '--', 'sh', '-ec', script])).trim();
@@ -26,9 +26,8 @@ describe(`long: VMs under KVM on an emulated Debian host (${suite})`, function (
 
   before(async () => {
     const { muster: deb } = await buildPackages({ suite, architecture: 'amd64' });
-    await host.create({ hasKvm: true });
-    await host.upload(deb);
-    await host.run('DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ./*.deb');
+    await host.create('kvm');
+    await host.install(deb);
     const preseed = {
       config: { 'core.https_address': `${hostAddress}:8443` },
       cluster: { enabled: true, server_name: 'host1' },

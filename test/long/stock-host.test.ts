@@ -32,7 +32,8 @@ sed -i -e 's|"terminal": true|"terminal": false|' -e 's|"sh"|"/bin/cat", "/proc/
 describe(`long: the package on a stock Debian host (${suite}) in QEMU`, function () {
   this.timeout(4 * stepMs);
   this.bail(true); // each case continues where the one before it ended
-  const host = new StockHost();
+  const host = new StockHost('stock');
+  let deb = '';
   const muster = (line: string, input?: string) => host.muster(line.split(' '), input);
   const inside = async (name: string, script: string) =>
     (await host.muster(['exec', name, '--', 'sh', '-ec', script])).trim();
@@ -73,10 +74,9 @@ describe(`long: the package on a stock Debian host (${suite}) in QEMU`, function
   }
 
   before(async () => {
-    const { muster: deb } = await buildPackages({ suite, architecture: 'amd64' });
+    ({ muster: deb } = await buildPackages({ suite, architecture: 'amd64' }));
     await Promise.all([provideDebianImage([], 13), provideUbuntuLikeImage(), provideCurrentRunc()]);
-    await host.create();
-    await host.upload(deb);
+    await host.create('plain');
   });
   afterEach(async function () {
     if (this.currentTest?.state !== 'failed') return;
@@ -92,7 +92,7 @@ describe(`long: the package on a stock Debian host (${suite}) in QEMU`, function
   });
 
   it('installs the package, which raises the inotify limit', async () => {
-    await host.run('DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ./*.deb');
+    await host.install(deb);
     assert(Number(await host.run('cat /proc/sys/fs/inotify/max_user_instances')) >= 1_024);
   });
 

@@ -99,7 +99,9 @@ export async function buildBiosGuestWithLoader(directory: string): Promise<strin
   await writeFile(path.join(rootfs, 'etc/load-agent'), describeLoader('lxd'), { mode: 0o755 });
   const modules = [...guestModules, 'crc32c_generic', '9p', '9pnet_virtio', 'ahci'];
   await writeGuestKernel(boot, { flavour: 'amd64', modules, script: bootScript });
-  await writeFile(path.join(boot, 'syslinux.cfg'), `default vmlinuz initrd=initrd ${kernelOptions}\n`);
+  // Under KVM on an emulated host, the mitigations make each context switch leave the guest.
+  const entry = `default vmlinuz initrd=initrd ${kernelOptions} mitigations=off\n`;
+  await writeFile(path.join(boot, 'syslinux.cfg'), entry);
   await runCommand('sh', ['-ec', packForBios, directory]);
   return path.join(directory, 'bios.raw');
 }

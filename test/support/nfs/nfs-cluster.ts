@@ -27,6 +27,7 @@ export type NfsCluster = (() => TestCluster) & {
 export function useNfsCluster(
   pools: readonly string[],
   { prepare, runtime, ...options }: TestClusterOptions,
+  mountOptions: readonly string[] = [],
 ): NfsCluster {
   const stack = new AsyncDisposableStack();
   let client: NfsClient | undefined;
@@ -42,7 +43,7 @@ export function useNfsCluster(
       launcher: open().launcher,
     }),
     async prepare(started) {
-      server = await addNfsPools(stack, started, open(), pools);
+      server = await addNfsPools(stack, started, open(), pools, mountOptions);
       await prepare?.(started);
       if (pools.length > 0)
         await started.kubectl(['wait', '--for=condition=Ready', 'pool', ...pools, '--timeout=55s']);
@@ -69,13 +70,14 @@ export async function addNfsPools(
   cluster: TestCluster,
   { directory }: NfsClient,
   pools: readonly string[],
+  mountOptions: readonly string[] = [],
 ): Promise<ReturnType<NfsCluster['server']>> {
   const [address, port] = [`${describeNetwork(cluster.lab.spec)}.1`, await findFreePort()];
   const ganesha = await startGanesha({ directory: directory, address, port, leaseSeconds });
   const server = stack.adopt({ ...ganesha, address, port }, (one) => one.stop());
   const spec = {
     driver: 'nfs',
-    nfs: { server: address, path: '/export', mountOptions: [`port=${port}`] },
+    nfs: { server: address, path: '/export', mountOptions: [`port=${port}`, ...mountOptions] },
   };
   for (const name of pools)
     await cluster.apply({

@@ -1,5 +1,6 @@
+import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { ensureLayer, runOnStack } from '../../../scripts/lab/debian-layers.ts';
+import { ensureLayer, runOnStack, type Stack } from '../../../scripts/lab/debian-layers.ts';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { ensureHostLayers } from '../bare-hosts/host-layers.ts';
 import { buildOnce } from '../images/stock-images.ts';
@@ -20,6 +21,7 @@ const qemuPackages = [
   'qemu-utils',
   'ovmf',
   'genisoimage',
+  'nfs-common',
   ...(suite === 'bookworm' ? [] : ['virtiofsd']),
 ];
 
@@ -59,11 +61,27 @@ mke2fs -q -F -t ext4 -E assume_storage_prezeroed=1 -d root out/disk.img
 
 /** Returns a directory with a Debian server without Muster: `disk.img`, `vmlinuz`, `initrd`, and root's SSH `key`. */
 export async function provideHostDisk(hasQemu: boolean): Promise<string> {
-  const server = await ensureLayer(await ensureHostLayers(suite, 'for muster'), packages);
-  const stack = hasQemu ? await ensureLayer(server, qemuPackages) : server;
+  const stack = await ensureServerLayers(hasQemu);
   const recipe = [script, pack, ...stack.map((layer) => path.basename(layer))].join();
   return buildOnce('stock-host', recipe, 'd', async (work) => {
     await runOnStack(stack, script, { shared: work });
     await runCommand('sh', ['-ec', pack, work], { timeoutMs: 1_200_000 });
   });
+}
+
+/** Returns the command that runs the host's own QEMU on this machine. Debian 13's emulates SVM much faster than Debian 12's. */
+export async function provideHostQemu(): Promise<readonly string[]> {
+  const stack = await ensureServerLayers(true);
+  const findAll = (name: string) => stack.map((layer) => path.join(layer, name)).filter(existsSync);
+  const libraries = 'usr/lib/x86_64-linux-gnu';
+  return [
+    ...findAll(`${libraries}/ld-linux-x86-64.so.2`).slice(0, 1),
+    ...['--library-path', findAll(libraries).join(':'), ...findAll('usr/bin/qemu-system-x86_64')],
+    ...['usr/share/qemu', 'usr/share/seabios'].flatMap(findAll).flatMap((firmware) => ['-L', firmware]),
+  ];
+}
+
+async function ensureServerLayers(hasQemu: boolean): Promise<Stack> {
+  const server = await ensureLayer(await ensureHostLayers(suite, 'for muster'), packages);
+  return hasQemu ? ensureLayer(server, qemuPackages) : server;
 }

@@ -1,13 +1,14 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { describeTestDirectory } from '../../../scripts/lab/checkout.ts';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { runCommand, tryCommand } from '../../../scripts/lab/run-command.ts';
 import { kubectlPath } from '../cluster.ts';
 import { eventually } from '../eventually.ts';
-import { gatewayAddress, hostAddress, provideHostDisk } from './build-disk.ts';
+import { buildOnce } from '../images/stock-images.ts';
+import { gatewayAddress, hostAddress, provideHostDisk, provideHostQemu } from './build-disk.ts';
+import { clusterNic, describeMachine, Emulator, type HostCpu } from './emulator.ts';
 
 /** An emulated CPU is tens of times slower than a real one. */
 export const stepMs = 15 * 60_000;
@@ -18,63 +19,83 @@ const networkScript = `
   ip -n "$0" address add ${gatewayAddress}/24 dev tap0
   ip -n "$0" link set tap0 up`;
 
-// The guest's deadlines run in real time, so other tests must not starve it. The scheduler weighs sessions where it has autogroups.
-const priorityScript = `
-  [ ! -e /proc/self/autogroup ] || echo -10 >/proc/self/autogroup
-  exec nice -n -10 setpriv --pdeathsig KILL nsenter "$@"`;
+const savedTag = 'booted';
 
-const kernelFlags = [
-  ...['root=/dev/vda', 'ro', 'console=ttyS0', 'no_timer_check', 'mitigations=off', 'cryptomgr.notests'],
-  // With the same addresses in every process, QEMU translates a program once and not at each of its starts.
-  ...['norandmaps', 'init_on_alloc=0'],
-];
-
-/** A Debian 13 server in QEMU. Its only neighbor is a network namespace that leads nowhere. */
+/** A Debian 13 server in QEMU. Its first NIC's only neighbor is a network namespace that leads nowhere. */
 export class StockHost {
-  readonly directory = describeTestDirectory('stock');
-  readonly #namespace = path.basename(this.directory);
-  #qemu: ChildProcess | undefined;
+  readonly name: string;
+  readonly directory: string;
+  readonly #namespace: string;
+  #machine: readonly string[] = [];
+  #emulator: Emulator | undefined;
 
-  /** With `hasKvm`, the host has one AMD CPU with SVM and 48 address bits, and loads the real `kvm_amd`. */
-  async create({ hasKvm = false } = {}): Promise<void> {
-    const base = await provideHostDisk(hasKvm);
+  /** The name must differ for each host of all tests. */
+  constructor(name: string) {
+    this.name = name;
+    this.directory = describeTestDirectory(name);
+    this.#namespace = path.basename(this.directory);
+  }
+
+  /** Resumes a host that has booted. Only the first call for a kind of CPU boots one. */
+  async create(cpu: HostCpu): Promise<void> {
+    const base = await provideHostDisk(cpu !== 'plain');
+    const [program = '', ...first] = cpu === 'plain' ? ['qemu-system-x86_64'] : await provideHostQemu();
+    this.#machine = [program, ...first, ...describeMachine(base, cpu)];
     await this.remove();
     await mkdir(this.directory, { recursive: true });
-    const prepare = `cd "$0"; cp "$1/key" .; qemu-img create -q -f qcow2 -b "$1/disk.img" -F raw disk.qcow2`;
-    await runCommand('sh', ['-ec', prepare, this.directory, base]);
+    await runCommand('cp', [`${base}/key`, this.directory]);
     await runCommand('sh', ['-ec', networkScript, this.#namespace]);
-    const machine = [
-      ...['-machine', 'q35', '-accel', 'tcg,tb-size=1024', '-m', '4G'],
-      ...(hasKvm ? ['-cpu', 'EPYC,+svm,+npt,phys-bits=48', '-smp', '1'] : ['-cpu', 'Nehalem', '-smp', '2']),
-      ...[
-        '-nodefaults',
-        '-display',
-        'none',
-        '-serial',
-        'file:console.log',
-        '-device',
-        'virtio-rng-pci,addr=4',
-      ],
-      ...['-kernel', `${base}/vmlinuz`, '-initrd', `${base}/initrd`, '-append', kernelFlags.join(' ')],
-      ...['-netdev', 'tap,id=net,ifname=tap0,script=no,downscript=no'],
-      ...['-device', 'virtio-net-pci,netdev=net,addr=2,romfile='],
-      ...[
-        '-drive',
-        'file=disk.qcow2,if=none,id=root,cache=unsafe',
-        '-device',
-        'virtio-blk-pci,drive=root,addr=3',
-      ],
-    ];
-    this.#qemu = spawn(
-      'sh',
-      ['-c', priorityScript, 'sh', ...this.#inNamespace('qemu-system-x86_64', ...machine)],
-      {
-        detached: true,
-        cwd: this.directory,
-        stdio: ['ignore', 'ignore', 'inherit'],
-      },
-    );
-    await this.#waitForBoot('');
+    const disk = path.join(this.directory, 'disk.qcow2');
+    const recipe = [await runCommand(program, [...first, '--version']), ...this.#machine].join();
+    const booted = await buildOnce('booted-host', recipe, 'qcow2', async (work) => {
+      await runCommand('qemu-img', [
+        'create',
+        '-q',
+        '-f',
+        'qcow2',
+        '-b',
+        `${base}/disk.img`,
+        '-F',
+        'raw',
+        disk,
+      ]);
+      await this.powerOn();
+      await this.run('systemctl is-system-running --wait; sync');
+      await this.#emulator?.saveAndQuit(savedTag);
+      await runCommand('mv', [disk, path.join(work, 'out')]);
+    });
+    await runCommand('cp', [booted, disk]);
+    await this.#start(['-loadvm', savedTag]);
+    // The kernel's clock has stood still since the state was saved, unlike the RTC.
+    await this.run('date -s "@$(cat /sys/class/rtc/rtc0/since_epoch)"');
+  }
+
+  /** Boots from the disk, and returns once sshd answers. */
+  powerOn(): Promise<void> {
+    return this.#start([]);
+  }
+
+  /** Kills the emulator, so all that the host's kernel has not written to its disk is lost. */
+  async cutPower(): Promise<void> {
+    await this.#emulator?.kill();
+  }
+
+  /** Plugs the second NIC into a bridge, until the power is cut. */
+  async connect({
+    namespace,
+    bridge,
+  }: {
+    readonly namespace: string;
+    readonly bridge: string;
+  }): Promise<void> {
+    const script = `ip -n "$0" link set ${clusterNic.tap} netns "$1" name "$2"; ip -n "$1" link set "$2" master "$3" up`;
+    await runCommand('sh', ['-ec', script, this.#namespace, namespace, this.name, bridge]);
+  }
+
+  /** Installs the package, and those that were downloaded with the disk. */
+  async install(deb: string): Promise<void> {
+    await this.upload(deb);
+    await this.run('DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ./*.deb');
   }
 
   /** Runs a script as root, and returns its output. It ends at the first command that fails. */
@@ -105,9 +126,20 @@ export class StockHost {
 
   /** Returns once sshd answers again, which is before the instances have started. */
   async reboot(): Promise<void> {
-    const bootId = await this.run('cat /proc/sys/kernel/random/boot_id');
+    const bootId = await this.readBootId();
     await this.run('systemd-run --on-active=1 systemctl reboot');
-    await this.#waitForBoot(bootId);
+    await this.waitForBoot(bootId);
+  }
+
+  readBootId(): Promise<string> {
+    return this.run('cat /proc/sys/kernel/random/boot_id');
+  }
+
+  waitForBoot(formerBootId: string): Promise<void> {
+    return eventually('boot of the host', stepMs, async () => {
+      await delay(1_000);
+      if ((await this.readBootId()) === formerBootId) throw new Error('the host has not shut down');
+    });
   }
 
   readConsole(): Promise<string> {
@@ -115,7 +147,7 @@ export class StockHost {
   }
 
   async remove(): Promise<void> {
-    if (this.#qemu?.kill('SIGKILL') === true) await once(this.#qemu, 'exit');
+    await this.cutPower();
     await tryCommand('ip', ['netns', 'delete', this.#namespace]);
     await rm(this.directory, { recursive: true, force: true });
   }
@@ -126,11 +158,9 @@ export class StockHost {
     return runCommand('nsenter', this.#inNamespace(...command), { env, input, timeoutMs: stepMs });
   }
 
-  #waitForBoot(formerBootId: string): Promise<void> {
-    return eventually('boot of the host', stepMs, async () => {
-      const bootId = await this.run('sleep 1; cat /proc/sys/kernel/random/boot_id');
-      if (bootId === formerBootId) throw new Error('the host has not shut down');
-    });
+  async #start(words: readonly string[]): Promise<void> {
+    this.#emulator = new Emulator(this.directory, this.#namespace, [...this.#machine, ...words]);
+    await this.waitForBoot('');
   }
 
   #inNamespace(...command: readonly string[]): readonly string[] {
