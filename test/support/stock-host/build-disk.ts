@@ -69,7 +69,7 @@ export async function provideHostDisk(hasQemu: boolean): Promise<string> {
   });
 }
 
-/** Returns the command that runs the host's own QEMU on this machine. Debian 13's emulates SVM much faster than Debian 12's. */
+/** Returns the command that runs the host's own QEMU on this machine, so that the emulation of SVM does not depend on this machine's release. */
 export async function provideHostQemu(): Promise<readonly string[]> {
   const stack = await ensureServerLayers(true);
   const findAll = (name: string) => stack.map((layer) => path.join(layer, name)).filter(existsSync);

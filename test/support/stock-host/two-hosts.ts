@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { describeHub, describeNetwork } from '../../../scripts/lab/spec.ts';
 import { buildPackages } from '../../../scripts/package/build-packages.ts';
 import { members } from '../../../src/api/generated/resources.ts';
@@ -9,6 +10,9 @@ import { useNfsCluster, type NfsCluster } from '../nfs/nfs-cluster.ts';
 import { provideHostDisk, suite } from './build-disk.ts';
 import { clusterNic, type HostCpu } from './emulator.ts';
 import { stepMs, StockHost } from './stock-host.ts';
+
+// The emulators have a raised priority, and would starve the voters.
+const priorityScript = '[ ! -e /proc/$0/autogroup ] || echo -15 >/proc/$0/autogroup; renice -n -15 -g $0';
 
 export interface TwoHosts {
   readonly cluster: NfsCluster;
@@ -31,6 +35,8 @@ export function useTwoHosts({ name, subnet }: Pick<TestClusterOptions, 'name' | 
     const { muster: deb } = await buildPackages({ suite, architecture: 'amd64' });
     // Both hosts would otherwise build it at once.
     await provideHostDisk(true);
+    for (const member of await cluster().lab.listMembers())
+      await runCommand('sh', ['-ec', priorityScript, `${(await cluster().pidOf(member)).pid}`]);
     const voter = JSON.stringify({ spec: { scheduling: 'manual', roles: ['control-plane'] } });
     await cluster().kubectl(['patch', 'member/n1', 'member/n2', 'member/n3', '--type=merge', '-p', voter]);
     await runMuster(cluster(), ['cluster', 'set', 'cluster.offline_threshold=60']);
