@@ -6,7 +6,7 @@ import path from 'node:path';
  * directory to be created, as in /proc.
  */
 export async function makeDirectory(directory: string, mode?: number): Promise<void> {
-  const found = await stat(directory).catch(() => undefined); // mkdir reports the error
+  const found = await stat(directory).catch(() => undefined); // mkdir below reports the cause
   if (found?.isDirectory() === true) return;
   await makeDirectory(path.dirname(directory), mode);
   await mkdir(directory, { mode });

@@ -25,14 +25,14 @@ export function encodeMessage<S extends Schema>(schema: S, message: Message<S>):
 
 /** Skips fields that the schema lacks, or has with another wire type. Throws a `RangeError` for malformed bytes. */
 export function decodeMessage<S extends Schema>(schema: S, bytes: Uint8Array): Message<S> {
-  return decode(schema, bytes) as Message<S>; // each value was read by its field's type
+  return decode(schema, bytes) as Message<S>; // `decode` follows the schema's types
 }
 
 function encode(schema: Schema, message: Readonly<Record<string, unknown>>): Buffer {
   const parts = Object.entries(schema).flatMap(([name, [number, type]]) =>
     [message[name] ?? []].flat().flatMap((value: unknown) => {
       if (type === 'bool' || type === 'int') return [varint(number * 8 + varintType), varint(Number(value))];
-      const bytes = type === 'string' ? Buffer.from(String(value)) : encode(type, value as typeof message); // as `Message` requires
+      const bytes = type === 'string' ? Buffer.from(String(value)) : encode(type, value as typeof message); // a nested message
       return [varint(number * 8 + delimitedType), varint(bytes.length), bytes];
     }),
   );

@@ -27,7 +27,7 @@ interface Builder extends EventStream {
   deepest: number;
 }
 
-// Costs approximate memory use, not text length: `{}` is short to write but not small in memory.
+// What each node counts against the alias expansion limit. It approximates memory use, which for `{}` far exceeds its text.
 const cost = { collection: 16, scalar: 4 };
 const typeTags: ReadonlySet<string> = new Set(['!!bool', '!!float', '!!int', '!!null']);
 

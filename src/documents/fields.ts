@@ -22,7 +22,7 @@ export class Fields {
     this.#entries = node.kind === 'mapping' ? node.entries : new Map();
   }
 
-  /** For a value that can have several shapes. */
+  /** Returns the key's raw node, for a value that can have several shapes. */
   node(name: string): YamlNode | undefined {
     this.#asked.add(name);
     return childOf(this.#node, name);

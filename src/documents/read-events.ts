@@ -5,13 +5,13 @@ import { DocumentError } from './document-error.ts';
 import { maxDepth } from './limits.ts';
 
 export interface EventStream {
-  /** The text that the events point into. It has the lines of the original. */
+  /** The text that the events' offsets refer to. It may be re-indented, but has the original's line numbers. */
   readonly source: string;
   readonly events: readonly Event[];
 }
 
 export const tooDeep = `it is nested more than ${maxDepth} levels deep`;
-/** Bounds the repeated parsing below. */
+/** The most text that may be parsed again while fixing unindented continuation lines. */
 const maxRepeatedChars = 8 * 1024 * 1024;
 const notIndented = 'deficient indentation';
 const indentation = ' '.repeat(64);
@@ -24,7 +24,7 @@ export function readEvents(text: string, file: string): EventStream {
   }
 }
 
-/** For a server, which awaits `takeTurn` after each pass over the text. The function returns or throws what `readEvents` would. */
+/** Like `readEvents`, but awaits `takeTurn` between parses, so a server is not blocked. Call the result for the outcome. */
 export async function prepareEvents(
   text: string,
   file: string,

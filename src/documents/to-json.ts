@@ -87,7 +87,7 @@ function convertMapping(node: MappingNode, schema: Schema, path: string, finding
   return Object.fromEntries(entries);
 }
 
-/** Returns the value of a key without one. An empty schema field is absent, but a label's or ConfigMap's key is kept. */
+/** Returns the JSON for a key with no value: a schema's field is dropped, but a map's key, such as a label, is kept. */
 function readEmpty(field: Schema | undefined, ofOthers: Schema): unknown {
   if ((field ?? ofOthers).nullable === true) return null;
   if (field !== undefined) return undefined;

@@ -66,8 +66,8 @@ export interface ApiConnection extends Disposable {
   close(): void;
 }
 
-// With this limit, a burst of requests queues for the existing connections instead of making a handshake each. Watches
-// keep their connections.
+// With this limit, a burst of requests queues for the existing connections instead of each making a handshake. A watch
+// occupies its connection for as long as it runs.
 const maxConnections = 64;
 // Idle connections are kept for longer than the pauses between the requests of a busy controller, but for less than the
 // 30 s that servers keep them.

@@ -29,7 +29,7 @@ export async function pause(clock: Clock, ms: number, signal: AbortSignal): Prom
   }
 }
 
-/** A function, because the compiler believes that a property read before an `await` still holds after it. */
+/** Reads `signal.aborted` through a call, because TypeScript wrongly keeps a property's narrowed type across an `await`. */
 export function isAborted(signal: AbortSignal): boolean {
   return signal.aborted;
 }

@@ -6,7 +6,7 @@ import type { Informer } from './informer.ts';
 import { mergeKeys, relatedKeys, type KeyStream } from './key-stream.ts';
 import { bothSides, isOtherSpec } from './what-changed.ts';
 
-// Keeps the serial from rising faster than the clock, from which a recreated zone takes its first serial.
+// Batches changes, so that a zone's serial rises no faster than the clock: a recreated zone starts at the current time.
 const quietMs = 1_000;
 
 /** The keys of the zones whose records may have changed with a port or with another zone. */

@@ -10,9 +10,9 @@ interface Gathering {
 }
 
 /**
- * Passes keys on at once, until one follows another closely while the queue is still busy. Then they are passed on once per
- * window, for as long as each window has more than one. The resulting writes share commits instead of alternating with those
- * of the client, and an object that changed several times is handled once. A client that waits for each result is not delayed.
+ * Batches keys during a burst. A key passes at once, unless it closely follows another while the queue is busy; keys then pass
+ * once per window, until a window has at most one. In a burst, an object that changed several times is thus handled once, and
+ * the resulting writes share commits. A client that waits for each result is not delayed.
  */
 export function gatherKeys({ keys }: KeyStream, { isBusy, windowMs, clock }: Gathering): KeyStream {
   return new KeyStream(

@@ -28,7 +28,7 @@ export class KeyStream {
     this.keys = keys;
   }
 
-  /** The keys that pass the test, and the others. */
+  /** Splits the stream into the keys that pass the test, and the others. */
   split(test: (key: string) => boolean): readonly [KeyStream, KeyStream] {
     const [passed, others] = partition(this.keys.pipe(share()), test);
     return [new KeyStream(passed), new KeyStream(others)];
@@ -79,7 +79,7 @@ export function relatedKeys<T extends KubernetesObject>(
   );
   const keys = changes.pipe(
     map((change) => [...toKeys(change)]),
-    // Most changes yield no keys, and each list that is passed on costs a subscription.
+    // Drop empty lists early: most changes yield no keys, and `mergeAll` subscribes to each list.
     filter((found) => found.length > 0),
     mergeAll(),
   );

@@ -79,7 +79,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
 
   const queue = createWorkQueue({
     name: 'events',
-    // Events that are due together then share a commit.
+    // Several workers, so that Events that are due together share a Raft commit.
     workers: 8,
     deadlineMs: 20_000,
     handle: write,

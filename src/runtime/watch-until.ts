@@ -25,8 +25,8 @@ interface Source<T extends KubernetesObject> {
 
 const tickMs = 300;
 /**
- * The interval of reads beside the watch. A watch on a member without quorum only goes silent, whereas a read reports
- * the lost quorum, and also a revoked login.
+ * How often the object is also read directly. A watch on a member without quorum just goes silent, whereas a read reports the
+ * lost quorum, or a revoked login.
  */
 const rereadMs = 10_000;
 

@@ -147,7 +147,7 @@ class KeyQueue implements WorkQueue {
   async #work(key: string, worker: Worker, signal: AbortSignal): Promise<void> {
     using _worker = worker;
     if (signal.aborted) {
-      // Releasing the worker at once would start the next dropped key in a nested call, and overflow the stack.
+      // Yield first: releasing the worker synchronously would start the next queued key recursively, and overflow the stack.
       await Promise.resolve();
       return;
     }

@@ -25,8 +25,8 @@ export const checkedModules: readonly CheckedModule[] = [
 ];
 
 /**
- * The least value that works for a number of instances. The package sets much more (`packaging/sysctl.conf`), but a host that
- * has enough gets no warning.
+ * The minimum of each sysctl for a given number of instances. The package sets much higher values (`packaging/sysctl.conf`),
+ * but a host gets a warning only below these.
  */
 const minimums: Readonly<Record<string, (instanceCount: number) => number>> = {
   'fs.inotify.max_user_instances': (count) => Math.max(1_024, 10 * count),

@@ -23,7 +23,7 @@ export async function joinConnections(
   );
   connection.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('\r\n')}\r\n\r\n`);
   connection.write(head ?? '');
-  socket.on('error', () => undefined); // only the close that follows matters
+  socket.on('error', () => undefined); // the close event that follows handles the failure
   socket.write(sent);
   connection.pipe(socket).pipe(connection);
   // When either side closes or fails, the other is closed once its buffered data has been written.

@@ -1,4 +1,4 @@
-/** The letters are those of the format. */
+/** Maps each entry type to its typeflag character in a tar header. */
 export const entryTypes = {
   file: '0',
   link: '1',

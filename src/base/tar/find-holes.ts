@@ -18,7 +18,7 @@ export async function* withoutHoles(
     end += bytes.length;
     yield bytes;
   }
-  // Extents are aligned to pages, because tar reads each of them in whole blocks.
+  // Align extents to pages, because tar reads each extent in whole blocks.
   const endOfPage = (): number => Math.min(sizeBytes, Math.ceil(end / pageBytes) * pageBytes);
   for await (const piece of content) {
     for (const { at, bytes } of findRuns(piece.at, piece.bytes)) {

@@ -11,7 +11,7 @@ export function formatHeaders(entry: Entry, extents: readonly Extent[]): Buffer 
   const name = `./${entry.name}`;
   const target = entry.type === 'link' ? `./${entry.target}` : entry.target;
   const records = [...entry.records];
-  /** Returns the number for the header, and adds a record if it does not fit there. */
+  /** Returns the value for a numeric header field. If it does not fit, adds a pax record for it and returns 0. */
   const fit = (key: string, value: string, digits: number): number => {
     if (/^\d+$/.test(value) && Number(value) < 8 ** digits) return Number(value);
     records.push([key, value]);

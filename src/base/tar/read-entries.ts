@@ -18,7 +18,7 @@ const longestPath = 4_096;
 const maxFileBytes = 16 * 1024 ** 4;
 
 const types = new Map<string, Entry['type']>([
-  ...Object.entries(entryTypes).map(([type, letter]) => [letter, type as Entry['type']] as const), // its own keys
+  ...Object.entries(entryTypes).map(([type, letter]) => [letter, type as Entry['type']] as const), // the keys of `entryTypes`
   ...['\0', '7', 'S'].map((letter) => [letter, 'file'] as const),
 ]);
 
@@ -37,7 +37,7 @@ export async function* readEntries(reader: ByteReader, longestName = longestPath
     if (!(sizeBytes >= 0 && sizeBytes <= maxFileBytes))
       throw new Error(`${showName(said.name)} claims to have ${sizeBytes} bytes`);
     const pieces = readPieces(reader, extents);
-    // The iterator has no `return`, so that a reader that stops early does not close the generator.
+    // The content iterator has no `return` method, so a caller's `break` leaves it open for the loop below to drain.
     yield { ...said, sizeBytes, content: { [Symbol.asyncIterator]: () => ({ next: () => pieces.next() }) } };
     while ((await pieces.next()).done !== true);
     await reader.exactly(paddedBytes(storedBytes) - storedBytes);
@@ -87,7 +87,7 @@ function describe(
 }
 
 function readName(header: Buffer): string {
-  // GNU tar's format uses the prefix field for other data.
+  // Only POSIX ustar headers have a name prefix. GNU tar's format stores other data in that field.
   const prefix = header.toString('latin1', 257, 263) === 'ustar\0' ? readString(header, 345, 155) : '';
   return `${prefix}/${readString(header, 0, 100)}`;
 }

@@ -28,7 +28,7 @@ export async function connectTcp(
   let turn: Promise<unknown> = Promise.resolve();
   const attempts = alternateFamilies(addresses).map(({ address }) => {
     const connected = turn.then(() => attempt(address));
-    // The next address has its turn after the delay, or at once if this one fails.
+    // Start the next address after the stagger delay, or at once if this attempt fails.
     turn = turn
       .then(() => {
         const delay = systemClock.sleep(staggerMs, until);
@@ -42,7 +42,7 @@ export async function connectTcp(
   for (const socket of sockets) if (result.status === 'rejected' || socket !== result.value) socket.destroy();
   if (result.status === 'fulfilled') return result.value;
   signal.throwIfAborted();
-  throw new AggregateError((result.reason as AggregateError).errors, ''); // what Promise.any rejects with
+  throw new AggregateError((result.reason as AggregateError).errors, ''); // Promise.any's error type
 }
 
 function alternateFamilies(addresses: readonly LookupAddress[]): readonly LookupAddress[] {
