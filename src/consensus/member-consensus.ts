@@ -392,10 +392,7 @@ interface Running {
   readonly office: LeaveOffice;
 }
 
-/**
- * dqlite bootstraps a new cluster if node 1 starts with an empty directory. If the directory was lost, that would create a
- * second cluster.
- */
+/** Throws if node 1 has lost its database. Given an empty directory, dqlite would bootstrap a second cluster under that ID. */
 async function refuseSecondBootstrap(databaseDir: string, options: ConsensusOptions): Promise<void> {
   if (options.bootstrap || options.self.id !== '1') return;
   try {

@@ -10,7 +10,7 @@ export interface ReadBackup {
   readonly files: ReadonlyMap<string, string>;
 }
 
-/** Reads and verifies a whole backup. The error message is one sentence about the file, which it calls "it". */
+/** Reads and verifies a whole backup. Error messages leave naming the file to the caller: "it is incomplete: …". */
 export function readBackup(archive: Buffer): ReadBackup {
   const files = parseTar(archive);
   const manifest = parseManifest(files.get(manifestName));

@@ -25,7 +25,7 @@ export interface EngineOptions {
   /** Absent for a node without peers. */
   readonly raft?: RaftIdentity;
   readonly failureDomain: number;
-  /** The reserve file that is released when the disk is full, and a callback for that event. */
+  /** A preallocated file that the helper frees when the disk is full, and a callback for when it does. */
   readonly reserve?: { readonly file: string; readonly onUse: () => void };
   readonly timing?: Partial<EngineTiming>;
   readonly clock: Clock;
@@ -124,7 +124,7 @@ class EngineSupervisor implements Engine {
     // The IPC channel passes other members' connections to the helper. Node has no other way to pass a socket.
     const child = spawn(helperPath, helperArguments(this.#options), {
       stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
-    }) as ChildProcessByStdio<Writable, Readable, Readable>; // guaranteed by the three pipes
+    }) as ChildProcessByStdio<Writable, Readable, Readable>; // stdio is 'pipe' for all three streams
     this.#child = child;
     child.stdin.on('error', () => undefined); // the helper has exited, which the close handler deals with
     if (this.#raft !== undefined) sendIdentity(child, this.#raft);

@@ -36,7 +36,7 @@ interface SoleVoter {
   readonly id: string;
 }
 
-const rewriteLimitMs = 60_000; // it reads the whole log
+const rewriteLimitMs = 60_000; // the helper reads the whole Raft log
 
 /** Rewrites the Raft configuration of a stopped database so that it has a single voter. The log entries are kept. */
 export async function makeSoleVoter({ helperPath, directory, id }: SoleVoter): Promise<void> {

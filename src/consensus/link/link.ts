@@ -23,7 +23,7 @@ export async function startLink(listen: HostPort, routes: MemberListenerRoutes, 
   const listener = createMemberListener(clock, {
     ...routes,
     raft(socket, hello) {
-      // A socket that is passed to the helper emits no more events here.
+      // Stop tracking the socket: once passed to the database helper process, it emits no close event here.
       sockets.delete(socket);
       routes.raft(socket, hello);
     },

@@ -41,8 +41,7 @@ export class LeaveOffice {
     const startedMs = clock.monotonicMs();
     using deadline = createDeadline(clock, leaveLimitMs, 'leaving office');
     try {
-      // If this member leads and found no replacement for its vote, do not ask the next leader, which would find none
-      // either.
+      // If this member leads and found no spare voter to replace it, do not ask the next leader, which would find none either.
       const wasLeading = isLeading();
       const isNewsToNext = !wasLeading || (await this.#replaceSelf(deadline.signal));
       await this.handOver();

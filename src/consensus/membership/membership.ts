@@ -38,7 +38,7 @@ export interface DatabaseNode {
 }
 
 export interface RemoveOptions {
-  /** The user has abandoned the member's data. Its host may still be running. */
+  /** The removal was forced: the user gave up the member's data, and its host may still be running. */
   readonly isForced?: boolean;
   /** An attacker may have the member's disk, so the cluster's keys must be rotated. */
   readonly isCompromised?: boolean;

@@ -61,8 +61,8 @@ export class StoredPeerDirectory implements PeerDirectory {
 }
 
 /**
- * Keeps an address that was edited offline. The store has the old one until that member, which must be reachable for this,
- * registers the new one.
+ * Prefers an address that an operator edited offline. The store keeps the old one until that member registers its new address,
+ * which it can do only once the others reach it.
  */
 function keepEdited(stored: Peer, edited: Peer | undefined): Peer {
   if (edited === undefined || edited.address === stored.address) return stored;

@@ -39,8 +39,8 @@ const reportMs = 1_000;
 const noPayload = new Uint8Array(0);
 
 /**
- * Relays between the leader and other members, so that the leader needs no connection to each. It serves the change feed
- * from its own state and forwards requests unchanged. It makes no decisions and never retries.
+ * A hub: a member that relays between the leader and other members, so that the leader needs no connection to each. It serves
+ * the change feed from its own state and forwards requests unchanged. It makes no decisions and never retries.
  */
 export class Hub {
   readonly #options: HubOptions;

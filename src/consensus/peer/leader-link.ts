@@ -56,8 +56,8 @@ const askedARound = 3;
 const patientMs = 1_000;
 const patientRounds = 5;
 const answerLimitMs = 1_000;
-// How long a stopping member waits for a new leader, which responds late because it is filling its caches. A leader
-// that is not notified counts on this member's vote, and demotes a voter that is staying.
+// How long a stopping member waits for a new leader, which responds late while it fills its caches. Unless told of the stop,
+// that leader would keep this member as a voter, and demote one that keeps running.
 const heirLimitMs = 5_000;
 const leavePauseMs = 25;
 
@@ -67,7 +67,7 @@ export class LeaderLink {
   readonly #context: SecureContext;
   readonly #closing = new AbortController();
   #connection: PeerConnection | undefined;
-  /** The leader, whether it is followed directly or through a hub. */
+  /** The leader, whether it is followed directly or through a hub (a member that relays for the leader). */
   #followed: Peer | undefined;
   /** The member that the leader named as its successor before a handover. */
   #successor: string | undefined;
@@ -121,7 +121,7 @@ export class LeaderLink {
     for (let untilMs = clock.monotonicMs() + firstLimitMs; clock.monotonicMs() < untilMs;) {
       const answer = await this.#askToLeave(signal);
       if (answer?.isDone === true) return true;
-      // The leader is working on it, so extend the wait.
+      // The leader is still reassigning this member's vote, so extend the wait.
       if (answer !== undefined) untilMs = clock.monotonicMs() + answerLimitMs;
       // A spare that follows through a hub has neither a vote nor a leader hint.
       else if (this.#upstream === undefined && !isElecting && !this.#isLeaderKnown()) return false;

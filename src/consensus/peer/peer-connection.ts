@@ -220,7 +220,7 @@ export class PeerConnection {
     }
   }
 
-  /** The side that answers pings sends one of its own only when none has come. */
+  /** Returns this side's ping interval. The answering side waits longer, so it pings only if the other side has not. */
   #usualPingMs(): number {
     const { pingMs } = this.#timing;
     return this.#leadsPings ? inStep(this.#clock, pingMs, pingMs) : pingMs * answererPings;

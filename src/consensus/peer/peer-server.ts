@@ -80,7 +80,7 @@ class ServerOfPeers implements PeerServer {
   readonly #secureContext: SecureContext;
   readonly #connections = new Map<PeerConnection, Peer>();
   readonly #followers = new Map<PeerConnection, Follower>();
-  /** Each member's current session, direct or through a hub. Writes from an earlier session must not be committed. */
+  /** Each member's current session, direct or through a hub (a relaying member). Earlier sessions may not commit. */
   readonly #sessions = new Map<string, string>();
   readonly #hub: Hub;
   readonly #sockets = new Set<Socket>();
@@ -201,7 +201,7 @@ class ServerOfPeers implements PeerServer {
     }
   }
 
-  /** Holds the request until this member knows a leader other than the lost one, because no other answer helps the caller. */
+  /** Long-polls a leader lookup until this member knows a leader other than the one that the caller has lost. */
   async #waitForLeader({ waitMs, lost }: Header, signal: AbortSignal): Promise<void> {
     if (typeof waitMs !== 'number') return;
     const { clock, leader, term } = this.#options;
@@ -247,7 +247,7 @@ class ServerOfPeers implements PeerServer {
     this.#sessions.set(member, String(session));
     if (isLeaving !== true) this.#options.departures.returned(member);
     this.#closeOthersOf(member, connection);
-    // Writes in flight from the member's previous connection must be decided before it gets the settled revision.
+    // Finish the writes from the member's previous connection first, so that `settledRevision` covers all that committed.
     await term.settle();
     return { term: term.term, leader: term.leader, settledRevision: this.#options.state.revision };
   }

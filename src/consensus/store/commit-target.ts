@@ -9,7 +9,7 @@ export interface CommitTarget {
   /** Name of the member that leads. */
   readonly leader: string;
   readonly isLocal: boolean;
-  /** At this revision, the local state contains every commit of earlier targets. A write that is missing then was never committed. */
+  /** A revision that covers every commit under earlier leaders or connections. A write absent at it was never committed. */
   readonly settledRevision: number;
   /** Rejects with `Unknown` if the write was sent and its response is lost, and with `NotLeader` if it was not sent. */
   submit(transaction: Transaction, transactionId: string, signal: AbortSignal): Promise<CommitResult>;
@@ -96,7 +96,7 @@ export class TargetHolder {
   }
 }
 
-/** An election takes much less than the patience, so running out of it means that there is no quorum. */
+/** Builds the error for a failed wait for a leader. The wait is far longer than an election, so a timeout means no quorum. */
 function noLeader(signal: AbortSignal, cause: unknown): ConsensusError {
   if (signal.aborted) return new ConsensusError('Timeout', 'waiting for a leader', { cause });
   return new ConsensusError('NoQuorum', 'waiting for a leader: the voters have no quorum', { cause });

@@ -34,8 +34,8 @@ export interface ReplicatedStoreOptions {
 // The timeout for callers that set no earlier deadline.
 const commitLimitMs = 30_000;
 const barrierLimitMs = 10_000;
-// Fractions of `leaderPatienceMs`: the wait after startup, and the wait once there has been no leader for long. They are
-// small because kubectl makes five attempts in a row before it reports an error.
+// Fractions of `leaderPatienceMs`: how long to wait for a leader after startup, and once there has been none for long. They
+// are small because kubectl makes five attempts in a row before it reports an error.
 const startPart = 2 / 3;
 const hopelessPart = 1 / 30;
 // The limit of pending writes bounds memory, because writes that wait for a leader keep their values in it.
@@ -150,8 +150,8 @@ export class ReplicatedStore implements WritableStore {
   }
 
   /**
-   * Returns a function that gives the remaining wait for a leader, in milliseconds. Time spent on an unresponsive leader
-   * counts, to bound the total, but an election that has just begun always gets half the patience.
+   * Returns a function that gives the remaining wait for a leader, in milliseconds. Time spent on an unresponsive leader is
+   * deducted, but at least half of `leaderPatienceMs` remains, so that a new election can finish.
    */
   #startPatience(): () => number {
     const { clock, leaderPatienceMs } = this.#options;

@@ -91,10 +91,7 @@ interface Amount {
   readonly bytes: number;
 }
 
-/**
- * Counts the rows that no revision needs any more. A new term does not know the count of the previous one, so it sweeps
- * once.
- */
+/** Counts the log rows that no revision needs any more. A new leader starts without a count, so it always sweeps once. */
 export class Superseded {
   readonly #limits: CompactionLimits;
   #rows = 0;

@@ -21,8 +21,8 @@ export function startDraft(revision: number): Draft {
 }
 
 /**
- * Decides a transaction against the state plus the earlier transactions of its batch, and records its effect in the draft.
- * The result is valid only once the batch is committed.
+ * Decides a transaction against the state plus the earlier transactions of its batch, and records its effect in the batch's
+ * pending changes. The result is valid only once the batch is committed.
  */
 export function decide(
   transaction: Transaction,

@@ -14,7 +14,7 @@ interface LogRow {
   readonly operation: WriteOperation;
 }
 
-/** Reads the revisions above `revision`; all of them must be above the floor. */
+/** Reads the revisions above `revision`. All of them must be above the floor, below which history is compacted. */
 export async function* loadRevisions(
   database: DatabaseConnection,
   revision: number,

@@ -6,7 +6,7 @@ export interface FeedSubscriber {
   readonly publish: (batch: readonly CommittedRevision[], compactedRevision: number) => void;
   /** Called when the term has ended. */
   readonly ended: () => void;
-  /** Called when the term is about to end, and this member should lead next. */
+  /** Called before a handover, with the name of the member that should lead next. */
   readonly successor?: (member: string) => void;
   /** Receives the cluster's disk level, with which the next leader starts. */
   readonly space?: (level: DiskLevel) => void;

@@ -206,8 +206,8 @@ export class Sequencer {
   }
 
   /**
-   * Whether the next batch may start. Writers that wait for each response send their next writes together, just after a
-   * batch. If the first of them got a batch of its own, all the others would have to wait for it in every second round.
+   * Whether the next batch may start. Under load, writers send their next writes together, just after a batch is answered.
+   * Waiting for most of them avoids a batch of one, behind which all the others would queue.
    */
   #hasGathered(): boolean {
     const isCrowd = this.#authors >= crowd && this.#readers.length === 0 && this.#queue.length > 0;

@@ -34,7 +34,7 @@ export class StuckNode {
     if (leaderId !== undefined) this.#hasHeardLeader = true;
     if (isDiskFull) this.#hasRunFull = true;
     else if (leaderId !== undefined) this.#hasRunFull = false;
-    // A spare never knows a leader, so it is not stuck if it knew one only in an earlier role.
+    // Raft spares never learn the leader, so a node that was demoted to spare is not stuck when it knows none.
     if (leaderId === undefined && this.#hasHeardLeader && isSpare()) this.#hasHeardLeader = false;
     const isDeaf = leaderId === undefined && this.#hasHeardLeader;
     const spells = {
@@ -74,7 +74,7 @@ const limits: readonly (readonly [keyof Spells, number, string])[] = [
   ['deaf', 15_000, 'it knows of no leader, although this member follows one'],
   // The length of a few elections. A node that failed to write does not report it.
   ['afterFull', 5_000, 'its disk was full, and it has found no leader since space was freed'],
-  // If most nodes have stopped, there is no leader to follow. Restart only once, because usually the other members are
-  // down.
+  // A long time without any leader may mean that most nodes are stuck. Restart only once, because usually the other members
+  // are simply down.
   ['forlorn', 60_000, 'it has had no leader for too long'],
 ];

@@ -7,12 +7,10 @@ import { revisionOf, type LoggedKey, type LogTable, type Run } from './log-table
 const rowsAtOnce = 512;
 
 /**
- * Removes the rows that no revision at or above the floor can see, oldest first. Rows superseded at about the same time are
- * adjacent, so they are deleted in runs. Deleting each row as it is superseded costs ten to forty times as much, because
- * its page goes through Raft once per row.
- *
- * A sweep uses the floor from its start throughout. So a deletion row is never removed before the row that it deleted,
- * which would otherwise reappear at the next start.
+ * Removes the rows that no revision at or above the compaction floor can see, oldest first. Rows superseded at about the same
+ * time are adjacent, so they are deleted in runs. Deleting each row as it is superseded costs ten to forty times as much,
+ * because its page goes through Raft once per row. A sweep keeps the floor that it started with, so a deletion row is never
+ * removed before the row that it deleted, which would otherwise reappear at the next start.
  */
 export class Sweep {
   readonly #log: LogTable;

@@ -45,8 +45,8 @@ export class History {
   }
 
   /**
-   * Replaces the entries that `record` superseded with copies. Readers cache data by entry object, such as decoded values,
-   * which would otherwise stay in memory as long as the history and outweigh it.
+   * Replaces the entries that `record` superseded with copies. Readers cache decoded values by entry identity, and those
+   * caches would otherwise live as long as the history, and be larger than it.
    */
   retire(record: RevisionRecord): void {
     for (const [index, change] of record.changes.entries()) {
