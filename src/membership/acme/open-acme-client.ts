@@ -26,9 +26,9 @@ const maxBytes = 256 * 1_024;
 const unsaidLimitMs = 3_600_000;
 
 /**
- * acme-client has one HTTP client per process, which retries, sleeps for any Retry-After and ignores abort signals. This
- * replaces its interceptors to turn that off, so only one session may exist at a time. That holds because only the leader
- * orders certificates.
+ * Opens an ACME session. The acme-client library has one HTTP client per process, which retries, sleeps for any Retry-After
+ * and ignores abort signals. This replaces its interceptors to stop that, so only one session may exist at a time. Only the
+ * leader orders certificates, so that holds.
  */
 export async function openAcmeClient(
   { directoryURL, caBundle }: AcmeSettings,

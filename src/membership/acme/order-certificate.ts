@@ -49,8 +49,8 @@ export async function orderCertificate(
   try {
     await authority.createAccount({
       termsOfServiceAgreed: true,
-      // Send `contact` even if empty: for an existing account the library repeats this as an update, which is rejected
-      // without it.
+      // Send `contact` even if empty: for an existing account the library resends this as an update, which the CA rejects
+      // without that field.
       contact: email === undefined ? [] : [`mailto:${email}`],
     });
     const order = await authority.createOrder({

@@ -120,7 +120,7 @@ function show(
   return { status: 'False', reason: 'NameInUse', message };
 }
 
-/** Returns the member's own host names. Generated kubeconfigs use them, and trust only the cluster's CA. */
+/** Returns the member's host names, which keep the cluster's certificate: generated kubeconfigs trust only the cluster's CA. */
 function listOwnNames(member: Member | undefined): readonly string[] {
   const { address = '', clientAddresses = [] } = member?.spec ?? {};
   return [address, ...clientAddresses]

@@ -30,8 +30,8 @@ export async function carryOut(deps: CarryOutDeps, exchange: OpenRotation): Prom
   );
   const isSwitching = identity.authority.certPem !== state.signing.certPem;
   await writeRotationFile(dataDir, exchange);
-  // A member that was offline must first reissue the admin certificate that the other CA signed. A member that has already
-  // switched skips this after a restart, or it would trust a retired CA again.
+  // A member that missed steps while offline first trusts both CAs and reissues its certificates, including the admin's. Skip
+  // this if it has already switched, or a restart would make it trust a retired CA again.
   if (isSwitching && other !== undefined) {
     identity.authority.take({ ...state, other });
     await reissueCertificates(deps);

@@ -31,7 +31,7 @@ export async function beginRotation(
       if (stored.step === 'Trusted' || stored.step === 'Signing') {
         return endsInSeconds === undefined ? stored : { ...stored, endsAt: endsAt(endsInSeconds) };
       }
-      // A repeated request only asks for the progress.
+      // Repeating the request for a rotation that has ended changes nothing, and returns its progress.
       if (stored.step === 'Ended' && endsInSeconds === undefined) return stored;
       throw apiError('Conflict', `the last CA rotation has not finished: ${describeOpen(stored.step)}`);
     },

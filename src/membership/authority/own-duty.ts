@@ -15,7 +15,7 @@ export function planOwnDuty(
   signing: string,
 ): OwnDuty {
   if (isOpen(stored)) return { kind: 'carry out', exchange: stored };
-  // There never was a rotation, or the store was recreated from a copy that predates it.
+  // No stored rotation: there never was one, or the store was restored from an older copy. Cancel any local one.
   if (stored === undefined) {
     return begun === undefined
       ? { kind: 'rest' }

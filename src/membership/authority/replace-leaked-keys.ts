@@ -76,9 +76,7 @@ function findLeaks(store: StoreReader): readonly Leak[] {
     .slice(0, maxLeaks);
 }
 
-/**
- * The write that stores the rotation also marks the tombstones as handled. Until it commits, each pass repeats all of this.
- */
+/** Starts the key rotation and marks the tombstones as handled, in one write. Every pass retries until that commits. */
 async function replace(
   { record, clusterApi, authority, term, clock, logger }: ReplaceKeysDeps,
   leaks: readonly Leak[],

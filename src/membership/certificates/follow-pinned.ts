@@ -35,7 +35,7 @@ export function followPinned(
   };
 }
 
-/** The anchor is kept in a file, because a trust token names its fingerprint and has to survive a restart. */
+/** Returns the certificates for LXD's clients. The pinned one is kept in a file, as trust tokens name its fingerprint. */
 async function providePinned({ dataDir, identity, clock }: OwnMember): Promise<PinnedCertificates> {
   const authority = identity.authority.shown;
   const memberPem = await readFile(dataDir.memberCert, 'utf8');

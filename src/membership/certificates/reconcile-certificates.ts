@@ -179,7 +179,7 @@ async function renewAuthorityHere(
   try {
     const certPem = await renewAuthority(authority, { clusterApi, clock }, signal);
     if (certPem === authority.certPem) return true;
-    // Write the CA file after the kubeconfig: until it is written, the next pass repeats all of this.
+    // Write the CA file last: it marks the renewal as done, so a failure before then is retried in the next pass.
     const authorities = { clusterPems: [certPem], keepsOthers: true } as const;
     await kubeconfig.edit<TrustingKubeconfig>((file) => withAuthorities(file, authorities));
     await writeFileAtomically(dataDir.clusterCert, certPem, 0o644);

@@ -54,7 +54,7 @@ export async function approachCluster(host: JoiningHost, signal: AbortSignal): P
 }
 
 export interface AskingHost extends Pick<JoiningHost, 'address' | 'report' | 'token'> {
-  /** The key of an interrupted join, which is the only one that may still use the token. */
+  /** The key from an interrupted join, if any. A token that was already presented accepts only that key. */
   readonly keyPem: string | undefined;
 }
 

@@ -43,7 +43,7 @@ export interface QuestionsAnswer {
 /** Validates a join request. Returns it, or the first problem found. */
 export function parseJoinRequest(body: unknown): JoinRequest | { readonly problem: string } {
   if (typeof body !== 'object' || body === null) return { problem: 'the body is not a JSON object' };
-  const fields = body as Readonly<Record<string, unknown>>; // checked field by field
+  const fields = body as Readonly<Record<string, unknown>>; // each field is checked below
   const names = ['name', 'secret', 'address', 'publicKey', 'version'] as const;
   const missing = names.find((name) => typeof fields[name] !== 'string' || fields[name] === '');
   if (missing !== undefined) return { problem: `${missing} is missing` };

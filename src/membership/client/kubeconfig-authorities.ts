@@ -47,7 +47,7 @@ export function mergeAuthorities(
 ): string {
   const known = before.match(certificatePattern) ?? [];
   const [first] = known;
-  // A CA that replaces another has the same subject.
+  // A rotated CA keeps its subject, so the cluster's CAs are those with the same subject as the first one.
   const isOfCluster = (pem: string): boolean =>
     first !== undefined && (pem === first || isSameSubject(pem, first));
   const own = clusterPems ?? known.filter(isOfCluster);

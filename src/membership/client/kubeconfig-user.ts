@@ -35,7 +35,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** Throws on invalid or unsupported settings. Relative paths are resolved against `directory`, that of the kubeconfig. */
 export function parseUserSettings(user: Fields, directory: string): UserSettings {
-  // As in kubectl, these take precedence, so a leftover login of another kind does no harm.
+  // As in kubectl, a token or client certificate takes precedence, so an unsupported login method beside it is ignored.
   const hasLogin = ['token', 'tokenFile', 'client-certificate', 'client-certificate-data'].some((field) =>
     isSet(user[field]),
   );
@@ -44,7 +44,7 @@ export function parseUserSettings(user: Fields, directory: string): UserSettings
     ...unsupportedImpersonation,
   }))
     if (isSet(user[field])) throw new Error(`${field} is not supported; ${advice}`);
-  // token-file is client-node's spelling.
+  // The @kubernetes/client-node library spells the field `token-file`.
   const tokenFile = readText(user, 'tokenFile') ?? readText(user, 'token-file');
   const { exec } = user;
   return {

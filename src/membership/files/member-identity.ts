@@ -41,7 +41,7 @@ export async function readIdentity(dataDir: DataDir): Promise<MemberIdentity> {
     const exchange = await readRotationFile(dataDir);
     const authority = new X509Certificate(own.certPem);
     const certificate = new X509Certificate(certPem);
-    // During a rotation these files may not match each other yet, and the rotation file takes precedence.
+    // Skip the checks during a CA rotation: the certificate files may not match yet, and the rotation file is used instead.
     const isSettled = exchange === undefined;
     if (isSettled && !certificate.verify(authority.publicKey)) {
       throw new Error(`${memberCert} was not signed by ${clusterCert}: they belong to different clusters`);

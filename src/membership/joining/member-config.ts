@@ -91,7 +91,7 @@ export function networkMembersWith(
   });
 }
 
-/** Block-based pools always get a `source` question: the responding member may use a file where the new one has a disk. */
+/** Returns a member's settings for a pool. Disk-based pools always include `source`, as the joining host's may differ. */
 function describePoolPart({ spec }: StoragePool, member: string): PoolMember | undefined {
   const part = findEntry(spec.members, member);
   return ['btrfs', 'lvm', 'zfs'].includes(spec.driver) ? { name: member, source: '', ...part } : part;

@@ -102,7 +102,7 @@ export async function dialAny(
   try {
     return await Promise.any(attempts);
   } catch (error) {
-    const { errors } = error as AggregateError; // what Promise.any rejects with
+    const { errors } = error as AggregateError; // Promise.any rejects with an AggregateError
     throw new Error(errors.slice(0, 3).map(describeError).join('; '));
   }
 }

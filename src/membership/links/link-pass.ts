@@ -33,8 +33,8 @@ export interface LinkPass extends PassDeps {
 }
 
 /**
- * Stores the link's key before it is used, so that an interrupted pass can be repeated. Returns undefined if a key that the
- * other cluster knows has been lost, because a new key would come with a token that no user requested.
+ * Starts a reconcile, and first stores the link's key, so that an interrupted one can be repeated. Returns undefined if a key
+ * that the other cluster has pinned is lost: replacing it would issue a new link token that no user requested.
  */
 export async function openPass(link: ClusterLink, deps: PassDeps): Promise<LinkPass | undefined> {
   const { clusterApi, clock, signal } = deps;
@@ -66,10 +66,7 @@ export async function openPass(link: ClusterLink, deps: PassDeps): Promise<LinkP
   };
 }
 
-/**
- * The status has a fingerprint only after the clusters have exchanged keys. The exception is a public link, which has no
- * key.
- */
+/** Whether the other cluster has pinned the link's key, as a fingerprint in the status shows. Public links have no key. */
 function isKeyKnown(link: ClusterLink): boolean {
   return link.status?.fingerprint !== undefined && linkTypeOf(link) !== 'public';
 }

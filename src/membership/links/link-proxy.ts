@@ -57,7 +57,7 @@ export function createLinkProxy(links: Links, clock: Clock): Disposable & Stream
       );
     },
     async handle(asked) {
-      const { name, uid = '' } = (asked.object as unknown as ClusterLink).metadata; // the API server has validated it
+      const { name, uid = '' } = (asked.object as unknown as ClusterLink).metadata; // the ClusterLink was validated when stored
       const { addresses } = findWay(name, links.find(name));
       endRevoked();
       const line = lines.get(name) ?? openLine(uid, () => findWay(name, links.find(name)), clock);

@@ -65,7 +65,7 @@ async function confirm({ link, clock, signal }: LinkPass): Promise<Pending | Pub
           message: `${shows}, which does not match spec.fingerprint`,
         };
   } catch (error) {
-    const { errors } = error as AggregateError; // what Promise.any rejects with
+    const { errors } = error as AggregateError; // Promise.any rejects with an AggregateError
     return {
       kind: 'pending',
       reason: 'Unreachable',

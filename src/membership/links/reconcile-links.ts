@@ -67,7 +67,7 @@ export async function reconcileLinks(deps: LinksDeps, signal: AbortSignal): Prom
   await Promise.all([queue.run(signal), events.run(signal)]);
 }
 
-/** Active links are excluded, or the other cluster could cause a write loop by reporting new addresses on every probe. */
+/** Whether an inactive link uses this Secret. Active links are skipped: each probe may update their Secret, and would loop. */
 function isWaitingFor({ metadata: { name }, spec, status }: ClusterLink, secretName: string): boolean {
   const own = [spec.tokenSecret, linkRecordPlace(name).name, linkTokenPlace(name).name];
   return status?.identityStatus !== 'active' && own.includes(secretName);

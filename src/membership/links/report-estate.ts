@@ -22,8 +22,8 @@ type Reader = Pick<ClusterReader, 'get' | 'list'>;
 export async function reportEstate(api: Reader, link: string, signal: AbortSignal): Promise<Estate> {
   const names = await listNamespaces(api, (one) => findHeir(one) === link, signal);
   if (names.length === 0) return noEstate;
-  // List the members after the namespaces. A member that joins later already sees the failover target, and asks it
-  // before starting an instance.
+  // List the members after the namespaces. A member that joins later, and so is missed here, already sees the failover target
+  // and asks it before starting an instance.
   const { items } = await api.list(members, {}, signal);
   const joined = items.filter(({ status }) => status?.id !== undefined);
   return { namespaces: names, members: joined.map(({ metadata }) => metadata.name) };
@@ -31,8 +31,8 @@ export async function reportEstate(api: Reader, link: string, signal: AbortSigna
 
 /** On the failover target: returns the namespaces it has not taken over, and the members it would fence before it does. */
 export async function reportStarts(api: Reader, link: string, signal: AbortSignal): Promise<Estate> {
-  // Read the link before the namespaces. If this read misses a fencing, that fencing either comes later and stops whatever is
-  // started, or has already promoted its namespaces.
+  // Read the link before the namespaces, so that a concurrent failover is safe: its fencing either comes later and stops
+  // whatever was started, or is over and has already promoted the namespaces.
   const { status } = (await api.get(clusterLinks, { name: link }, signal)) ?? {};
   if (findCondition(status, failoverCondition)?.reason === fencingReason) return noEstate;
   const { namespaces: left, members: known } = status?.estate ?? noEstate;

@@ -44,7 +44,7 @@ const dayMs = 24 * 3_600_000;
 const validityMs = 3_650 * dayMs;
 // Certificates are backdated, because the clock of a joining host may differ from the cluster's.
 const clockSkewMs = 3_600_000;
-const userIdType = '0.9.2342.19200300.100.1.1'; // OpenSSL calls it UID
+const userIdType = '0.9.2342.19200300.100.1.1'; // the OID of the attribute that OpenSSL calls UID
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
 /** Imported lazily, because the library takes 80 ms to load and a running member rarely signs anything. */

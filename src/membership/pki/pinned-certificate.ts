@@ -3,10 +3,10 @@ import { lxdServerName } from '../../api/names.ts';
 import { type KeyedCertificate, signServerCertificate } from './certificates.ts';
 import { publicKeyPemOf } from './keys.ts';
 
-// LXD's Go client pins the first certificate that it is served. From then on it treats that certificate as a CA, and
-// asks for its first DNS name. So each member serves an anchor, which has the member's own addresses but the same
-// subject and key on all members, and answers that name with a leaf that the shared key has signed. Any anchor that was
-// ever pinned then verifies the leaf of any member, until the CA's key is rotated.
+// Lets an LXD client that pinned one member's certificate connect to all members. LXD's Go client pins the first certificate
+// that it is served (the anchor), then trusts it as a CA and requests its first DNS name by SNI. So all members' anchors share
+// one subject and key, and each member answers that SNI name with a leaf signed by that key. Any pinned anchor then verifies
+// any member's leaf, until the cluster CA's key is rotated.
 
 /** The key of all anchors. It is derived from the CA's key, which every member holds, so nothing has to be distributed. */
 export function deriveAnchorKey({ keyPem }: KeyedCertificate): string {

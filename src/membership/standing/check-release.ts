@@ -20,7 +20,7 @@ export function createReleaseCheck(
 ): () => string | undefined {
   // Memoized, because the API server calls the check on every request.
   const check = memoize(({ value }: StoredEntry) => {
-    const level = (decodeStoredJson(value) as Cluster).status?.featureLevel; // validated when written
+    const level = (decodeStoredJson(value) as Cluster).status?.featureLevel; // the Cluster was validated when stored
     const problem = level === undefined ? undefined : findLevelProblem(featureLevels, level);
     return problem === undefined ? undefined : `its Muster ${version} ${problem}`;
   });

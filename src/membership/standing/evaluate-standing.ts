@@ -30,8 +30,8 @@ export type Verdict =
   | { readonly kind: 'stay down'; readonly because: string; readonly isReleased?: true };
 
 /**
- * Decides from the other members' answers whether this member may start. Only answers from the newest epoch count, and none
- * from an epoch before this member's own, because those are out of date.
+ * Decides from the other members' answers whether this member may start. The epoch increases when the cluster is restored or
+ * recovered, so only answers from the newest known epoch count.
  */
 export function decideStart(answers: readonly StandingAnswer[], ownEpoch: number): Verdict {
   const newest = Math.max(ownEpoch, ...answers.map(({ epoch }) => epoch));
