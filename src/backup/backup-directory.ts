@@ -9,7 +9,7 @@ import type { Chunks, BackupStore } from './backup-store.ts';
 const labelFile = 'backup.json';
 const indexFile = 'index.json';
 export const storeFile = 'store.tar';
-/** Matches every file that Muster writes into a backup's directory, except the label. */
+/** Matches every file that Muster writes into a backup's directory, except its summary (`backup.json`, the label). */
 const ownFile =
   /^(backup\.json\.part|probe(\.part)?|(index\.json|store\.tar|disk-[\da-f-]{36})(\.age)?(\.part)?)$/;
 const formats: readonly unknown[] = Object.values(labelFormats);
@@ -98,7 +98,7 @@ export class BackupDirectory {
     await this.#backupStore.remove(this.#id, 'probe', signal);
   }
 
-  /** Call it before `remove`, so that an interrupted removal leaves no backup that seems complete. */
+  /** Marks the backup as unfinished. Call it before `remove`, so that an interrupted removal does not look complete. */
   async invalidate(label: BackupLabel, signal: AbortSignal): Promise<void> {
     // A failure is ignored: a full disk rejects even this write, and that is when the removal is needed most.
     await this.writeLabel({ ...label, state: 'Unfinished' }, signal).catch(() => undefined);

@@ -23,7 +23,7 @@ export interface BackupLabel {
   /** For an Incremental backup: the directory of its repository, and how many bytes it added there. */
   readonly repository?: string | undefined;
   readonly addedBytes?: number | undefined;
-  /** The part of the repository's data that this backup has verified. The data is divided into 50 parts. */
+  /** Which of the 50 subsets of the restic repository's data was read back and verified during this backup. */
   readonly checkedPart?: number | undefined;
   /** The backup's schedule selects namespaces or labels, so the backup does not contain every disk. */
   readonly isSelective?: true | undefined;

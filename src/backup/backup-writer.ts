@@ -35,7 +35,7 @@ export function createFullWriter(deps: ContentDeps, directory: BackupDirectory):
     return stored;
   }
   return {
-    // Each file may hold a large part for S3 in memory.
+    // Save one file at a time, because each upload to S3 may buffer a large part in memory.
     isConcurrent: false,
     saveStore: (archive, transfer) => save(storeFile, Readable.from([archive]), transfer),
     async saveItem(subject, snapshot, transfer) {

@@ -23,7 +23,7 @@ export function splitBackupDirectory(
   return idPattern.test(id) ? { place: dirname(whole), id } : undefined;
 }
 
-/** Newest first. `warn` gets a line for each backup that is left out because its label cannot be used. */
+/** Lists the backups, newest first. `warn` gets a line for each that is skipped because its summary file is unusable. */
 export async function listBackups(
   backupStore: BackupStore,
   signal: AbortSignal,

@@ -63,7 +63,7 @@ export function openDirectoryStore(place: string, resolved?: string): BackupStor
         .catch(withPath(join(root.place, directory, file)));
       if (handle !== undefined && (await handle.stat()).isFile()) {
         const stream = handle.createReadStream({ start, end: end - 1, highWaterMark: readBytes, signal });
-        // An abort before the caller starts to read would be an uncaught error. Reading still throws it.
+        // Without a listener, an abort before the first read would be an uncaught error. The reader still gets the error.
         return stream.on('error', () => undefined);
       }
       await handle?.close();

@@ -2,9 +2,9 @@ import type { Instance } from '../api/generated/instance.ts';
 import type { Subject } from './backup-index.ts';
 
 /**
- * Returns why a backup lacks an instance that disappeared during the run, or undefined if it was deleted and so is not
- * missing. A rename creates a new object with the same disk, and after two renames nothing refers to the first name, so
- * any newly renamed instance may be the missing one.
+ * Returns why a backup lacks an instance that disappeared during the run, or undefined if it was simply deleted. A rename
+ * replaces the object, and after two renames nothing records the first name. So any newly renamed instance in the namespace
+ * may be the missing one.
  */
 export function explainAbsence(
   { namespace }: Subject,

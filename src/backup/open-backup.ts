@@ -33,7 +33,7 @@ export async function openBackup(
   const labels = await listBackups(backupStore, signal, report);
   const label = chooseBackup(labels, id);
   const newest = labels.find((one) => one.state !== 'Unfinished' && one.isSelective === label.isSelective);
-  // A disk that always fails makes every backup partial, so the last complete one may be very old. The user has to choose.
+  // Do not fall back silently to the last complete backup: if one disk always fails, that one may be very old.
   if (id === undefined && newest !== label)
     throw new Error(
       `the newest backup, ${newest?.id ?? ''}, is partial, and ${label.id} is the newest complete one; choose with --id`,

@@ -80,8 +80,8 @@ export function reportRun(
 }
 
 /**
- * Returns the status for a restored cluster. The store in a backup predates the end of that backup, and would name the
- * previous run as the last.
+ * Returns a schedule's status for a cluster restored from one of its backups. That backup's copy of the store was taken
+ * mid-run, so it shows the run as in progress; this marks it as finished.
  */
 export function reportRestored(
   { status = {} }: BackupSchedule,

@@ -46,7 +46,7 @@ export async function reconcileBackups(deps: BackupDeps, signal: AbortSignal): P
   const queue = createWorkQueue({
     name: resource.plural,
     workers: 4,
-    // Spare workers serve the other schedules, because a tenant can prolong the backups that cover its namespace.
+    // A tenant can prolong the backups of its namespace, so schedules for other namespaces get spare workers.
     spareWorkers: 4,
     namespaceOf: (name) => informer.get(name)?.spec.namespaces?.toSorted().join() ?? '',
     deadlineMs: longestRunMs,

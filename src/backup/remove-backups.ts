@@ -4,8 +4,8 @@ import { listBackups, listSiblings } from './catalog.ts';
 import { isRepositoryName, Repository, type RepositoryPlace, type Work } from './restic/repository.ts';
 
 /**
- * Removes the backups that `choose` picks from those of `current`'s schedule, and the repositories that only they use. Each label
- * goes last, so the next run finishes an interrupted removal. The space in a repository that stays is freed by a prune.
+ * Removes the backups that `choose` picks from `current`'s schedule, and the repositories that only they use. A backup's
+ * summary file goes last, so that the next run can finish an interrupted removal. Repositories that stay need a later prune.
  */
 export async function removeBackups(
   place: RepositoryPlace,
@@ -25,7 +25,7 @@ export async function removeBackups(
     const repository = new Repository(place, name);
     if (!remaining.some((one) => one.repository === name))
       await repository.files.removeAll(signal, onProgress);
-    // A former repository may have another key, or be damaged. It is removed whole with its last backup.
+    // Only the current repository is edited. An older one may have another key or be damaged, and goes with its last backup.
     else if (name === current.repository)
       await repository.forget(
         users.map(({ id }) => id),

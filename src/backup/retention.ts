@@ -12,8 +12,8 @@ const weekOf = (label: BackupLabel): number => Math.floor((dayOf(label) + 3) / 7
 const monthOf = ({ startedAt }: BackupLabel): string => startedAt.slice(0, 'YYYY-MM'.length);
 
 /**
- * Returns the backups that no rule keeps once `current` is finished. `labels` are all those of the destination, newest first. A
- * partial backup never displaces a complete one, and the current one stays even if the clock was set back.
+ * Returns the backups that no retention rule keeps once `current` is finished. `labels` describes all backups, newest first. A
+ * partial backup never displaces a complete one, and `current` stays even if the clock was set back.
  */
 export function listExpired(
   labels: readonly BackupLabel[],
@@ -29,7 +29,7 @@ export function listExpired(
   const recent =
     oldestComplete === undefined ? finished : finished.slice(0, finished.indexOf(oldestComplete));
   const byCalendar = (periodOf: (label: BackupLabel) => number | string, count: number): BackupLabel[] =>
-    // The second list adds a partial backup for each period that has no complete one.
+    // The second pass also keeps a partial backup for each period that has no complete one.
     [complete, finished].flatMap((candidates) =>
       [...Map.groupBy(candidates, periodOf).values()]
         .slice(0, count)

@@ -14,7 +14,7 @@ import { whileMoving } from './while-moving.ts';
 export interface Run extends Pick<BackupOrder, 'report'> {
   readonly place: RepositoryPlace;
   readonly spec: Omit<BackupScheduleSpec, 'to'>;
-  /** The label of the unfinished backup. */
+  /** The summary (`backup.json`) of the backup to write, still marked as unfinished. */
   readonly label: BackupLabel;
   /** Reports a problem that does not fail the backup. */
   readonly warn: (reason: 'RemovalFailed' | 'RepositoryDamaged', message: string) => void;
@@ -43,8 +43,8 @@ export async function runBackup(deps: TakingDeps, run: Run, signal: AbortSignal)
   const directory = new BackupDirectory(place.backupStore, label.id, place.key);
   const removeUnfinished = (work: Work): Promise<void> =>
     removeBackups(place, label, (siblings) => siblings.filter(({ state }) => state === 'Unfinished'), work);
-  // Write the label first: once an interrupted run's label is removed, nothing else names its repository. On a full disk,
-  // remove first.
+  // Write our summary before removing interrupted backups, so that their repository stays referenced. If that fails, as on a
+  // full disk, remove them first.
   await inTime((work) =>
     directory
       .writeLabel(label, work.signal)

@@ -3,9 +3,9 @@ import type { Chunks } from './backup-store.ts';
 const mebibyte = 1024 * 1024;
 
 export interface PartLimits {
-  /** The part size of an object that is no larger than `largeBytes`. */
+  /** The multipart upload's part size for an object of at most `largeBytes`. */
   readonly smallBytes: number;
-  /** The part size of any other object, and the most that is held in memory. */
+  /** The part size for larger objects. It also bounds how much is buffered in memory. */
   readonly largeBytes: number;
   readonly maxParts: number;
 }

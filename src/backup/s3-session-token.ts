@@ -32,7 +32,7 @@ export function addSessionToken(request: SignedRequest, token: string, secretAcc
     ...['', names.join(';'), headers.get('x-amz-content-sha256')],
   ].join('\n');
   const stringToSign = [algorithm, headers.get('x-amz-date'), scope, sha256Hex(canonicalRequest)].join('\n');
-  // The scope's date, region, service and terminator derive the key, which then signs.
+  // SigV4: chain HMACs over the scope's date, region, service and terminator to derive the key, then over the string to sign.
   const signature = [...scope.split('/'), stringToSign]
     .reduce(
       (key, text) => createHmac('sha256', key).update(text).digest(),

@@ -46,8 +46,8 @@ export async function takeBackup(
 ): Promise<BackupIndex> {
   const { writer, schedule, selection } = order;
   const atStart = listWanted(await listObjects(deps, signal), selection);
-  // List the objects before and after packing the store, to cover every disk that it mentions. Pack it first, so that
-  // it excludes this backup's Snapshots.
+  // The objects are listed before and after packing the store, to cover every disk that it mentions. The store is packed
+  // before any disk is captured, so that it excludes this backup's temporary Snapshots.
   const archive = await whileMoving(
     deps.clock,
     async (_, until) => buffer(await deps.packStore(until)),
@@ -56,7 +56,7 @@ export async function takeBackup(
   const objects = await listObjects(deps, signal);
   const listed = [...atStart, ...listWanted(objects, selection)];
   const wanted = [...new Map(listed.map((one) => [one.uid, one])).values()];
-  // Empty backups would otherwise replace the useful ones.
+  // Fail if the selection matches nothing, or retention would replace useful backups with empty ones.
   if (wanted.length === 0 && (selection.namespaces ?? selection.selector) !== undefined)
     throw new Error("the schedule's namespaces and selector match no instance, volume or image");
   const failed = new AbortController();
@@ -72,7 +72,7 @@ export async function takeBackup(
   const savingDisks = (writer.isConcurrent ? Promise.resolve() : savingStore).then(() =>
     saveGroups(deps, order, { groups: alternateNamespaces(groupSubjects(wanted, objects)), progress }, until),
   );
-  // The disks' members send the disks, so this member can save the images meanwhile. Only one of the two reports progress.
+  // Other members upload the disks, so this member saves the images meanwhile. Images report progress only after the disks.
   let report: BackupOrder['report'] = () => Promise.resolve();
   const disksDone = savingDisks.then(() => (report = order.report));
   const savingImages = (writer.isConcurrent ? savingStore : disksDone).then(() =>

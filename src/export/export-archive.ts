@@ -29,7 +29,7 @@ export interface ExportOrder {
 
 type Subject = Pick<ExportIndex, 'instance' | 'volume'>;
 
-/** Yields the file of an export. The first chunk is empty, and comes once the API has allowed every step. */
+/** Yields an export archive. The first chunk is empty, and signals that the API has authorized every step. */
 export async function* exportArchive(
   client: Client,
   { of, withSnapshots, at, spoolDirectory }: ExportOrder,
@@ -61,7 +61,7 @@ export async function* exportArchive(
   }
 }
 
-/** Refuses a subject without a disk, whose snapshot would wait for one. */
+/** Refuses an instance or volume that has no disk yet, because its snapshot would wait for one. */
 async function readSubject(client: Client, of: SnapshotOf, at: Snapshot | undefined): Promise<Subject> {
   const { kind, name } = of;
   const instance = kind === 'Instance' ? await read(client, instances, name) : undefined;
@@ -99,7 +99,7 @@ async function listTaken(
   );
 }
 
-/** The disk may have more IDs than the spec asks for: the setting was removed, or is in a profile that the importer lacks. */
+/** Records the disk's real ID count in `idmapSize`, which may have been unset, or be in a profile that the importer lacks. */
 function withIdCount(subject: Subject, idCount: number): Subject {
   const { instance } = subject;
   // A disk reserves user IDs in whole multiples of 65,536.

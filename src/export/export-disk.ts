@@ -14,7 +14,7 @@ import { sendContent } from '../runtime/send-content.ts';
 import type { Client } from '../restore/client.ts';
 
 const mebibyte = 1024 ** 2;
-/** The database may be on the same file system. */
+/** The free space that spooling must leave, because the database may be on the same file system. */
 const keptFreeBytes = 1024 * mebibyte;
 const recheckBytes = 16 * mebibyte;
 
@@ -36,7 +36,7 @@ export async function* exportDisk(
     yield Buffer.alloc(0);
     await using spool = await openNamelessFile(spoolDirectory).catch(() => undefined);
     const measured = await spoolWhileItFits(response, spool, spoolDirectory);
-    // Access times and tar's process ID make the second packing differ slightly in size.
+    // Without a spool file, add a margin: access times and tar's PID make the second packing differ slightly in size.
     const sizeBytes = measured.spool ? measured.sizeBytes : Math.ceil(measured.sizeBytes * 1.01) + mebibyte;
     const content = measured.spool
       ? readRange(measured.spool, { start: 0, end: sizeBytes })

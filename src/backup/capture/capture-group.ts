@@ -21,7 +21,7 @@ type Results = Map<string, Error | Snapshot>;
 
 interface Capture {
   readonly schedule: string;
-  /** Whether the members understand `spec.group`. */
+  /** Whether all members run a release that supports a Snapshot's `spec.group`. */
   readonly hasGroups: boolean;
   readonly results: Results;
 }
@@ -39,8 +39,8 @@ const snapshotLifeMs = 48 * 3_600_000;
 const replaced = 'it was replaced by another object with the same name';
 
 /**
- * Takes a Snapshot of each subject at one moment, and returns it or the failure by the subject's uid. Rejects only if the signal
- * aborts. The caller deletes the Snapshots by their label, also after a failure.
+ * Snapshots each instance and volume (the subjects) at one moment, and returns each Snapshot or failure by the subject's uid.
+ * Rejects only if the signal aborts. The caller deletes the Snapshots by their label, also after a failure.
  */
 export async function captureGroup(
   deps: ContentDeps,
@@ -52,7 +52,7 @@ export async function captureGroup(
   try {
     const cluster = await deps.clusterApi.get(clusters, { name: clusterName }, signal);
     const hasGroups = (cluster?.status?.featureLevel ?? groupsFeatureLevel) >= groupsFeatureLevel;
-    // A subject may have moved since it was grouped.
+    // Look up each subject's member again, because it may have moved since the group was formed.
     const members = new Map<Wanted, string>();
     for (const subject of group)
       await findMember(deps, subject, signal).then(
@@ -86,7 +86,7 @@ async function captureTogether(
   capture: Capture,
   signal: AbortSignal,
 ): Promise<void> {
-  // `recoverDisk` recognizes a snapshot without an object by this name.
+  // `recoverDisk` relies on this name to recognize a backup's leftover snapshot that has no Snapshot object.
   const word = `backup-tmp-${randomBytes(3).toString('hex')}`;
   const names = new Map(subjects.map((subject) => [subject, nameSnapshotOf(describeSource(subject), word)]));
   const blocker =
@@ -174,7 +174,7 @@ function evaluateTaking(
   if (ready?.status === 'True') return { result: findSource(seen)?.uid === uid ? seen : new Error(replaced) };
   const message = `no snapshot was taken: ${ready?.message ?? 'its member has not processed it'}`;
   if (ready?.reason === 'Failed') return { result: new Error(message) };
-  // The snapshot that the others wait for times out first.
+  // A snapshot that waits for its group gets twice as long, so that the one that blocks the group times out first.
   const limitsMs: Record<string, number> = {
     Taking: longestTakingMs,
     [waitingForGroupReason]: 2 * patienceMs,

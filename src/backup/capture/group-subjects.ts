@@ -21,9 +21,9 @@ type Attachment = readonly [instance: string, volume: string];
 const maxInstances = 8;
 
 /**
- * Partitions the wanted instances and volumes, and leaves out images. An instance is grouped with the volumes that it can write
- * on its own member, and so with their other writers there. If that joins too many instances, their shared volumes are captured
- * separately.
+ * Groups the instances and volumes that must be snapshotted together; images are left out. An instance is grouped with the
+ * writable volumes on its member, and through them with their other writers. If such a group has too many instances, the
+ * volumes that they share are snapshotted separately.
  */
 export function groupSubjects(wanted: readonly Wanted[], objects: Objects): readonly Group[] {
   const subjects = wanted.filter(({ kind }) => kind !== 'Image');

@@ -114,7 +114,7 @@ async function check(
   }
 }
 
-/** An isolated restore has merged the profiles into the spec. */
+/** Describes the probe that the instance passed. Profiles need no lookup: the drill's restore merged them into the spec. */
 function describeProbe({ spec }: Instance): string | undefined {
   if (spec.backup?.drillCommand !== undefined) return 'passed backup.drillCommand';
   const { command, port } = spec.readiness ?? {};

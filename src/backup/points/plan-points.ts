@@ -31,8 +31,8 @@ export function groupItems({
 }
 
 /**
- * Returns a RestorePoint for each namespace that has not been recreated since the backup, or that the schedule
- * allows to inherit the backup.
+ * Returns a RestorePoint for each namespace in a backup. A namespace that was recreated since gets none, unless the schedule
+ * lets it inherit the backup.
  */
 export function buildPoints(
   schedule: BackupSchedule,

@@ -25,8 +25,8 @@ export interface PointDeps extends BackupDeps {
 }
 
 /**
- * The backups of a schedule for which this process has created RestorePoints. Only the cluster deletes a RestorePoint,
- * so no backup is read twice.
+ * The backups of a schedule for which this process has created RestorePoints. Users cannot delete RestorePoints, so these
+ * backups need not be read again.
  */
 interface Published {
   readonly version: string;
@@ -83,7 +83,7 @@ async function reconcile(
   const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
   if ((cluster?.status?.featureLevel ?? 0) < 4) return { recheckMs: upgradeMs };
   const { items } = await clusterApi.list(restorePoints, { fieldSelector: `spec.schedule=${name}` }, signal);
-  // Access is withdrawn even if the destination cannot be reached.
+  // Delete revoked RestorePoints first, so that this works even if the destination cannot be reached.
   const granted = await retain(deps, items, (one) => isGranted(schedule, one), signal);
   if (schedule === undefined) return undefined;
   const version = describeVersion(schedule);

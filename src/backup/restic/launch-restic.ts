@@ -25,13 +25,13 @@ const helpMs = 60_000;
 const stuckFlag = '--stuck-request-timeout';
 
 /**
- * Starts restic, which reaches its repository only through `serve`, and so never has the destination's credentials. Under root it
- * runs in a jail without privileges, network or the host's files. `stack` removes what it needed.
+ * Starts restic, which reaches its repository only through `serve`, and so never has the destination's credentials. Under root
+ * it runs in a jail without privileges, network or the host's files. Disposing `stack` cleans up.
  */
 export async function launchRestic(launch: Launch, stack: AsyncDisposableStack): Promise<ResticProcess> {
   const program = await findRestic();
   const args = [...(await listPatienceFlags(program)), ...launch.args];
-  // The work of a large request is bounded by the caller's deadline.
+  // No HTTP timeouts: a large request may take long, and the caller has its own deadline.
   const server = createServer({ requestTimeout: 0, keepAliveTimeout: 0 });
   stack.defer(() => server.close().closeAllConnections());
   return ((await canJail()) ? launchJailed : launchAsUser)(program, { ...launch, args }, server, stack);
@@ -101,7 +101,7 @@ async function launchAsUser(
     serve(request, response);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const { port } = server.address() as AddressInfo; // it listens on TCP
+  const { port } = server.address() as AddressInfo; // the server listens on TCP
   const repository = `rest:http://127.0.0.1:${port}${prefix}/`;
   const env = { RESTIC_REPOSITORY: repository, RESTIC_PASSWORD: password, TMPDIR: tmpdir() };
   return spawn(program, ['--no-cache', ...args], { env });

@@ -14,7 +14,7 @@ const script = `
  */
 export async function repairCache(workDirectory: string, signal: AbortSignal): Promise<void> {
   if (!(await canJail())) return;
-  // The jail's user controls this tree, so root does not walk it.
+  // Run the check inside the jail: its user controls the cache directory, so root must not walk it.
   const jail = [...describeJail(resticUser), `--disk=${join(workDirectory, 'cache')}`];
   const child = spawnJailed([...jail, '--', 'sh', '-c', script], {
     stdio: 'ignore',

@@ -80,7 +80,7 @@ export class RepositoryFiles {
     return this.#removeFiles(/(^|\/)([\da-f]{64}|config)(\.part)?$/, signal, onProgress);
   }
 
-  /** On a full disk, a prune could not write the lock and the index that it needs to free space. */
+  /** Throws if the destination is nearly full. A prune needs the reserve to write its lock and index. */
   async requireSpace(reserveBytes = 64 * mebibyte): Promise<void> {
     const freeBytes = (await this.#backupStore.measureFreeBytes?.()) ?? Infinity;
     if (freeBytes < reserveBytes)

@@ -25,7 +25,7 @@ const namePattern = /^[a-z][a-z\d-]*\.restic$/;
 const forgetAtOnce = 5_000;
 const maxReads = 3;
 
-/** Whether this is a valid repository name. A damaged backup label may contain an invalid one. */
+/** Whether this is a valid repository name. A backup's damaged summary file may contain an invalid one. */
 export function isRepositoryName(name: string | undefined): name is string {
   return namePattern.test(name ?? '');
 }
@@ -50,7 +50,7 @@ export class Repository {
     input: Chunks,
     work: Work,
   ): Promise<{ readonly snapshot: string; readonly addedBytes: number }> {
-    // --force skips the search for a parent snapshot, which would read every snapshot although a stream cannot use one.
+    // --force skips the search for a parent snapshot, which reads every snapshot and is useless for a backup from stdin.
     const flags = [
       '--quiet',
       '--force',
@@ -142,7 +142,7 @@ export class Repository {
     const session = new RestSession(this.files, access, onProgress);
     const args = access === 'read' ? ['--no-lock', ...words] : words;
     const password = key?.identity ?? keylessPassword;
-    // A reader must see the destination itself: the cache would hide damage.
+    // Reads bypass restic's cache, which would hide damage at the destination.
     const cache = access === 'read' ? undefined : workDirectory;
     return {
       session,

@@ -50,11 +50,11 @@ export class RestSession {
       await this.#change({ type, name }, request, signal);
       response.end();
     }
-    // restic renews its lock even while it is stuck.
+    // Lock requests do not count as progress, because restic renews its lock even while it is stuck.
     if (type !== 'locks') this.#onProgress();
   }
 
-  /** Reads the locks at once: restic would retry for a minute to read one that another process has removed since. */
+  /** Lists files, and buffers locks: restic would retry for a minute to read a lock that has since been removed. */
   async #list(type: FileType, signal: AbortSignal): Promise<readonly object[]> {
     const files = await this.#files.list(type, signal);
     if (type !== 'locks') return files;
@@ -116,9 +116,9 @@ export class RestSession {
     return this.locks.size > 0 && (!isRemoval || this.#access === 'prune');
   }
 
-  /** A member that was paused or cut off must not go on pruning once another one writes. */
+  /** Throws if restic's lock is gone, so that a member that was paused cannot keep pruning while another one writes. */
   async #requireLock(signal: AbortSignal): Promise<void> {
-    // Iterates the live set, which has the new lock before a renewal removes the old one.
+    // Iterate over the set itself, not a copy: a renewal during the loop adds the new lock before it removes the old one.
     for (const name of this.locks) if (await this.#files.has({ type: 'locks', name }, signal)) return;
     throw new Error('the lock of the repository was removed: a later backup has taken over');
   }

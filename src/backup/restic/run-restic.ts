@@ -61,7 +61,7 @@ export async function* runRestic(
   yield* child.stdout as AsyncIterable<Buffer>;
   const failure = await ended;
   signal.throwIfAborted();
-  // restic's message does not show whether its cache is the cause. If the repair fails too, restic's failure matters more.
+  // Repair the cache after any failure, because restic's message does not show if it is the cause. Report only restic's error.
   if (failure instanceof ResticError && launch.workDirectory !== undefined)
     await repairCache(launch.workDirectory, signal).catch(() => undefined);
   if (failure !== undefined) throw failure;

@@ -9,7 +9,7 @@ export interface Saving {
   readonly label: Pick<BackupLabel, 'id' | 'schedule'>;
   readonly file: string;
   readonly chunks: Chunks;
-  /** This many bytes at the start go into the index instead. */
+  /** The length of the content's header, which is stored in the backup's index instead of in restic. */
   readonly headBytes?: number | undefined;
 }
 
@@ -19,7 +19,7 @@ export interface Transfer {
   readonly onProgress: (sizeBytes?: number) => void;
 }
 
-/** An image's templates can make the metadata large, and the index has a size limit. */
+/** The largest header that goes into the index, whose size is limited. An image's templates can make a header large. */
 const maxHeadBytes = 32 * 1024;
 
 export async function saveContent(

@@ -1,19 +1,19 @@
-// The on-disk layout is described in the kernel's Documentation/filesystems/ext4/. Nothing that is read is trusted.
+// The on-disk layout is described in the kernel's Documentation/filesystems/ext4/. The disk's content is untrusted input.
 import type { ReadAt } from '../partitions.ts';
 
 export interface FileSystem {
   readonly read: ReadAt;
   readonly blockBytes: number;
-  /** Whether it was in use. Its inodes may then be outdated, and point to blocks that other files have reused. */
+  /** Whether the file system was not unmounted cleanly. Its inodes may then point to blocks that other files have reused. */
   readonly needsRecovery: boolean;
   readonly hasErrors: boolean;
-  /** `writeback` is an internal journal that may commit an inode before its data. */
+  /** The kind of journal. `writeback` is an internal one with data=writeback, which may commit an inode before its data. */
   readonly journal: 'external' | 'internal' | 'none' | 'writeback';
   readonly readInode: (number: number) => Promise<Inode>;
 }
 
 export interface Inode {
-  /** Includes the file type. */
+  /** The permission bits and the file type, as in `st_mode`. */
   readonly mode: number;
   readonly uid: number;
   readonly gid: number;
@@ -31,7 +31,7 @@ const features = { recover: 0x4, metaGroups: 0x10, wide: 0x80 } as const;
 const states = { clean: 0x1, errors: 0x2 } as const;
 const hasJournal = 0x4;
 const writebackMode = 0x60;
-/** All incompatible features but compression, an external journal's own device and data in directory entries. */
+/** The supported INCOMPAT feature bits: all except compression, journal_dev and dirdata. */
 const knownFeatures = 0x3_e7d6;
 
 export function corrupt(why: string): Error {
@@ -47,7 +47,7 @@ export async function openFileSystem(read: ReadAt): Promise<FileSystem> {
   const superblock = await read(superblockAt, superblockEnd - superblockAt);
   const [inodeCount, blockShift, inodesPerGroup, incompatible] = [0x0, 0x18, 0x28, 0x60].map((at) =>
     superblock.readUInt32LE(at),
-  ) as [number, number, number, number]; // one number for each of the four offsets
+  ) as [number, number, number, number]; // `map` keeps the length, which the compiler cannot infer
   if ((incompatible & ~knownFeatures) !== 0)
     throw new Error('its file system has features that are not supported');
   const blockBytes = 1_024 * 2 ** blockShift;
@@ -92,7 +92,7 @@ function locateDescriptor(
 ): number {
   const perBlock = Math.floor(blockBytes / descriptorBytes);
   const [index, within] = [Math.floor(group / perBlock), (group % perBlock) * descriptorBytes];
-  // A file system that has grown a lot keeps further descriptors in the first of the groups that they describe.
+  // With the meta_bg feature, later group descriptors are stored in the first of the block groups that they describe.
   const isScattered =
     (superblock.readUInt32LE(0x60) & features.metaGroups) !== 0 &&
     index >= Math.max(1, superblock.readUInt32LE(0x104));
