@@ -381,8 +381,8 @@ function buildLogins(deps: ApiServerDeps, links: Links, registry: KindRegistry) 
 }
 
 /**
- * Answers `Expect: 100-continue`. For a pipelined request, Node's default would write the 100 response into the middle of
- * another response. Such a client gets none, and sends its body anyway.
+ * Answers `Expect: 100-continue`, except for a pipelined request: Node's default would write that 100 response into the middle
+ * of the previous response. The client then sends its body without one.
  */
 function inviteBodies(server: Http2SecureServer): void {
   server.on('checkContinue', (request: AnyRequest, response: AnyResponse) => {

@@ -119,8 +119,8 @@ async function authenticateRequest(exchange: Exchange, deps: RequestDeps): Promi
 }
 
 /**
- * A member with an outdated release may misread what the others write. Its own host agent is exempt, to report when the
- * block ends.
+ * Refuses requests while this member's release is too old for the cluster, because it may misread what the others write. The
+ * cluster's own components are exempt, so that the host agent can report when the block ends.
  */
 function refuseWhileBlocked(info: RequestInfo, user: User, { findBlock }: RequestDeps): void {
   const block = info.isResource && levelOf(user, info) !== 'cluster' ? findBlock() : undefined;
@@ -202,7 +202,7 @@ async function answerResource(
   return answer.kind === 'written' ? undefined : showAnswer(answer, context, deps.clock);
 }
 
-/** The cluster's own components are exempt, because the host agent must read a status to correct it. */
+/** Whether a user's request reads instance status. Cluster components are exempt: they read a stale status to fix it. */
 function showsInstanceStatus(info: ResourceRequest, user: User): boolean {
   const { group, resource, verb } = info;
   const isInstance = group === '' ? resource === 'pods' : group === musterGroup && resource === 'instances';
@@ -232,7 +232,7 @@ async function isStillAllowed(exchange: Exchange, info: RequestInfo, deps: Reque
     authorizeRequest(exchange, { info, user, deps });
     return true;
   } catch {
-    // Whatever the cause, the client reconnects and then gets the error.
+    // Any error ends the stream. The client reconnects, and then gets the actual error.
     return false;
   }
 }

@@ -47,12 +47,12 @@ function listOwnPlaces(directories: OwnDirectories | undefined): readonly Hidden
   ];
 }
 
-/** A user has to know where a file to import belongs. */
+/** Hides the data directory, but keeps paths below import/, because users need to know where to put a file. */
 function describeDataDirectory(path: string): HiddenPlace {
   return { path, name: 'data directory', keep: (below) => (below.startsWith('/import/') ? below : '') };
 }
 
-/** Includes the other members' places, because a move or a copy reports their errors too. */
+/** Lists the stored pool and backup paths of all members, because a move or a copy reports other members' errors too. */
 function listStoredPlaces(store: StoreReader): readonly HiddenPlace[] {
   const view = viewStore(store);
   const pools = view.list(storagePools).flatMap(({ metadata, spec, status }) =>

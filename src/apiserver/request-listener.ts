@@ -169,7 +169,7 @@ function open(
   const method = request.method ?? 'GET';
   const url = rewriteWatchPrefix(parseUrl(request.url ?? '/'));
   const info = parseRequestInfo(method, url);
-  // LXD's API has long waits and uploads on any route. The requests that it makes in turn have their own deadlines.
+  // Any route of LXD's API may wait or upload for long, so it has no deadline. Its internal API requests have their own.
   const isStream =
     info?.isResource === true ? info.verb === 'watch' || isStreamed(info) : isLxdPath(url.pathname);
   const deadline: Deadline | undefined = isStream

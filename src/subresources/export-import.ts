@@ -34,7 +34,7 @@ type Serve = (
 
 /** A transfer must end before its temporary objects expire. */
 const limitMs = temporaryMs - 3_600_000;
-/** The end of an upload is read ahead, so that the client can disconnect while the last disk is verified. */
+/** How much of an upload is buffered ahead, so that the client can disconnect while the last disk is verified. */
 const readAheadBytes = 8 * 1024 ** 2;
 const heartbeatMs = 10_000;
 
@@ -50,7 +50,7 @@ export function createExportImport(deps: ExportImportDeps): readonly StreamedSub
     plural: snapshotSources[kind].plural,
     name,
     verbs: [verb],
-    // An import has no object yet, and an export reads it with the caller's rights.
+    // Skip the object lookup: an import has no object yet, and an export reads it with the caller's permissions.
     find: (subject) => ({ name: subject }),
     async handle(asked) {
       const { namespace = '', object, connectAsUser, stopping: lasting } = asked;

@@ -39,7 +39,7 @@ export interface ForwardDeps extends Surroundings {
 /** A member's port takes 16 KiB of URL and headers; only an in-process client can send much more. */
 const maxUrlBytes = 16_000;
 const answerDeadlineMs = 15_000;
-/** A member that has just returned answers before it is marked online again. */
+/** How long an offline member may be silent before it is cut off. One that just returned answers before it is online. */
 const offlineLookMs = 3_000;
 /** Names the member that forwarded a request, so that it is never forwarded twice. */
 const forwardedHeader = 'muster-forwarded-by';
@@ -123,7 +123,7 @@ export async function forwardRequest(
     stopLooking = cutWhenSilent(socket ?? answer.socket, clock, () => !isWhole() && isOffline(member));
     const upgrade = asUpgrade(response);
     if (socket !== undefined && upgrade !== undefined) {
-      // The other member notices a revoked permission, but not a sign-out. `destroySoon` first flushes the client's bytes.
+      // Close on abort, because the other member cannot see the user's sign-out. `destroySoon` flushes pending bytes first.
       signal.addEventListener('abort', () => socket.destroySoon(), { once: true });
       await joinConnections(upgrade, { answer, socket, head });
     } else await passAnswer(answer, asked);
@@ -167,7 +167,7 @@ function passHeaders(request: IncomingMessage): Record<string, string> {
   };
 }
 
-/** Names that survive as a header value. Outer spaces are trimmed and other characters misread, which would name another user. */
+/** User and group names that are safe in a header. Outer spaces or non-ASCII characters could arrive as another name. */
 const travels = /^[\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?$/;
 
 function describeUser({ name, groups }: User): Record<string, string> {

@@ -32,7 +32,7 @@ export function createImageContent(deps: ImageContentDeps): StreamedSubresource 
     name: 'content',
     verbs: ['get', 'update'],
     async handle(asked) {
-      const image = asked.object as unknown as Image; // the API server has validated it
+      const image = asked.object as unknown as Image; // the Image was validated when stored
       await (asked.verb === 'get' ? send : receive)(deps, image, asked);
     },
   };
@@ -78,7 +78,7 @@ async function receive(deps: ImageContentDeps, image: Image, asked: SubresourceR
   if (image.spec.source.file === undefined)
     throw apiError('Conflict', `image ${name} does not come from a file`);
   if (member === undefined) throw apiError('Conflict', `no member has been chosen for image ${name} yet`);
-  // With `spec.digest`, another upload is harmless: its content must have that same digest.
+  // Refuse a second upload, unless `spec.digest` is set: that forces it to have the same content.
   if (image.status?.digest !== undefined && image.spec.digest === undefined) {
     throw apiError('Conflict', `image ${name} already has its content`);
   }

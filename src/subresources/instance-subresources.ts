@@ -92,7 +92,7 @@ export function createInstanceSubresources(deps: InstanceSubresourcesDeps): read
 /** Records an Event that names the user. Commands and paths may contain secrets, so only the audit log has them. */
 function recorded({ events }: InstanceSubresourcesDeps, reason: string, action: string, serve: Serve): Serve {
   return (asked, driver) => {
-    const instance = asked.object as unknown as Instance; // the API server has validated it
+    const instance = asked.object as unknown as Instance; // the Instance was validated when stored
     events.record(instance, 'Normal', reason, `${asked.user.name} asked to ${action}`);
     return serve(asked, driver);
   };
@@ -100,7 +100,7 @@ function recorded({ events }: InstanceSubresourcesDeps, reason: string, action: 
 
 function within(capacity: SessionSlots, serve: Serve): Serve {
   return async (asked, driver) => {
-    const leave = capacity.enter(asked.object as unknown as Instance); // the API server has validated it
+    const leave = capacity.enter(asked.object as unknown as Instance); // the Instance was validated when stored
     try {
       await serve(asked, driver);
     } finally {
@@ -114,7 +114,7 @@ async function serveWhereItIs(
   serve: Serve,
   deps: InstanceSubresourcesDeps,
 ): Promise<void> {
-  const { metadata, status } = asked.object as unknown as Instance; // the API server has validated it
+  const { metadata, status } = asked.object as unknown as Instance; // the Instance was validated when stored
   if (status?.member !== undefined) return serveAt(status.member, asked, serve, deps);
   const message = `instance ${metadata.name} is not on any member yet: "muster info ${metadata.name}" shows why`;
   throw apiError('Conflict', message);

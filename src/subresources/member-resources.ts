@@ -40,7 +40,7 @@ export function createMemberResources(deps: MemberResourcesDeps): StreamedSubres
     name: 'resources',
     verbs: ['get', 'delete'],
     async handle(asked) {
-      const { name } = (asked.object as unknown as Member).metadata; // the API server has validated it
+      const { name } = (asked.object as unknown as Member).metadata; // the Member was validated when stored
       const { host, ...started } = requireStarted(deps);
       if (name !== memberName) return forwardRequest(asked, name, { ...started, what: 'disks' });
       if (asked.verb === 'delete') return wipe(host, asked, deps);

@@ -20,7 +20,7 @@ export function createNetworkState(deps: ServingDeps<{ readonly host: Host }>): 
     name: 'state',
     verbs: ['get'],
     async handle(asked) {
-      const { metadata, spec, status } = asked.object as unknown as Network; // the API server has validated it
+      const { metadata, spec, status } = asked.object as unknown as Network; // the Network was validated when stored
       const member = asked.query.get('member') ?? memberName;
       if (status?.members?.some(({ name }) => name === member) !== true)
         throw apiError('NotFound', `network ${metadata.name} is not on member "${member}"`);

@@ -52,7 +52,7 @@ export function createUsageReader({ memberName, clock, find }: UsageDeps): Usage
     // `resourceVersion=0` reads from that member's cache, because it may have no quorum.
     const path = `${stateOf(member)}?samples=true&resourceVersion=0`;
     const answer = (await askMember(member, path, new AbortController().signal)) as MemberSamples; // the samples of that member's `readOwn`
-    // A member of an earlier release answers its counters instead.
+    // A member of an earlier release returns raw counters instead of samples, which are ignored.
     return Array.isArray(answer.instances) ? answer : undefined;
   };
   const readSamples: ReadSamples = (member) => askForSamples(member).catch(() => undefined);

@@ -40,7 +40,7 @@ export function createRemoteImages(clock: Clock): StreamedSubresource {
     name: 'images',
     verbs: ['get'],
     async handle({ object, response }) {
-      const remote = object as unknown as ImageRemote; // the API server has validated it
+      const remote = object as unknown as ImageRemote; // the ImageRemote was validated when stored
       const list = await ask(remote).catch((error: unknown) => {
         throw apiError('ServiceUnavailable', `remote ${remote.metadata.name}: ${describeError(error)}`);
       });

@@ -39,7 +39,7 @@ export async function serveFiles(asked: SubresourceRequest, driver: InstanceDriv
   const over = new AbortController();
   const signal = AbortSignal.any([asked.signal, over.signal]);
   try {
-    const instance = asked.object as unknown as Instance; // the API server has validated it
+    const instance = asked.object as unknown as Instance; // the Instance was validated when stored
     const open = (hostName: string, observed: InstanceObservation): Promise<Session> => {
       requireMounts(instance, observed, work);
       return files(hostName, work, signal);
@@ -94,8 +94,8 @@ function readWork({ verb, query }: SubresourceRequest): FileWork {
 }
 
 /**
- * These actions take their path as `at`, so that an older member, which ignores `action`, rejects them instead of replacing
- * a file.
+ * Parses a request with `action`. Its path is in `at` instead of `path`, so that an older member, which ignores `action`,
+ * rejects the request instead of overwriting the file.
  */
 function readAction(verb: SubresourceRequest['verb'], query: URLSearchParams): FileWork {
   const [action, path, target] = [query.get('action'), readPath(query, 'at'), query.get('target') ?? ''];
@@ -217,7 +217,7 @@ async function requireSameDisk(
   { object, readAgain }: SubresourceRequest,
   { action, path }: FileWork,
 ): Promise<void> {
-  const [before, now] = [object, await readAgain()] as unknown as [Instance, Instance]; // the API server has validated them
+  const [before, now] = [object, await readAgain()] as unknown as [Instance, Instance]; // both are stored Instances
   if (!isHeldStill(now) && now.status?.epoch === before.status?.epoch) return;
   throw apiError(
     'Conflict',

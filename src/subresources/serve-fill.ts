@@ -41,7 +41,7 @@ async function serve(
   asked: SubresourceRequest,
   beingFilled: Set<string>,
 ): Promise<void> {
-  const object = asked.object as unknown as Instance | StorageVolume; // the API server has validated it
+  const object = asked.object as unknown as Instance | StorageVolume; // the object was validated when stored
   const { metadata, spec, status } = object;
   if (!asked.user.groups.includes(mastersGroup))
     throw apiError('Forbidden', `only the group ${mastersGroup} may fill a disk from a host directory`);

@@ -27,7 +27,7 @@ export async function serveLog(
     return endsAtRestart ? untilRestart(chunks, observed, () => driver.observe(name, signal)) : chunks;
   };
   try {
-    const instance = asked.object as unknown as Instance; // the API server has validated it
+    const instance = asked.object as unknown as Instance; // the Instance was validated when stored
     const chunks = await openInstance(driver, instance, open, 'in any state');
     const output = await beginAnswer(asked);
     // Abort on disconnect, or the log of a silent console would still be followed after the client has gone.

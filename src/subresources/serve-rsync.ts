@@ -34,7 +34,7 @@ type Exchange = (input: Readable, signal: AbortSignal) => AsyncIterable<Buffer>;
 /** `files?rsync=send` and `files?rsync=receive`: rsync for the whole root disk of a stopped container, on a WebSocket. */
 export async function serveRsync(asked: SubresourceRequest, deps: RsyncDeps): Promise<void> {
   const { query, verb } = asked;
-  const instance = asked.object as unknown as Instance; // the API server has validated it
+  const instance = asked.object as unknown as Instance; // the Instance was validated when stored
   const { name, namespace = 'default' } = instance.metadata;
   const isReceiving = verb === 'update';
   if (verb === 'delete' || query.get('rsync') !== (isReceiving ? 'receive' : 'send'))
@@ -61,7 +61,7 @@ export async function serveRsync(asked: SubresourceRequest, deps: RsyncDeps): Pr
 
 /** `content?rsync=send` of a Snapshot. */
 export async function serveSnapshotRsync(asked: SubresourceRequest, deps: RsyncDeps): Promise<void> {
-  const place = locateSnapshot(asked.object as unknown as Snapshot); // the API server has validated it
+  const place = locateSnapshot(asked.object as unknown as Snapshot); // the Snapshot was validated when stored
   if (asked.query.get('rsync') !== 'send' || place === undefined)
     throw apiError('BadRequest', 'rsync must be send, for a snapshot that has been taken');
   await serveExchange(asked, deps.clock, await openSender(asked, deps, place), asked.signal);

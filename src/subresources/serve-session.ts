@@ -58,7 +58,7 @@ export class SessionServer {
     const { request, signal } = asked;
     const response = requireUpgrade(asked);
     const protocol = chooseProtocol(request, [portProtocols[isSpdy(request) ? 'spdy' : 'websocket']]);
-    const instance = asked.object as unknown as Instance; // the API server has validated it
+    const instance = asked.object as unknown as Instance; // the Instance was validated when stored
     await openInstance(driver, instance, () => Promise.resolve());
     const connection = await takeSpdy({ request, response }, protocol);
     const cut = (): void => {
@@ -86,7 +86,7 @@ export class SessionServer {
     const { request, query, signal } = asked;
     const response = requireUpgrade(asked);
     const protocol = chooseProtocol(request, channelProtocols);
-    const instance = asked.object as unknown as Instance; // the API server has validated it
+    const instance = asked.object as unknown as Instance; // the Instance was validated when stored
     const leave = this.#slots.enter(instance);
     // The program ends with its client, even if the client closes the connection cleanly.
     const over = new AbortController();
@@ -135,8 +135,8 @@ export class SessionServer {
     signal: AbortSignal,
     open: Connect,
   ): Promise<Session | undefined> {
-    const instance = asked.object as unknown as Instance; // the API server has validated it
-    // Not disposed of, because its signal has to end the session later, when `signal` aborts.
+    const instance = asked.object as unknown as Instance; // the Instance was validated when stored
+    // No `using`: the deadline's signal must outlive this call, because it also ends the session when `signal` aborts.
     const deadline = createDeadline(this.#clock, openMs, 'opening a session', signal);
     try {
       const session = await openInstance(driver, instance, (name) => open(name, deadline.signal));

@@ -24,7 +24,7 @@ export async function serveSftp(
 ): Promise<void> {
   const { files } = driver;
   const { request, query, verb } = asked;
-  // SPDY upgrades any method, and a DELETE has been authorized to delete, not to read.
+  // SPDY can upgrade any HTTP method, but a DELETE was authorized only to delete, not to read.
   if (verb === 'delete') throw apiError('BadRequest', 'an SFTP session cannot be opened with DELETE');
   if (files === undefined) throw apiError('BadRequest', 'instances on this member have no files');
   const response = requireUpgrade(asked);
@@ -32,7 +32,7 @@ export async function serveSftp(
   if (query.get('sftp') !== (verb === 'update' ? 'write' : 'read'))
     throw apiError('BadRequest', 'sftp must be read or write');
   if (verb === 'update') await Promise.all([requireVerb(asked, 'get'), requireVerb(asked, 'delete')]);
-  const instance = asked.object as unknown as Instance; // the API server has validated it
+  const instance = asked.object as unknown as Instance; // the Instance was validated when stored
   await whileItStays(
     asked,
     clock,
@@ -58,7 +58,7 @@ export async function whileItStays(
   isUsable: (now: Instance) => boolean,
   serve: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const instance = asked.object as unknown as Instance; // the API server has validated it
+  const instance = asked.object as unknown as Instance; // the Instance was validated when stored
   const over = new AbortController();
   const end = (): void => over.abort(new Error('the session has ended'));
   const stopChecking = repeat(
@@ -67,7 +67,7 @@ export async function whileItStays(
     () => {
       asked.readAgain().then(
         (object) => {
-          const now = object as unknown as Instance; // the API server has validated it
+          const now = object as unknown as Instance; // the Instance was validated when stored
           if (hasLeft(instance, now) || !isUsable(now)) end();
         },
         (error: unknown) => {
@@ -91,12 +91,12 @@ function hasLeft(before: Instance, now: Instance): boolean {
   return isDeleted || isHeldStill(now) || now.status?.epoch !== before.status?.epoch;
 }
 
-/** The request was authorized as `update`, but SFTP and rsync also read and delete. */
+/** Throws unless the user also has `verb` on the files. SFTP and rsync are authorized as `update`, but read and delete too. */
 export async function requireVerb(
   { object, namespace, connectAsUser, user, signal }: SubresourceRequest,
   verb: string,
 ): Promise<void> {
-  const { name } = (object as unknown as Instance).metadata; // the API server has validated it
+  const { name } = (object as unknown as Instance).metadata; // the Instance was validated when stored
   const resourceAttributes = {
     group: musterGroup,
     resource: 'instances',

@@ -24,7 +24,7 @@ export async function serveInstanceState(
   asked: SubresourceRequest,
   { history, readOwn }: UsageReader,
 ): Promise<void> {
-  const { uid, name } = asked.object['metadata'] as { readonly uid: string; readonly name: string }; // validated when written
+  const { uid, name } = asked.object['metadata'] as { readonly uid: string; readonly name: string }; // a stored object
   const state = wantsHistory(asked)
     ? { history: history.ofInstance(uid) }
     : (await readOwn())?.instances[uid];

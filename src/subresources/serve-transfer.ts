@@ -66,7 +66,7 @@ export function createTransferSubresources(deps: TransferDeps): readonly Streame
 }
 
 const admitMove: Admit = ({ object, user }, call) => {
-  const instance = object as unknown as Instance; // the API server has validated it
+  const instance = object as unknown as Instance; // the Instance was validated when stored
   const { name, namespace = 'default' } = instance.metadata;
   // The target of a cancelled move may still send `end`.
   if (call.kind !== 'end' && user.name !== `system:member:${instance.status?.move?.to ?? ''}`) {
@@ -76,7 +76,7 @@ const admitMove: Admit = ({ object, user }, call) => {
 };
 
 const admitCarried: Admit = ({ object, user }, call) => {
-  const volume = object as unknown as StorageVolume; // the API server has validated it
+  const volume = object as unknown as StorageVolume; // the StorageVolume was validated when stored
   if (call.kind !== 'end' && user.name !== `system:member:${volume.status?.move?.to ?? ''}`)
     throw apiError('Forbidden', `volume ${volume.metadata.name} is not moving to ${user.name}`);
   return { volume: volumeIdOf(volume), call };
@@ -84,7 +84,7 @@ const admitCarried: Admit = ({ object, user }, call) => {
 
 /** Redirects the call from the volume to the snapshot, so that only the snapshot's files are sent. */
 const admitCopy: Admit = ({ object }, call) => {
-  const snapshot = object as unknown as Snapshot; // the API server has validated it
+  const snapshot = object as unknown as Snapshot; // the Snapshot was validated when stored
   const place = locateSnapshot(snapshot);
   if (place === undefined)
     throw apiError('Conflict', `snapshot ${snapshot.metadata.name} has not been taken yet`);
@@ -97,7 +97,7 @@ async function serve(
   admit: Admit,
 ): Promise<void> {
   const { object, query, request, user, signal } = asked;
-  const { metadata, status } = object as unknown as Instance | Snapshot | StorageVolume; // the API server has validated it
+  const { metadata, status } = object as unknown as Instance | Snapshot | StorageVolume; // the object was validated when stored
   if (!user.groups.includes(membersGroup)) {
     requireLinkedFetch(asked, admit);
     // A linked cluster may reach any member, so forward its request.

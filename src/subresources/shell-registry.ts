@@ -42,7 +42,7 @@ export class ShellRegistry {
   }
 
   async join(asked: SubresourceRequest, id: string, { open, serve }: Joining): Promise<void> {
-    const instance = asked.object as unknown as Instance; // the API server has validated it
+    const instance = asked.object as unknown as Instance; // the Instance was validated when stored
     const key = JSON.stringify([asked.user.name, instance.metadata.uid, id]);
     const kept = this.#kept.get(key) ?? this.#begin(key, asked.user.name, instance, open);
     const finish = (): void => kept.life.abort(new Error('the shell has exited'));

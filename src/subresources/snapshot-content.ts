@@ -24,7 +24,7 @@ export function createSnapshotContent(deps: SnapshotContentDeps): StreamedSubres
     verbs: ['get'],
     async handle(asked) {
       const { object, query, response, signal } = asked;
-      const snapshot = object as unknown as Snapshot; // the API server has validated it
+      const snapshot = object as unknown as Snapshot; // the Snapshot was validated when stored
       const { name } = snapshot.metadata;
       const { member, takenAt } = snapshot.status ?? {};
       if (member === undefined || takenAt === undefined) {

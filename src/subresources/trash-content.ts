@@ -22,7 +22,7 @@ export function createTrashContent(
     verbs: ['get'],
     async handle(asked) {
       const { object, response, signal } = asked;
-      const item = object as unknown as TrashItem; // the API server has validated it
+      const item = object as unknown as TrashItem; // the TrashItem was validated when stored
       const { host, clusterApi, ...started } = requireStarted(deps);
       const { pool, member = (await clusterApi.get(storagePools, { name: pool }, signal))?.status?.keeper } =
         item.spec;

@@ -79,7 +79,7 @@ function isAbout(entry: AuditEntry, { namespace, kind, name }: AuditFilter): boo
   );
 }
 
-/** Names the object as RBAC does: an exec in a Pod is one in the Instance, and a Namespace is in its own namespace. */
+/** Names the object as RBAC does: a request to a Pod counts for its Instance, and a Namespace is in its own namespace. */
 function readObjectName(reference: JsonObject, verb: string): Partial<AuditEntry> {
   const [group = '', resource, subresource, namespace, name] = [
     'apiGroup',

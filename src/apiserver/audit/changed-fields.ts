@@ -15,7 +15,7 @@ export function listChangedFields(before: unknown, after: unknown): readonly str
 }
 
 /**
- * Like `listChangedFields`, without the side effects of a client's change: kubectl's last-applied annotation, and the
+ * Like `listChangedFields`, but omits fields that change only as a side effect: kubectl's last-applied annotation, and the
  * status after a spec change.
  */
 export function listWrittenFields(

@@ -12,8 +12,8 @@ import { metadataOf } from '../registry/metadata-of.ts';
 const unlisted = new Set(['events', networkPorts.plural]);
 
 /**
- * Returns what the garbage collector deletes after this owner, directly or through other dependents. By then nothing records
- * who deleted the owner, so they are logged with that request.
+ * Returns what the garbage collector will delete after this owner, directly or through other dependents. They are audited with
+ * the owner's DELETE request, because the deleting user is no longer known when they are collected.
  */
 export function listDependents(
   { ownership, registry, store }: Pick<WriteDeps, 'ownership' | 'registry' | 'store'>,

@@ -21,10 +21,10 @@ interface Generation {
 
 // The read window is longer than any written line. It also bounds the memory of a request.
 const windowBytes = 1024 * 1024;
-// The prefix that identifies a file. It is shorter than any written line, but long enough to include the line's random
+// A log file is identified by this many leading bytes: fewer than any line has, but enough to include the first line's random
 // audit ID.
 const headBytes = 128;
-// File timestamps are coarser than the clock.
+// A margin for comparing file modification times, which are coarser than the clock.
 const slackMs = 2_000;
 
 /**

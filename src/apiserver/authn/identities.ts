@@ -33,7 +33,7 @@ export function listLogins(store: StoreReader): ReadonlyMap<string, readonly str
 }
 
 export function groupsOf({ spec }: { readonly spec?: unknown }): readonly string[] {
-  const { groups = [] } = (spec ?? {}) as Identity['spec']; // the schema has checked it
+  const { groups = [] } = (spec ?? {}) as Identity['spec']; // the Identity's schema guarantees this shape
   const own = (group: string): boolean => group.startsWith('system:') && group !== mastersGroup;
   // The schema already rejects these groups. This is a second guard against becoming a member or controller through an
   // object.

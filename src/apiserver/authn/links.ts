@@ -60,8 +60,8 @@ export function createLinks(store: StoreReader): Links {
 }
 
 function decodeLink(linkEntry: StoredEntry, recordEntry: StoredEntry): KnownLink | undefined {
-  const link = decodeStoredJson(linkEntry.value) as ClusterLink; // validated when written
-  const record = readLinkRecord(link, decodeStoredJson(recordEntry.value) as Secret); // validated when written
+  const link = decodeStoredJson(linkEntry.value) as ClusterLink; // the ClusterLink was validated when stored
+  const record = readLinkRecord(link, decodeStoredJson(recordEntry.value) as Secret); // the Secret was validated when stored
   if (record === undefined || link.metadata.deletionTimestamp !== undefined) return undefined;
   let context: SecureContext | undefined;
   return { link, record, context: () => (context ??= buildLinkContext(record)) };
@@ -77,7 +77,7 @@ export function buildLinkContext({ own }: LinkRecord): SecureContext | undefined
 
 /** Returns the TLS server name (SNI) that the client sent, or an empty string. */
 export function serverNameOf(connection: Certified | undefined): string {
-  const { servername } = (connection ?? {}) as { readonly servername?: unknown }; // only on TLS sockets
+  const { servername } = (connection ?? {}) as { readonly servername?: unknown }; // only TLS sockets have a servername
   return typeof servername === 'string' ? servername : '';
 }
 

@@ -39,7 +39,7 @@ export async function discoverProvider(
     const { status, body } = await ask(url, settings);
     if (status !== 200 || !Array.isArray(body['keys']))
       throw new Error(`${url} answered ${status} without keys`);
-    return body as unknown as JSONWebKeySet; // createLocalJWKSet validates it
+    return body as unknown as JSONWebKeySet; // createLocalJWKSet validates the keys
   };
   // Repeats discovery after a failed fetch. A provider that has changed its `jwks_uri` would otherwise appear to be down, and
   // its former keys would stay valid.
@@ -89,7 +89,7 @@ async function redeem(
   throw new Error(`${url} answered ${[...problems].join('; then ')}`);
 }
 
-/** A provider lists the methods of all its clients and may accept only one from ours. Basic is the default (RFC 6749, 2.3.1). */
+/** Returns a token request for each client authentication method to try: the provider may accept only one that it lists. */
 function listAttempts(
   form: Form,
   secret: string | undefined,

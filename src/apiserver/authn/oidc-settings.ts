@@ -13,7 +13,7 @@ const clusterKey = `${storagePrefix('muster.dev', 'clusters')}cluster`;
 
 /** Reads `Cluster.spec.oidc` from this member's cache, and parses it again only when the object has changed. */
 export function createOidcSettings(store: StoreReader): () => OidcSettings | undefined {
-  const read = memoize(({ value }: StoredEntry) => (decodeStoredJson(value) as Cluster).spec?.oidc); // validated when written
+  const read = memoize(({ value }: StoredEntry) => (decodeStoredJson(value) as Cluster).spec?.oidc); // a stored Cluster
   return () => {
     const entry = store.get(clusterKey);
     return entry && read(entry);

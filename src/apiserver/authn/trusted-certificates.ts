@@ -54,7 +54,7 @@ function followHolders(store: StoreReader): ReadonlyMap<string, Holder> {
   followEntries(store, prefixOf(identities), {
     clear: () => holders.clear(),
     put(key, entry) {
-      const identity = entry && (decodeStoredJson(entry.value) as Identity); // validated when written
+      const identity = entry && (decodeStoredJson(entry.value) as Identity); // the Identity was validated when stored
       const fingerprints = listFingerprints(identity);
       if (identity === undefined || fingerprints.length === 0) holders.delete(key);
       else holders.set(key, { name: identity.metadata.name, uid: identity.metadata.uid ?? '', fingerprints });

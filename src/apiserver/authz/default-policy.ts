@@ -9,7 +9,7 @@ import { type PolicyRule, rbacGroup } from './policy-rule.ts';
 import { cephKeysSecret } from '../../api/storage/ceph.ts';
 
 const readVerbs = ['get', 'list', 'watch'];
-// Not "*", which would include impersonating any user and granting permissions that one does not hold.
+// Listed instead of "*", which would include impersonating any user and granting permissions that one does not hold.
 const writeVerbs = ['create', 'delete', 'deletecollection', 'patch', 'update'];
 const allVerbs = [...readVerbs, ...writeVerbs];
 const healthPaths = ['/healthz', '/livez', '/livez/*', '/readyz', '/readyz/*', '/version', '/version/'];
@@ -31,7 +31,7 @@ const viewing: readonly Partial<PolicyRule>[] = [
     ],
   },
   { verbs: ['get'], apiGroups: ['muster.dev'], resources: ['imageremotes/images'] },
-  // These groups never have objects here, but clients query them.
+  // Muster has no objects in these API groups, but clients list them and should not get a 403.
   { verbs: readVerbs, apiGroups: ['apps', 'batch', 'networking.k8s.io'], resources: ['*'] },
   { verbs: readVerbs, apiGroups: ['coordination.k8s.io'], resources: ['leases'] },
   {

@@ -3,8 +3,8 @@ import { musterGroup } from '../../api/meta.ts';
 import { isPathAttributes, type Attributes } from './policy-rule.ts';
 
 /**
- * An export reads the content of snapshots, and an import writes that of images, both as the caller. So permission on that
- * content also admits the request, and no role needs a new rule. Returns undefined for any other request.
+ * Maps an `export` or `import` request to the permission that it uses internally: the content of snapshots or of images. That
+ * permission then authorizes the request, so no role needs a new rule. Returns undefined for any other request.
  */
 export function asContentAccess(attributes: Attributes): Attributes | undefined {
   if (isPathAttributes(attributes)) return undefined;

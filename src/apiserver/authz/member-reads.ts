@@ -52,12 +52,12 @@ function isReferencedOn(
   if (resource === pluralOfSource.Secret && namespace === systemNamespace) return false;
   const getProfile = (profile: string): Profile | undefined => {
     const entry = store.get(storageKey(prefixOf(profiles), { namespace, name: profile }));
-    return entry && (decodeStoredJson(entry.value) as Profile); // validated when written
+    return entry && (decodeStoredJson(entry.value) as Profile); // the Profile was validated when stored
   };
   const isWitness = (entry: StoredEntry | undefined): boolean => {
     // Only the instances that name the member are decoded.
     if (entry === undefined || !mentions(entry, JSON.stringify(member))) return false;
-    const { spec, status } = decodeStoredJson(entry.value) as Instance; // validated when written
+    const { spec, status } = decodeStoredJson(entry.value) as Instance; // the Instance was validated when stored
     return (
       [status?.member, status?.move?.to].includes(member) &&
       listReferencesWithProfiles(spec, getProfile).some(

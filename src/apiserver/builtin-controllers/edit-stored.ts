@@ -77,7 +77,7 @@ export async function removeStored(
  * namespace.
  */
 export const readDeletion = memoize(({ value }: StoredEntry) => {
-  const { deletionTimestamp, finalizers = [] } = metadataOf(decodeStoredJson(value) as JsonObject); // validated when written
+  const { deletionTimestamp, finalizers = [] } = metadataOf(decodeStoredJson(value) as JsonObject); // a stored object
   return { isDeleting: deletionTimestamp !== undefined, finalizers };
 });
 

@@ -17,7 +17,7 @@ interface EventLimits {
 }
 
 const defaultLimits: EventLimits = {
-  keptMs: 60 * 60 * 1000, // as long as Kubernetes keeps them
+  keptMs: 60 * 60 * 1000, // the same retention as in Kubernetes
   maxCount: 10_000,
 };
 const batch = { size: 100, perPass: 5 };

@@ -62,8 +62,8 @@ async function settleOwner(context: ControllerContext, owner: StoredObject, find
 }
 
 /**
- * RBAC grants by name. A user who may delete an instance must not be able to orphan its roles, and so keep access to
- * the next instance of that name.
+ * Whether the dependent is an instance's Role or binding, which must never be orphaned: RBAC grants by name, so the user would
+ * keep access to the next instance of that name.
  */
 function isRightTo(owner: StoredObject, dependent: StoredObject): boolean {
   return owner.kind.prefix === instancePrefix && dependent.kind.served.group === rbacGroup;

@@ -52,7 +52,7 @@ export function createOwnershipIndex(store: StoreReader): OwnershipIndex {
       else waiting.delete(key);
       if (uids.length === 0) deleters.delete(key);
       if (entry !== undefined || previous === undefined || dependents.size === 0) return;
-      const owner = decodeStoredJson(previous.value) as JsonObject; // validated when written
+      const owner = decodeStoredJson(previous.value) as JsonObject; // the object was validated when stored
       for (const orphan of dependents.get(metadataOf(owner).uid ?? '') ?? []) {
         suspects.add(orphan);
         deleters.set(orphan, findDeleter(owner));

@@ -14,7 +14,7 @@ import { createSessionSweep } from './session.ts';
 import { createTokenSecrets } from './token-secret.ts';
 
 const settleMs = 100; // lets a burst of changes become one pass
-const idleMs = 60_000; // Events expire without any change that would trigger a pass
+const idleMs = 60_000; // a periodic pass, because Events expire without any change that would trigger one
 
 /**
  * Runs the equivalents of Kubernetes' controllers for the built-in kinds. They run on the leader, fenced by its term, one
@@ -69,8 +69,8 @@ async function runPass(context: ControllerContext, controllers: readonly Control
     try {
       await controller(context);
     } catch (error) {
-      // After a store error, leave the rest to the next pass, if this member still leads. On a full disk, continue instead:
-      // one controller cannot write, but others delete objects, which frees space.
+      // After a store error, leave the remaining controllers to the next pass. On a full disk, continue instead: this
+      // controller cannot write, but later ones delete objects, which frees space.
       const isFull = isConsensusError(error, 'NoSpace');
       if (context.signal.aborted || (isConsensusError(error) && !isFull)) return;
       const fields = { controller: controller.name, error: describeError(error) };

@@ -120,8 +120,8 @@ function textOf(value: CelValue): string {
 }
 
 /**
- * Sets are united, and list maps are merged by key, with right items replacing left ones in place, so that rules can
- * express what an update adds. All other lists are concatenated.
+ * Implements `+` for lists. Sets are united, and list maps are merged by key, with right items replacing left ones in place,
+ * so that rules can express what an update adds. All other lists are concatenated.
  */
 export function concatLists(left: List, right: List): List {
   const identity = identities.get(left);

@@ -118,7 +118,7 @@ function estimateCall(node: Kind<'call'>, known: Known): Estimate {
   };
 }
 
-/** Gives a list result, as of `a + b`, the type of its first list argument, whose declared sizes are the better estimate. */
+/** For a list result such as `a + b`, uses the first argument's type, whose declared sizes give a better estimate. */
 function keepElements(type: CelType, [first]: readonly Estimate[]): CelType {
   return type.kind === 'list' && first?.type.kind === 'list' ? first.type : type;
 }

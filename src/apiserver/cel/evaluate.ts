@@ -131,7 +131,7 @@ function evaluateCall(node: Kind<'call'>, scope: Scope | undefined, budget: CelB
 }
 
 function callOverload({ run }: Overload, args: readonly CelValue[]): CelValue {
-  return run(...(args as never[])); // hasType has compared them with the signature
+  return run(...(args as never[])); // hasType has checked the arguments against the signature
 }
 
 function evaluateList({ items }: Kind<'list'>, scope: Scope | undefined, budget: CelBudget): CelValue {

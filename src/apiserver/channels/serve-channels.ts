@@ -25,8 +25,8 @@ const closeCodes = { done: 1000, goingAway: 1001, takenUp: 4000 };
 const maxResizeBytes = 1024;
 
 /**
- * These versions discard output that arrives before they have set up their streams (kubernetes/kubernetes#131189), and
- * do not signal when they have. A kubelet is rarely fast enough to show it.
+ * These kubectl versions discard output that arrives before they have set up their streams (kubernetes/kubernetes#131189), and
+ * do not signal when they have, so the server waits briefly. A kubelet is rarely fast enough to trigger the bug.
  */
 const clientsThatDropEarlyOutput = /^kubectl[^/]*\/v1\.3[0-4]\./;
 const clientSetupMs = 100;
@@ -82,8 +82,7 @@ function feed(socket: WebSocket, program: ServedProgram, { query, clock }: Chann
     if (!stdin.writableEnded) stdin.end();
   };
   if (!isTrue(query.get('stdin'))) end();
-  // Also ping when the program only reads slowly: the client's own pings then queue behind its input, and it would time
-  // out.
+  // Ping even if reading was paused only briefly: the client's pings queue behind its input, so it would time out.
   let hasPaused = false;
   const stopAsking = askMeanwhile(clock, () => {
     if (hasPaused) socket.ping();

@@ -47,8 +47,8 @@ export async function serveStreams(
   await Promise.race([over, complete.promise]);
   deadline.lift();
   if (connection.destroyed) return;
-  // kubectl takes an empty error stream for success, even if the connection breaks. So write a space first: the stream then
-  // parses only if a complete Status follows.
+  // kubectl treats an empty error stream as success, even if the connection broke. Writing a space first makes it fail to
+  // parse the stream unless a complete Status follows.
   streams.get('error')?.write(' ');
   feed(streams, program);
   const shown = showProgram(program, async (channel, content) => {

@@ -18,7 +18,7 @@ interface BodyQuota {
 
 const kilobyte = 1_024;
 const megabyte = kilobyte * kilobyte;
-const largestBytes = 3 * megabyte; // what the Kubernetes API server takes
+const largestBytes = 3 * megabyte; // the Kubernetes API server's body limit
 
 export const bodyQuotas: Readonly<Record<BodySender, BodyQuota>> = {
   // A join request is about 2 kB.

@@ -23,8 +23,8 @@ const maxChanges = 20;
 const periodMs = 10_000;
 
 /**
- * Limits the size and write rate of a tenant's objects. Moves and healing write to their status, which would always fail if
- * the object had no space for another field, or kept changing between read and write.
+ * Limits the size and write rate of a tenant's objects, so that the tenant cannot block a move or a failover. Those write the
+ * status, which fails if the object has no space left or keeps changing between read and write.
  */
 export class OwnerLimits {
   readonly #clock: Clock;

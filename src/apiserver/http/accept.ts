@@ -60,7 +60,7 @@ export function chooseShape(
     headerOf(request, 'accept'),
     ({ shape, encoding }) => shapes.includes(shape) && !(isStream && encoding === 'yaml'),
   );
-  // A browser cannot set the headers of a WebSocket.
+  // `drop` is also accepted as a query parameter, because a browser cannot set the Accept header of a WebSocket.
   if (chosen !== undefined && namesOwners(url.searchParams.get('drop')))
     return { ...chosen, dropsOwners: true };
   // A subresource's handler chooses its own content type, such as that of an image.

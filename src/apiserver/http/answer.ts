@@ -7,7 +7,7 @@ import { endEarlyAnswer, isStillSending, writeAll } from './early-answer.ts';
 import { indentJson, wantsIndented } from './indent-json.ts';
 import { type Exchange, headerOf, sendHead, writeChunk } from './exchange.ts';
 
-const gzipThresholdBytes = 128 * 1024; // below that, compressing costs more than sending
+const gzipThresholdBytes = 128 * 1024; // for smaller bodies, compressing costs more than sending
 const maxWarnings = { total: 4096, each: 256 }; // characters, as in Kubernetes
 const compress = promisify(gzip);
 

@@ -52,8 +52,8 @@ export function internalError(auditId: string): Status {
 }
 
 /**
- * Hides the host's paths in the response to a namespaced request, whatever the sender, because a member or a controller
- * passes the message on to a tenant. The response to an invalid object only quotes that object.
+ * Hides the host's paths in the error for a namespaced request, even from a member or controller, which may pass it on to a
+ * tenant. Validation errors are left alone, because they only quote the submitted object.
  */
 export function hideInStatus(
   status: Status,

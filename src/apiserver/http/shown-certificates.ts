@@ -18,7 +18,7 @@ export interface IssuedCertificate extends CertificateAndKey {
 export interface PinnedCertificates {
   /** Replaces the member's certificate for clients. */
   readonly anchor: CertificateAndKey;
-  /** Served to clients that have pinned an anchor, which ask for `lxdServerName`. */
+  /** Served to LXD clients that have pinned a member's certificate, and so ask for `lxdServerName` by SNI. */
   readonly leaf: CertificateAndKey;
 }
 
@@ -26,7 +26,7 @@ export interface PinnedCertificates {
 export interface ShownCertificates {
   /** Selects by SNI. Returns undefined for the default certificate. */
   readonly choose: (serverName: string) => SecureContext | undefined;
-  /** The second certificate is for clients. Members and joining hosts always get the first. */
+  /** Replaces the member's certificate. Clients get `outward` if it is given; members and joining hosts never do. */
   readonly replaceMember: (member: CertificateAndKey, outward?: CertificateAndKey) => void;
   /** Sets the custom certificate. Undefined removes it. */
   readonly showCustom: (custom: CertificateAndKey | undefined) => void;
@@ -107,9 +107,9 @@ function buildContexts(state: Shown, common: Common): Record<keyof Shown, Secure
 }
 
 /**
- * The handshake normally names the cluster's CA as the acceptable issuer, so that a browser does not offer unrelated client
- * certificates. Go's TLS would then withhold a self-signed client certificate, so the CA is omitted with every server
- * certificate that LXD's clients get.
+ * Builds the TLS options for one server certificate. The handshake normally names the cluster's CA as the only acceptable
+ * issuer, so that browsers offer no unrelated client certificates. That is left out for LXD's clients, because Go's TLS would
+ * then withhold their self-signed certificates.
  */
 function describeContext(
   one: CertificateAndKey,

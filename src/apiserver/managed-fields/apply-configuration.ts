@@ -98,8 +98,8 @@ function dropAbandoned(merged: unknown, { abandoned, owned, type }: Abandonment)
 }
 
 /**
- * Adds every parent that the schema names to the set. Appliers do not claim these, but the last manager of a field in
- * `spec.placement` implicitly owns `spec.placement` too, which is removed with that field.
+ * Adds the schema-declared parents of each field to the set. Appliers do not own parents explicitly, but a parent such as
+ * `spec.placement` must be removed together with its last field.
  */
 function withNamedParents(set: FieldSet, type: FieldType): FieldSet {
   const children = new Map<PathElement, FieldSet>();

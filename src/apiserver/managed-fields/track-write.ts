@@ -20,7 +20,7 @@ export interface UpdateTracking {
   readonly self: ManagerIdentity;
   /** The request's `metadata.managedFields`, which clients may rewrite. */
   readonly sent: unknown;
-  /** In a patch, an empty list clears the managers. In a PUT, it may come from a client that does not know the field. */
+  /** Whether the write is a patch. An empty managedFields then clears the managers, whereas in a PUT it is ignored. */
   readonly isPatch: boolean;
 }
 
@@ -49,7 +49,7 @@ export function trackWrite(tracking: Tracking, write: TrackedWrite): JsonObject 
     tracking.kind === 'apply' ? markApplied(tracking, write) : ownersAfterUpdate(tracking, write, stored);
   if (managers === undefined) return write.object;
   const encoded = encodeManagers(managers);
-  const { managedFields: _before, ...metadata } = write.object['metadata'] as JsonObject; // every object has it
+  const { managedFields: _before, ...metadata } = write.object['metadata'] as JsonObject; // every object has metadata
   const isSame = Array.isArray(stored) && isSameList(encoded, stored);
   if (isSame) return write.object;
   return {

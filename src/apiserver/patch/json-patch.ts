@@ -17,7 +17,7 @@ interface Operation {
 
 const operationNames = ['add', 'copy', 'move', 'remove', 'replace', 'test'] as const;
 const maxOperations = 10_000;
-const maxCopiedSize = 3 * 1024 * 1024; // as much as a body may have
+const maxCopiedSize = 3 * 1024 * 1024; // the size limit of a request body
 const maxMovedItems = 100_000_000; // moving this many items takes about a tenth of a second
 
 /** The document between two operations, with the cost so far. */
@@ -140,7 +140,7 @@ function valueAt(root: unknown, path: Pointer): unknown {
   }, root);
 }
 
-/** Removing the whole document leaves `value` in its place. */
+/** Applies one edit at a pointer. With an empty pointer, `value` (null for a removal) replaces the whole document. */
 function editAt(draft: Draft, op: 'add' | 'remove' | 'replace', path: Pointer, value: unknown = null): void {
   const last = path.at(-1);
   if (last === undefined) {

@@ -3,7 +3,7 @@ import type { Exchange } from '../http/exchange.ts';
 
 /** Routes that the embedding program adds to the API server, such as those for joining. */
 export interface ExtraRoute {
-  /** `/muster/v1/join`: this path, and everything below it. */
+  /** A path such as `/muster/v1/join`. The route serves that path and everything below it. */
   readonly prefix: string;
   /** The handler does its own authentication. Otherwise RBAC's nonResourceURLs apply. */
   readonly isPublic?: boolean;

@@ -152,7 +152,7 @@ async function serve(
   }
 }
 
-/** Returns what authentication reads from a connection, which a closed one no longer has. */
+/** Copies a connection's client certificate and SNI name, so that it can be authenticated again after it has closed. */
 function copyHandshake(connection: Certified | undefined): Certified & { readonly servername: string } {
   const certificate = connection?.getPeerCertificate() ?? null;
   return { getPeerCertificate: () => certificate, servername: serverNameOf(connection) };

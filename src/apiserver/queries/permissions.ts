@@ -18,7 +18,7 @@ interface PermissionDeps {
 /** Answers "who may do this" and "what may this subject do", with the same bindings and code that authorize requests. */
 export function createPermissionsQuery(deps: PermissionDeps): Query {
   return async (question) => {
-    // A user who has just revoked a permission through another member expects to see it gone.
+    // Wait for earlier writes, so that a permission that was just revoked through another member is not listed.
     await deps.store.readBarrier(question.signal);
     const found = question.parameters.has('verb') ? findWhoCan(deps, question) : findWhatCan(deps, question);
     // Remove duplicates, because the default bindings are both built in and stored.

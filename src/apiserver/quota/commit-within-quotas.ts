@@ -83,7 +83,7 @@ function countedWrite({ write, kind, place, user, object, stored }: ChargedWrite
   const { namespace, name } = place;
   const { operation } = write;
   if (namespace === undefined || operation.kind !== 'put') return undefined;
-  // A tenant that fills its quota must not be able to block changes to its limits.
+  // Quotas and Restrictions are exempt, so that a tenant with a full quota cannot block changes to its limits.
   if (kind.prefix === quotaPrefix || kind.prefix === restrictionPrefix) return undefined;
   const isSystem = user.groups.includes(membersGroup) || user.groups.includes(controllersGroup);
   const counted = { kind, operation, object, place: { namespace, name }, ...(stored && { stored }) };
@@ -93,8 +93,8 @@ function countedWrite({ write, kind, place, user, object, stored }: ChargedWrite
 }
 
 /**
- * A full quota must not block an Event, a deletion, a backup or a rename. A backup's snapshot is temporary, and a renamed one replaces
- * another.
+ * Whether a full quota must allow this object: an Event, a TrashItem, a backup's temporary snapshot, or a snapshot that
+ * replaces another in a rename.
  */
 function isForTheCluster({ prefix }: ResourceKind, object: JsonObject): boolean {
   if (prefix !== snapshotPrefix) return prefix === eventPrefix || prefix === prefixOf(trashItems);

@@ -29,8 +29,8 @@ export interface Difference {
   /** The write lowers the size of a disk. That frees nothing: the disk may hold more than its new size. */
   readonly isShrunk?: boolean;
   /**
-   * The write must be serialized with other counted writes, even if it adds nothing: removing an instance's limit and
-   * raising its profile's may each look harmless.
+   * The write must be serialized with other counted writes, even if it adds no usage. For example, removing an instance's
+   * limit and raising its profile's limit each look harmless alone, but together raise the usage.
    */
   readonly isCounted: boolean;
 }

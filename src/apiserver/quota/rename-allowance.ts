@@ -7,9 +7,9 @@ import type { CountedWrite } from './evaluate-write.ts';
 import { instancePrefix } from './prefixes.ts';
 
 /**
- * Whether the write begins a rename, by creating an instance that replaces an equal one. Such a write may exceed a quota
- * that is not exceeded yet, and counts toward usage like any other. So a full namespace allows one rename at a time, and no
- * other addition until the old instance is gone.
+ * Whether the write begins a rename, which creates an instance with the same resources as the one that it replaces. Such a
+ * write may push a namespace over its quota, unless it is already over. So a full namespace allows one rename at a time, and
+ * no other addition until the old instance is gone.
  */
 export function beginsRename({ kind, object, place, stored }: CountedWrite, store: StoreReader): boolean {
   if (kind.prefix !== instancePrefix || stored !== undefined) return false;
@@ -21,7 +21,7 @@ export function beginsRename({ kind, object, place, stored }: CountedWrite, stor
   return fields.every((field) => isDeepStrictEqual(spec[field], former.spec[field]));
 }
 
-/** Whether the write turns an instance that is waiting for a renamed instance's disk into an independent one. */
+/** Whether the write drops `renamedFrom` before the old disk has arrived, which turns a rename into a new instance. */
 export function abandonsRename({ kind, object, stored }: CountedWrite): boolean {
   if (kind.prefix !== instancePrefix || stored === undefined) return false;
   const [before, after] = [stored.object, object] as unknown as [Instance, Instance]; // validated before admission

@@ -36,7 +36,7 @@ export function createUsageIndex(store: StoreReader): UsageIndex {
   const sizeOfEntry = memoize(({ value }: StoredEntry) => sizeOf(decodeStoredJson(value)));
   const weigh = (key: string, entry: StoredEntry | undefined, previous?: StoredEntry): void => {
     const namespace = namespaceOf(key);
-    // Members limit the size of a namespace's trash items themselves.
+    // Trash items do not count against the quota, because the members enforce a separate size limit on them.
     if (namespace === undefined || key.startsWith(quotaPrefix) || key.startsWith(trashPrefix)) return;
     const more = (entry?.value.length ?? 0) - (previous?.value.length ?? 0);
     bytes.set(namespace, (bytes.get(namespace) ?? 0) + more);
@@ -91,7 +91,7 @@ function noteClaim(ledger: ComputeLedger, key: string, entry: StoredEntry | unde
   }
 }
 
-/** Extracts the claim of an instance or profile, so that the rest of the object is not kept in memory. */
+/** Extracts the quota-relevant fields of an instance or profile, so that the rest is not kept in memory. */
 export function claimOf(object: unknown): InstanceClaim & ProfileClaim {
   const { spec, status } = object as Partial<Instance>; // validated against its schema
   const { devices, profiles, resources, type } = spec ?? {};

@@ -19,7 +19,7 @@ export function describeWhomToAsk(store: StoreReader, limitKey: string, namespac
   for (const key of [limitKey, namespacePrefix + namespace, clusterKey]) {
     const entry = store.get(key);
     if (entry === undefined) continue;
-    const { annotations = {} } = metadataOf(decodeStoredJson(entry.value) as JsonObject); // validated when written
+    const { annotations = {} } = metadataOf(decodeStoredJson(entry.value) as JsonObject); // a validated, stored object
     const contact = annotations[contactAnnotation]?.trim() ?? '';
     if (contact !== '') return `ask ${plainLine(contact.slice(0, longestContact))}`;
   }

@@ -19,7 +19,7 @@ export interface Write {
 export type WriteResult =
   | { readonly kind: 'conflict'; readonly key: string }
   | { readonly kind: 'written'; readonly revision: number }
-  /** The write would have succeeded. */
+  /** A dry run: nothing was written, but the write would have succeeded. */
   | { readonly kind: 'dry-run' };
 
 export async function commitWrite(

@@ -8,7 +8,7 @@ export class LostRace extends Error {
   readonly refusal: Error;
   readonly maxAttempts: number;
 
-  /** `isShared`: the conflict was on a key that the writes of many objects share, so each loss is another write's success. */
+  /** `isShared`: the conflict was on a key that many objects' writes share. That is common, so more retries are allowed. */
   constructor(refusal: Error, isShared = false) {
     super('the write lost a race');
     this.refusal = refusal;

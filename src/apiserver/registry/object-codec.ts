@@ -32,7 +32,7 @@ export interface CodecVersions {
 
 /** The number of decoded objects that are kept per kind. */
 export const keptDecoded = 1_024;
-const quote = 0x22; // `metadata` must begin with a quoted key, because a comma is inserted before that key
+const quote = 0x22; // a comma is inserted before the first key of `metadata`, so that must start with a quote
 
 export function createObjectCodec(schema: KindSchema, versions: CodecVersions): ObjectCodec {
   // Entries are immutable, so cached data stays valid until the store drops the entry.
@@ -124,8 +124,8 @@ function findMetadata(object: JsonObject, bytes: Uint8Array): number | undefined
   let before = '{';
   for (const [key, value] of Object.entries(object)) {
     if (key === 'metadata') break;
-    // Clients send kind and apiVersion before metadata. Computing the offset past other types of value would cost more than
-    // it saves.
+    // Give up unless only strings, normally kind and apiVersion, precede metadata. Measuring other values would cost more than
+    // the offset saves.
     if (typeof value !== 'string') return undefined;
     before += `${JSON.stringify(key)}:${JSON.stringify(value)},`;
   }

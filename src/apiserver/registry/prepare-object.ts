@@ -91,8 +91,8 @@ function withNextGeneration(served: ServedKind, object: JsonObject, stored: Json
 }
 
 /**
- * Sets `Ready` to Unknown in the same write as the change, because many clients wait for it without checking its
- * generation. Only for Muster's kinds, whose controllers set it again after each change. Other controllers may not.
+ * Sets `Ready` to Unknown in the same write as a spec change, because many clients wait for it without checking its
+ * generation. Only for Muster's kinds: a third-party controller might never set it back.
  */
 function doubtReady({ group }: ServedKind, object: JsonObject): JsonObject {
   const status = object['status'] as { conditions?: readonly Condition[] } | undefined; // the stored status, which was validated when written
@@ -107,7 +107,7 @@ function doubtReady({ group }: ServedKind, object: JsonObject): JsonObject {
 /** Returns the parts whose change increments the generation: everything except metadata, and except a status subresource. */
 function content(served: ServedKind, object: JsonObject): JsonObject {
   const { metadata: _metadata, apiVersion: _apiVersion, status, ...rest } = object;
-  // This annotation changes an instance's devices, which the controllers check once for each generation.
+  // The MAC address annotation counts as spec: it changes the devices, which controllers check only once per generation.
   const hwaddrs =
     served.group === musterGroup ? metadataOf(object).annotations?.[hwaddrsAnnotation] : undefined;
   return served.statusSubresource ? { ...rest, metadata: { hwaddrs } } : { ...rest, status };

@@ -27,7 +27,7 @@ export function isReview({ served }: ResourceKind): boolean {
 
 export async function answerReview(deps: ReviewDeps, context: ResourceContext): Promise<PlainAnswer> {
   const { exchange, kind } = context;
-  // Any authenticated user may send a review without permissions, so it gets only an unauthenticated client's body budget.
+  // Reviews need no permission, so their bodies count against the small memory budget of unauthenticated clients.
   exchange.body.countAs('strangers');
   const { value } = await readObject(exchange, kind.served.kind);
   const review = kind.schema.prune(checkEnvelope(kind, value)).object;
@@ -39,7 +39,7 @@ export async function answerReview(deps: ReviewDeps, context: ResourceContext): 
 /** Never echoes a token, even to the client that sent it. */
 function hideToken({ served }: ResourceKind, spec: JsonObject): object {
   if (served.kind !== 'TokenReview') return {};
-  // Typed clients require the field.
+  // Blank the token instead of omitting it, because typed clients require the field.
   return { spec: { ...spec, token: '' } };
 }
 

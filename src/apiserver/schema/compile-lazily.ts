@@ -39,7 +39,7 @@ function compile(schema: JsonObject, allErrors: boolean): Validate {
   return (value) => {
     if (validate(value)) return [];
     const errors = validate.errors ?? [];
-    // The errors hold a reference to the value, so release them.
+    // Clear the validator's errors, which would keep the validated value in memory.
     validate.errors = null;
     return errors.flatMap(unwrap);
   };
@@ -107,7 +107,7 @@ function buildAjv(allErrors: boolean): Ajv {
     // `translateAjvErrors` writes the messages.
     messages: false,
     strict: false,
-    // A definition's schema is checked when it is written.
+    // A CRD's schema was already validated when the CRD was written.
     validateSchema: false,
     meta: false,
     // Values must have the CRD's types, and are never coerced.

@@ -14,7 +14,7 @@ export function shortenPath(path: string): string {
   return path.length <= maxPathLength ? path : `${path.slice(0, maxPathLength)}...`;
 }
 
-const maxNoted = 100; // as many as Kubernetes reports
+const maxNoted = 100; // Kubernetes reports at most 100 such fields too
 
 /**
  * Records the path of an unknown or duplicate field, up to a limit. A body can have a million of them below one huge key,

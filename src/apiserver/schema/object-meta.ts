@@ -64,7 +64,7 @@ export function warnAboutFinalizers(metadata: JsonObject): string[] {
 function checkName(metadata: JsonObject, { nameRule }: ObjectMetaRules): StatusCause[] {
   const check = nameChecks[nameRule];
   const generateName = ownProperty(metadata, 'generateName');
-  // Five characters will follow the prefix, so it may end in a dash.
+  // `generateName` may end in a dash, because five random characters are appended to it.
   const inPrefix =
     typeof generateName === 'string' && generateName !== ''
       ? check(generateName.replace(/-$/u, 'a').slice(0, 58)).map((problem) =>

@@ -15,7 +15,7 @@ const sameKeywords = [
   'multipleOf',
   'required',
   'uniqueItems',
-  'x-muster-served', // ajv ignores it, but includes it in an error's parent schema
+  'x-muster-served', // ajv ignores this keyword, but includes it in an error's parent schema
 ] as const;
 
 /**

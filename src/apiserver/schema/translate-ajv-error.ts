@@ -67,7 +67,7 @@ function bestBranches(errors: readonly ErrorObject[]): readonly ErrorObject[] {
 function translate(error: ErrorObject, path: string): StatusCause {
   const field = path === '' ? '<nil>' : path;
   const value: unknown = error.data;
-  const params = error.params as Readonly<Record<string, unknown>>; // ajv types it as any
+  const params = error.params as Readonly<Record<string, unknown>>; // ajv types params as any
   switch (error.keyword) {
     case 'required':
       return fieldCause.required(childPath(path, String(params['missingProperty'])));

@@ -41,7 +41,7 @@ export async function evictInstance(
     const differs = (field: 'resourceVersion' | 'uid'): boolean =>
       field in preconditions && preconditions[field] !== metadataOf(pod)[field];
     if (differs('uid') || differs('resourceVersion')) throw conflict(pods.kind, place.name);
-    const instance = instances.kind.codec.decode(entry) as unknown as Instance; // validated when written
+    const instance = instances.kind.codec.decode(entry) as unknown as Instance; // the Instance was validated when stored
     const { member, evacuation } = instance.status ?? {};
     if (member === undefined || evacuation?.evictedFrom?.includes(member) === true) return;
     // The status is written with the controllers' permissions, so require permission to evacuate the whole member.
@@ -51,7 +51,7 @@ export async function evictInstance(
       resource: members.plural,
       name: member,
     });
-    // In a dry run of a drain, the cordon was only a dry run too.
+    // Skip the check in a dry run, because `kubectl drain --dry-run` has not really cordoned the member.
     if (!isDryRun) requireCordon(deps, member);
     requireBudget(deps, instance);
     const noted = { from: member, ...evacuation, evictedFrom: [...(evacuation?.evictedFrom ?? []), member] };
@@ -81,9 +81,7 @@ function requireCordon({ store }: WriteDeps, name: string): void {
   );
 }
 
-/**
- * Lets the client see why it must wait. Concurrent evictions that pass this check are still carried out within the budget.
- */
+/** Throws a 429 if a disruption budget is used up. This only informs the client: the controllers enforce the budget. */
 function requireBudget({ store }: WriteDeps, instance: Instance): void {
   const spent = viewStore(store)
     .list(disruptionBudgets, instance.metadata.namespace ?? '')

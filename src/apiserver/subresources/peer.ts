@@ -89,7 +89,7 @@ function readPatched(peer: Peer, patched: JsonObject): Peer {
 /** Only the member itself may change its address, because only it knows that it is already listening there. */
 function checkAddress(context: ResourceContext, member: JsonObject, { address }: Peer): void {
   checkIsItself(context);
-  const { spec } = member as unknown as Member; // validated when written
+  const { spec } = member as unknown as Member; // the Member was validated when stored
   if (spec.address === address) return;
   throw conflict(context.kind, context.info.name ?? '', `its spec now has the address ${spec.address}`);
 }

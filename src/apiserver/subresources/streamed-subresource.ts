@@ -20,8 +20,8 @@ export interface StreamedSubresource {
 }
 
 /**
- * The header in which a member names the Session of a request that it forwards. A client that sets it can only end its own
- * shell.
+ * The header in which a forwarding member names the request's browser Session. A client that forges it can do no more than end
+ * its own shell.
  */
 export const sessionHeader = 'muster-session';
 

@@ -185,7 +185,7 @@ function isView({ info, kind }: ResourceContext, source: ResourceKind): Error {
   const { kind: shown, singular } = source.served;
   const ways: Partial<Record<ResourceVerb, string>> = {
     create: 'created from YAML: kubectl explain',
-    // Users often delete a Pod to restart it.
+    // Point to "muster restart", because Kubernetes users often delete a Pod to restart it.
     delete: `${shown === 'Instance' ? 'restarted by "muster restart", or deleted with its disk' : 'deleted'}: kubectl delete`,
   };
   const way = `${ways[info.verb] ?? 'changed: kubectl edit'} ${singular}`;

@@ -37,7 +37,7 @@ function isPythonWebSocket(headers: IncomingHttpHeaders, ownOrigin: string | und
   );
 }
 
-/** Whether a browser is requesting the bare address. */
+/** Whether a browser is requesting the server's root path, `/`. */
 export function isEntryPage({ request, method, url }: Exchange): boolean {
   return (
     url.pathname === '/' && method === 'GET' && headerOf(request, 'accept')?.includes('text/html') === true

@@ -53,8 +53,8 @@ async function identifyByCookie(exchange: Exchange, secret: string, deps: Identi
   // The session may have just been created through another member.
   if (found === undefined && (await catchUp(deps, exchange.signal)))
     found = await sessions.find('cookie', secret);
-  // Keep the cookie. A late 401 could delete that of a newer session, and without a cookie the page would get a permission
-  // error instead of a request to sign in.
+  // Do not clear the cookie: a delayed 401 could clear that of a newer session, and without a cookie the page would get a
+  // permission error instead of a request to sign in.
   if (found === undefined) throw unauthorized();
   sessions.renew(found);
   return { user: found.user, session: found.session };

@@ -80,7 +80,7 @@ export async function signOut(exchange: Exchange, deps: SessionRouteDeps): Promi
   return describe(sender?.session === undefined ? sender : undefined, hasQuorum, deps);
 }
 
-/** Refused for a cookie or with `--as`, because the code would outlive that session or the permission to impersonate. */
+/** Issues a sign-in code. Refused with a cookie or `--as`: the code would outlive the session or the impersonation. */
 export async function issueCode(exchange: Exchange, deps: SessionRouteDeps): Promise<SignInCode> {
   await requireQuorum(exchange, deps);
   const { user, token, session } = await requireSender(exchange, deps);

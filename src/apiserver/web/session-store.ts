@@ -72,7 +72,7 @@ export async function deleteSession(store: WritableStore, name: string, signal: 
 }
 
 function decode(entry: StoredEntry): StoredSession {
-  return { entry, session: decodeStoredJson(entry.value) as Session }; // only members write it
+  return { entry, session: decodeStoredJson(entry.value) as Session }; // only members write Sessions
 }
 
 function ownerOf({ spec: { user } }: Session): string {

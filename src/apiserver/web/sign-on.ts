@@ -33,7 +33,7 @@ interface Attempt {
 }
 
 const purpose = 'sign-on';
-// The provider is not asked again, so a user that it has disabled keeps access for up to this long.
+// The session's lifetime. The provider is not asked again, so a user that it disables keeps access for up to this long.
 const lifeMs = 12 * 3_600_000;
 const maxNextLength = 1_500; // the path is stored in a cookie, which holds 4 kB
 

@@ -30,7 +30,7 @@ const ofFormat =
   (name: string): Check =>
   (text) =>
     stringFormats[name]?.(text) === true ? [] : [`is not a valid ${name}`];
-/** A prefix may end in a dash, because a suffix is appended to it. */
+/** Adapts a name check to prefixes, which may end in a dash because a suffix is appended. */
 const asPrefix =
   (check: Check): Check =>
   (text) =>

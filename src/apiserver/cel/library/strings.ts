@@ -4,7 +4,7 @@ import { type Overload, costing, scan, sumOf } from '../overload.ts';
 import { formatText } from './format-text.ts';
 
 const firstSize = { ...scan, size: ([size = 0]: readonly number[]): number => size };
-/** The second string may start at any position of the first. */
+/** The cost of a substring search: the second string may be compared at every position of the first. */
 const search = {
   cost: ([text = 0, part = 0]: readonly number[]): number =>
     Math.ceil(text * 0.1) * Math.max(1, Math.ceil(part * 0.1)),

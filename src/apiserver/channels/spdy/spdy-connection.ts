@@ -144,7 +144,7 @@ export class SpdyConnection {
           this.#connection.write(buildControl(controlTypes.reset, id, resetReasons.cancelled));
       },
     });
-    stream.on('error', () => undefined); // the stream's user sees it as closed
+    stream.on('error', () => undefined); // the stream's reader sees the close event instead
     this.#streams.set(id, stream);
     await this.#send(buildAcceptance(id, { isFirst: !this.#hasAccepted }));
     this.#hasAccepted = true;

@@ -35,7 +35,7 @@ export class SpdyStream extends Duplex {
   untilWritable(): Promise<void> {
     return new Promise<void>((resolve) => {
       this.#continue = resolve;
-      // Its reader may have destroyed it.
+      // A stream that its reader has already destroyed would never become writable.
       if (this.destroyed) resolve();
     });
   }

@@ -6,7 +6,7 @@ import { builtInKind } from './built-in-kind.ts';
 import { checkQuantity, quantityMap, withTextQuantities } from './quantities.ts';
 import { field, resourceSchema } from './schema-parts.ts';
 
-/** In the required ascending order. */
+/** The fields of a limit, whose values must ascend in this order. */
 const bounds = ['min', 'defaultRequest', 'default', 'max'] as const;
 const resources = ['cpu', 'memory'];
 

@@ -50,7 +50,7 @@ export const nodeKind = builtInKind({
   view: {
     of: { group: musterGroup, version: 'v1alpha1', plural: 'members' },
     canPatch: true,
-    show: (stored) => showNode(stored as unknown as Member), // validated when written
+    show: (stored) => showNode(stored as unknown as Member), // the Member was validated when stored
   },
 });
 

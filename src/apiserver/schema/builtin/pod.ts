@@ -60,15 +60,15 @@ export const podKind = builtInKind({
   ),
   view: {
     of: { group: musterGroup, version: 'v1alpha1', plural: 'instances' },
-    show: (stored) => showPod(stored as unknown as Instance), // validated when written
+    show: (stored) => showPod(stored as unknown as Instance), // the Instance was validated when stored
   },
 });
 
 function showPod(instance: Instance): JsonObject {
   const { metadata, spec, status = {} } = instance;
   const container = { name: 'instance', image: spec.image ?? '' };
-  // A Pod never changes its node, and `kubectl drain` waits for it to be replaced. So the uid changes when the instance
-  // moves or is parked.
+  // A Pod never changes its node, and `kubectl drain` waits for it to be replaced. So the Pod's uid changes when the instance
+  // moves, or is kept stopped by an evacuation.
   const isOff = isParked(instance);
   const incarnation = 2 * Math.max(0, (status.epoch ?? 0) - 1) + Number(isOff);
   return {
@@ -113,7 +113,7 @@ function showStatus({ metadata, spec, status = {} }: Instance, container: JsonOb
   });
 }
 
-/** The pid also changes when a container reboots from inside, or restarts within one second. */
+/** Returns a containerID for this run. It includes the pid, as `startedAt` misses inner reboots and fast restarts. */
 function identifyRun(
   phase: Phase,
   uid: string | undefined,
@@ -125,7 +125,7 @@ function identifyRun(
 
 type Phase = 'Pending' | 'Running' | 'Succeeded' | 'Unknown';
 
-/** kubectl connects to a Running Pod, and immediately reports a Succeeded one as ended. */
+/** Maps the instance's state to a Pod phase. kubectl connects to a Running Pod, and treats a Succeeded one as ended. */
 function phaseOf(spec: Instance['spec'], state: InstanceStatus['state']): Phase {
   switch (state) {
     case 'Frozen':

@@ -82,7 +82,7 @@ export const rbacKinds: readonly ServedKind[] = [
   }),
 ];
 
-/** Clients may leave the group out where only one is possible. */
+/** Fills in the `apiGroup` of role references and subjects, which clients may omit. */
 function fillApiGroups(object: JsonObject): JsonObject {
   const { roleRef: reference, subjects: bound } = object;
   const fill = (named: unknown): unknown =>

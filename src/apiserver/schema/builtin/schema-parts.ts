@@ -89,7 +89,7 @@ export const labelSelectorSchema = asOne(
 
 /** One entry of `status.conditions`. */
 export const conditionSchema = field.object('One finding.', {
-  // Kubernetes accepts a condition without a type or a status.
+  // These required fields default to '', because Kubernetes accepts a condition without them.
   'type!': { ...field.text('The type of the condition.'), default: '' },
   'status!': { ...field.text('True, False or Unknown.'), default: '' },
   lastTransitionTime: field.time('When the status last changed.'),

@@ -28,7 +28,7 @@ export const podMetricsKind = builtInKind({
     show: (stored) => ({
       apiVersion: 'metrics.k8s.io/v1beta1',
       kind: 'PodMetrics',
-      metadata: viewMetadata(stored as unknown as KubernetesObject), // validated when written
+      metadata: viewMetadata(stored as unknown as KubernetesObject), // the object was validated when stored
     }),
     isMeasured: true,
   },
@@ -46,7 +46,7 @@ export const nodeMetricsKind = builtInKind({
     show: (stored) => ({
       apiVersion: 'metrics.k8s.io/v1beta1',
       kind: 'NodeMetrics',
-      metadata: viewMetadata(stored as unknown as KubernetesObject), // validated when written
+      metadata: viewMetadata(stored as unknown as KubernetesObject), // the object was validated when stored
     }),
     isMeasured: true,
   },

@@ -33,7 +33,7 @@ export async function measureObjects(
 ): Promise<PlainAnswer> {
   const { kind, info, exchange } = context;
   const measure = async (objects: readonly JsonObject[]): Promise<readonly JsonObject[]> => {
-    const known = objects as unknown as readonly KubernetesObject[]; // validated when written
+    const known = objects as unknown as readonly KubernetesObject[]; // the object was validated when stored
     const usages = await deps.readUsage(known, exchange.signal);
     return known.flatMap((object) => {
       const usage = usages.get(object.metadata.uid ?? '');

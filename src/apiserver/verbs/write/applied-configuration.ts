@@ -29,7 +29,7 @@ export function checkApplied(context: ResourceContext, place: ObjectPlace, value
   return limitToPart(context, named);
 }
 
-/** The status is applied only through its subresource, which applies nothing else. */
+/** Keeps only the status for an apply to the status subresource, and drops the status from any other apply. */
 function limitToPart({ kind, info }: ResourceContext, configuration: JsonObject): JsonObject {
   const { status, ...rest } = configuration;
   if (info.subresource !== 'status') return kind.served.statusSubresource ? rest : configuration;

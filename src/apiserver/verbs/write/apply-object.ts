@@ -102,7 +102,7 @@ function mergeApplied(
   return { input: object, tracking: { kind: 'apply', self, managers } };
 }
 
-/** Defaulting would silently drop a null that the applier is about to own. */
+/** Applies defaults, but first rejects forbidden nulls: defaulting would drop them, and the applier would own nothing. */
 function completeMerged({ schema, served }: ResourceKind, merged: JsonObject): JsonObject {
   const { metadata: _metadata, ...content } = merged;
   const nulls = findForbiddenNulls(content, served.schema);

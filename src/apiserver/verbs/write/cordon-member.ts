@@ -36,7 +36,7 @@ export async function cordonMember(
       const problem = `a Node is only a view of the Member ${place.name}, and can only be cordoned and uncordoned; edit the Member instead`;
       throw forbiddenWrite(nodes, place.name, problem);
     }
-    const member = members.kind.codec.decode(entry) as unknown as Member; // validated when written
+    const member = members.kind.codec.decode(entry) as unknown as Member; // the Member was validated when stored
     const input = (isCordoned(member) === isRequested
       ? member
       : setCordon(member, isRequested)) as unknown as JsonObject;

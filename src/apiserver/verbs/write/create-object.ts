@@ -24,7 +24,7 @@ import { trackUpdate } from './track-update.ts';
 import { type WriteOptions, parseWriteOptions, reportFindings } from './write-options.ts';
 
 const maxGenerateAttempts = 8;
-const longestName = 253; // the name is logged before it is validated
+const longestName = 253; // names are truncated, because they are logged before they are validated
 
 export async function createObject(deps: WriteDeps, context: ResourceContext): Promise<ObjectAnswer> {
   const { exchange, kind, info } = context;
@@ -116,8 +116,8 @@ async function insertOnce(
   const result = await commitWithinQuotas(deps, { write, kind, place, user, object }, exchange.signal);
   if (result.kind !== 'conflict') for (const warning of warnings) exchange.warnings.add(warning);
   switch (result.kind) {
-    // Return the object with defaults, as a read would. Without its default status, kstatus would report a new object as
-    // current.
+    // Return the object with defaults, as a read would. Without its default status, tools that use kstatus would report a new
+    // object as ready.
     case 'written':
       return withRevision(kind.schema.applyDefaults(object), result.revision);
     case 'dry-run':

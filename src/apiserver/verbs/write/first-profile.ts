@@ -9,8 +9,8 @@ import type { ResourceKind } from '../../registry/resource-kind.ts';
 import { isJsonObject } from '../../../base/json-object.ts';
 
 /**
- * Returns the write that creates the profile `default` with a new namespace, with the current devices of the one in
- * namespace `default`. Both are in one transaction, so applying a profile of that name always updates this one.
+ * Returns the write that gives a new namespace its profile `default`, with the devices of the one in namespace `default`. It
+ * is in the namespace's transaction, so a client that applies that profile never races with its creation.
  */
 export function buildFirstProfile(
   { registry, store, clock }: WriteDeps,

@@ -4,7 +4,7 @@ import { warnOfDetaching } from '../../admission/detach-warnings.ts';
 import type { User } from '../../authn/user.ts';
 import { controllersGroup, membersGroup } from '../../../api/names.ts';
 
-/** Must run before the commit, which replaces the state that it compares with. The cluster's own programs read no Warnings. */
+/** Returns Warnings about a user's write. Must run before the commit, because it compares the write with the stored state. */
 export async function forecastWarnings(
   deps: WriteDeps,
   user: User,

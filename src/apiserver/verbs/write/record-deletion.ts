@@ -50,7 +50,7 @@ export function recordDeletion(
       resource: trashItems.plural,
       namespace,
     });
-  // A transfer holds the original of a finished move, and the copy of a failed one. A linked cluster is not trusted with this.
+  // A disk that a Transfer holds is a redundant copy, so it skips the trash. A linked cluster is not trusted with this.
   const isSpare = user.name === transferUser && valueAt(marked, ['spec', 'hold']) !== undefined;
   const noted = { by, ...((purge === true || isSpare) && { purge: true }) };
   return { ...marked, status: { ...asObject(marked['status']), deletion: noted } };

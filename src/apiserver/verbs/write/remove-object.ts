@@ -77,7 +77,7 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
       signal,
     );
   let { revision } = entry;
-  // The garbage collector sees only the last stored version of an owner that is gone, so that version must name the user.
+  // Store the deleting user before the set is removed: the garbage collector sees only an owner's last stored version.
   if (
     isGone &&
     cascades &&
