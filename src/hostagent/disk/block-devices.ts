@@ -20,14 +20,12 @@ export interface BlockDevice {
   readonly pkname: string | null;
 }
 
-/**
- * Matches devices that are not offered as disks: virtual or memory-backed ones, CD and floppy drives, and instances' disks.
- */
+/** Devices that are not offered for storage: zvols, RBD and NBD devices, RAM disks, and CD and floppy drives. */
 const madeUp = /^\/dev\/(zd|rbd|nbd|zram|ram|sr|fd)\d/;
 const readMs = 10_000;
 const wipeMs = 60_000;
 const label = /^bluestore block device\n([0-9a-f-]{36})\n/;
-/** Ceph 19 keeps copies of its label at these offsets in GiB, and would find them on a disk that looks empty. */
+/** The offsets, in GiB, of Ceph 19's spare OSD labels. A wipe must erase them too, or Ceph would still recognize the disk. */
 const labelCopies = [1, 10, 100, 1_000];
 
 export async function listDevices(
@@ -36,7 +34,7 @@ export async function listDevices(
 ): Promise<readonly BlockDevice[]> {
   const args = ['--json', '--list', '--bytes', '--output', 'PATH,TYPE,SIZE,RO,RM,TRAN,MODEL,SERIAL,PKNAME'];
   const text = await commands.run({ program: 'lsblk', args }, signal);
-  const { blockdevices = [] } = JSON.parse(text || '{}') as { blockdevices?: BlockDevice[] }; // util-linux's format
+  const { blockdevices = [] } = JSON.parse(text || '{}') as { blockdevices?: BlockDevice[] }; // lsblk's documented output
   const all = new Map(
     blockdevices.filter(({ path, size }) => size > 0 && !madeUp.test(path)).map((one) => [one.path, one]),
   );

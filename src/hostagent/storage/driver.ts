@@ -186,7 +186,7 @@ export interface VolumeImage {
   readonly isBare?: boolean;
   /** The archive holds data, not a system: nothing is excluded, and it is not cached unpacked. */
   readonly isData?: boolean;
-  /** The archive is from a backup: its host name is kept, and it is used only once. */
+  /** The archive is a backup of one instance: its /etc/hostname is kept, and it is not cached for other volumes. */
   readonly isOfOneHost?: boolean;
   /** Unpacks `/etc/hostname` too. Unlike `isOfOneHost`, this option is available to tenants. */
   readonly keepsHostname?: boolean;

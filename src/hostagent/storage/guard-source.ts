@@ -13,8 +13,8 @@ export async function guardSource(
 ): Promise<void> {
   if (paths === undefined || !pool.source.startsWith('/')) return;
   const isFolder = lieOn(pool.source) === 'folder';
-  // The driver accesses the pool first, because it must be the one to detect a hung disk. It reports any other error
-  // later.
+  // Let the driver access the pool first, so that its timeout detects a hung disk. Other errors are ignored here, because the
+  // driver reports them later.
   if (isFolder)
     await driver.observe(pool, signal).catch((error: unknown) => {
       if (isHostError(error, 'Timeout')) throw error;
@@ -22,7 +22,7 @@ export async function guardSource(
   await paths.guardPool({ name: pool.name, path: isFolder ? volumesOf(pool) : pool.source, isNew }, signal);
 }
 
-/** A new pool that was refused can be deleted, or given another source, without a step that follows its path. */
+/** False for a new pool whose path `guardSource` rejects. Deleting it or changing its source must not follow that path. */
 export async function mayTouch(
   paths: HostPaths | undefined,
   located: LocatedPool,

@@ -9,13 +9,13 @@ export interface IdRecord {
 }
 
 /**
- * Allocates a unique ID range to each volume. A volume's directory owner records its range; this tracks only which
- * ranges are taken, so that it need not read pools that may hang.
+ * Allocates a unique range of user IDs to each volume. The owner of a volume's directory shows which range it has. The taken
+ * ranges are also recorded here, so that an allocation need not read pools, which may hang.
  */
 export interface IdBook {
   take(volume: string, count?: number): Promise<IdMap>;
   release(volume: string): Promise<void>;
-  /** Makes `release` do nothing until the result is disposed, for the removal of one of two copies of a volume. */
+  /** Suspends `release` until the result is disposed, so that removing one of two copies of a volume keeps its IDs. */
   hold(volume: string): Disposable;
   /** Records the same IDs under another name, for a volume that is about to be renamed. */
   share(volume: string, other: string): Promise<void>;
@@ -66,7 +66,7 @@ async function read(all: IdMap, records: RecordStore<IdRecord>): Promise<Map<str
   const names = await records.list();
   const known = await Promise.all(
     names.map(async (name) => {
-      // An unreadable record must not block other volumes. That volume most likely has the IDs that are its first choice.
+      // An unreadable record must not block other volumes. Assume the range that its volume would have been offered first.
       const record = await records.get(name).catch(() => undefined);
       return [name, record ?? { base: chooseIds(all, name, new Set()).base }] as const;
     }),

@@ -42,9 +42,9 @@ export interface PoolAgentDeps extends AgentTools, HealthDeps {
   readonly defaultDirectory: string;
   /** The managed Ceph cluster. */
   readonly ceph: { readonly configFile: string; readonly isReady: () => boolean };
-  /** Receives the volumes at each reconcile, because orphans may return with their disk. For a shared pool, receives only orphans. */
+  /** Called with a pool's volumes at each reconcile, as a returning disk may hold orphans. Shared pools pass only those. */
   readonly onVolumes: (pool: string, names: readonly string[]) => void;
-  /** Receives the severed volumes at each reconcile, so that their owners reattach them. */
+  /** Called at each reconcile for each volume whose client process has exited, so that its owner reattaches it. */
   readonly onSevered?: (volume: string) => void;
   /** Whether this host still has the image. If not, its unpacked copy is no longer needed. */
   readonly hasImage: (digest: string) => Promise<boolean>;
@@ -80,7 +80,7 @@ export function createPoolAgent(deps: PoolAgentDeps): Reconcile {
   });
 }
 
-/** Closing a pool does not check for volumes, and would take the disks from instances that the cluster has lost. */
+/** Throws if the pool has volumes. Closing a pool does not check that, and would take the disks from orphaned instances. */
 async function requireEmpty({ driver, pool }: LocatedPool, signal: AbortSignal): Promise<void> {
   const [volume] = listTraces(await driver.observe(pool, signal));
   if (volume !== undefined) throw new HostError('InUse', `deleting pool ${pool.name}: it contains ${volume}`);
@@ -297,7 +297,7 @@ function roundUsage(usage: PoolUsage, told: StoragePoolStatusMember | undefined)
 function settingsOf(stored: StoragePool, { ceph: { configFile }, memberName }: PoolAgentDeps): PoolSettings {
   const { spec } = stored;
   const { btrfs, lvm, nfs, rsyncKiBPerSecond, takeOver, volumeSize, zfs } = spec;
-  // The default source is always created.
+  // `requiresSource` does not apply to the default location, which Muster always creates.
   const isDefault = findWantedSource(stored, memberName) === undefined;
   const dir = isDefault ? spec.dir && { ...spec.dir, requiresSource: undefined } : spec.dir;
   const ceph = withManagedConfig(spec.ceph, configFile);

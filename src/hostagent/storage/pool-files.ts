@@ -9,7 +9,7 @@ import type { PoolRef } from './driver.ts';
 export interface PoolPlace {
   /** The uid of the pool that was created there. */
   readonly mark?: string;
-  /** The directories of volumes, drafts and pending removals. */
+  /** The directories of volumes, unfinished copies and pending removals. */
   readonly entries: readonly string[];
 }
 
@@ -34,7 +34,7 @@ export function volumesOf({ source }: PoolRef): string {
 
 const answerMs = 10_000;
 
-/** With the ledger of `host-paths.ts`, `look` fails for a pool behind a link that an instance may have created. */
+/** `ledger` is the file kept by `host-paths.ts`. With it, `look` rejects a symlink that an instance may have created. */
 export function createPoolFiles(commands: CommandRunner, ledger?: string): PoolFiles {
   const run: PoolFiles['run'] = (program, args, signal, timeoutMs = answerMs) =>
     commands.run({ program, args, timeoutMs }, signal);

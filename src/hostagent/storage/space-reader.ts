@@ -37,7 +37,7 @@ export function createSpaceReader(commands: CommandRunner, clock: Clock): ReadSp
 
   return async (roots) => {
     using deadline = createDeadline(clock, patienceMs, 'measuring the disks');
-    // The usage of the file system beside a raw disk is unrelated to that disk's usage.
+    // Skip volumes with a raw disk: the file system at their path does not hold the disk's data.
     const devices = await Promise.all(roots.map(findRawDevice));
     const measurable = roots.filter((_, at) => devices[at] === undefined);
     const pools = [...Map.groupBy(measurable, (root) => dirname(dirname(root)))];

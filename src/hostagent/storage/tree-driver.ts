@@ -150,8 +150,8 @@ const closeVolumesScript = `[ -z "$(find "$0" -maxdepth 0 ! -perm -o=x)" ] ||
   find "$0" -mindepth 1 -maxdepth 1 -type d -perm /o=rwx -exec chmod o= {} +`;
 
 /**
- * The first release let only one ID range traverse a pool. This runs when the pool is first observed, which is
- * at start or as soon as its disk is mounted, so it precedes every way in which a volume can arrive.
+ * Makes a pool of the first release traversable by all containers' ID ranges, not just one. This runs when the pool is first
+ * observed, at start or as soon as its disk is mounted, and so before any volume can be added.
  */
 async function migratePool(
   { files, passable }: TreeDriver,

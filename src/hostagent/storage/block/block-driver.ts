@@ -31,8 +31,8 @@ const mountOptions = 'discard,noinit_itable,errors=remount-ro';
 const resizeScript = 'e2fsck -f -p -- "$1" >&2 || [ $? = 1 ] && exec resize2fs -- "$1" "$2"';
 
 /**
- * A driver for disks that each hold an ext4 file system. Only hosts write to those file systems: a guest gets a raw
- * disk beside one, or a file in it.
+ * A driver that formats each disk as ext4. Guests never write to that file system directly: a VM gets either a separate raw
+ * disk, or a disk image file inside the file system.
  */
 export function createBlockDriver({
   devices,

@@ -18,7 +18,7 @@ import {
 
 /** Creates and mounts a pool's file system, whose UUID is the pool's uid. */
 export interface BtrfsDisks {
-  /** Never formats a disk that has data. */
+  /** Creates the file system. Refuses to format a disk that has data. */
   make(pool: PoolRef, directory: string, sizeBytes: number | undefined, signal: AbortSignal): Promise<void>;
   /** Does nothing if the pool's own file system is absent. */
   mount(pool: PoolRef, directory: string, signal: AbortSignal): Promise<void>;
@@ -36,12 +36,12 @@ export interface BtrfsDisks {
 const formatMs = 60_000;
 /** The smallest size to which the kernel resizes a btrfs. */
 const leastMebibytes = 256;
-// This many characters of the UUID come from the pool's UID. The rest differs, because a shared kernel needs unique UUIDs.
+// The UUID starts with this many characters of the pool's UID. The rest varies by member, as members may share a kernel.
 const ownChars = 24;
 
-// The file is built under a temporary name, so the final name implies a complete file. mkfs.btrfs is shown no
-// mounts: to check that the file is not mounted, it would stat the file behind each loop device, and fail or
-// hang with any broken Ceph disk.
+// The file is built under a temporary name, so the final name implies a complete file. The mount table is hidden from
+// mkfs.btrfs: to check that the file is not mounted, it would stat the file behind each loop device, and fail or hang on any
+// broken Ceph disk.
 const makeFileScript = `
 set -e
 umask 077
@@ -57,8 +57,8 @@ mv -T -- "$5" "$1"
 
 const heldExitCode = 75;
 
-// Reuses an existing loop device, as when a container still has it mounted: two devices for one file would corrupt it. The
-// detach takes effect when the last user closes it. A file system that is alive but cannot be mounted has been aborted.
+// Reuses the file's loop device if it has one, because two devices for one file would corrupt it. The device detaches when its
+// last user closes it. If the kernel still has the file system but refuses to mount it, btrfs has aborted it.
 const mountFileScript = `
 ! mountpoint --quiet -- "$2" || exit 0
 mkdir -p -- "$2"
@@ -100,8 +100,8 @@ done
 exec wipefs --all --quiet -- "$1"
 `;
 
-// An abort makes the file system read-only but leaves the mount read-write, whereas a manual remount changes both. Copies of
-// the mount in services' namespaces would keep it alive, so the directory is removed, which detaches them.
+// Unmounts a btrfs that aborted after an error: its superblock is read-only but its mount is not (a manual remount changes
+// both). Removing the mount point also detaches the copies in other mount namespaces, which would keep it alive.
 const dropScript = `
 set -- "$1" $(findmnt --noheadings --first-only --nocanonicalize --output VFS-OPTIONS,FS-OPTIONS --mountpoint "$1")
 case "$2, $3," in rw,*' ro,'*) umount -- "$1" && exec rmdir -- "$1" ;; esac
@@ -211,7 +211,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
       if (!isDisk) await files.run('rm', ['-f', '--', draftOf(pool)], signal);
       const place = isDisk ? (await script(findDiskScript, [listUuids(pool)], signal)).trim() : pool.source;
       if (place === '' || !(await isOurs({ ...pool, source: place }, signal))) return;
-      // Mounted first, because a disk that has only just appeared would otherwise look empty.
+      // Mounts before the check for other files, because a disk that has only just appeared would otherwise look empty.
       await mount(pool, directory, signal);
       const others = await files.list(directory, signal);
       if (others.length > 0) {
@@ -238,7 +238,7 @@ function uuidOfDisk({ uid, source }: PoolRef): string {
   return uid.slice(0, ownChars) + hash('sha256', source).slice(0, uid.length - ownChars);
 }
 
-/** Muster 0.1 used the pool's UID itself as the UUID of all members' disks. */
+/** Returns the UUIDs that the pool's disk may have. Muster 0.1 used the pool's UID itself, on all members. */
 function listUuids(pool: PoolRef): string {
   return `${uuidOfDisk(pool)} ${pool.uid}`;
 }

@@ -30,8 +30,8 @@ find "$1" -depth -inum 256 -type d ! -exec "$2" delete-subvolume {} ';' -execdir
 exec rm -rf --one-file-system -- "$1"
 `;
 
-// Random writes fragment a file, and the replaced parts of its extents keep counting towards quotas. The flag works only on empty
-// files, so they inherit it from the directory. It also turns off compression, so a pool that is mounted with that keeps COW.
+// Disables copy-on-write for VM disks: random writes fragment a file, and replaced extents still count towards quotas. `+C`
+// works only on empty files, so it is set on their directory. It also disables compression, so compressed pools skip it.
 const noCowScript =
   'findmnt --noheadings --output OPTIONS --target "$1" | grep -q compress || exec chattr +C -- "$1"';
 
@@ -71,7 +71,7 @@ export function createBtrfsDriver(deps: BtrfsDriverDeps): StorageDriver {
     observe: (pool, signal) => orDrop(pool, volumes.observe(mounted(pool), signal), signal),
     async measure(pool, signal) {
       const usage = await volumes.measure(mounted(pool), signal);
-      // Checked here too, because an instance's start writes nothing through this driver, and would fail forever.
+      // Also checks for an aborted file system here: starting an instance makes no write that would reveal the abort.
       if (usage.health?.faults?.[0] !== undefined) await drop(pool, signal);
       return usage;
     },

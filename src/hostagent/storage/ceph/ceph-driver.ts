@@ -93,15 +93,15 @@ async function apply(work: RbdWork, { action }: PoolStep): Promise<void> {
 
 async function rename(work: RbdWork, disk: Disk, image: string): Promise<void> {
   if (!disk.name.startsWith(draftPrefix)) await vacate(work, disk, { isTakeover: false });
-  // An image with a successor's name counts as the volume, so the volume must have no holder, which would lose its writes. The
-  // lock of a file system also covers its raw disk, which the volume may not have had so far.
+  // An image renamed to a successor (`nameSuccessor`) replaces the volume, so a member that still had the volume mapped would
+  // lose its writes. Raw disks are skipped: their file system's lock covers them, and the old volume may have none.
   if (image === nameSuccessor(subjectOf(image)) && !isRawDisk(image))
     await vacate(work, describeDisk(subjectOf(image)), { isTakeover: false });
   await renameImage(work, disk.id, image);
 }
 
 async function remove(work: RbdWork, disk: Disk): Promise<void> {
-  // A draft is removed without a rename, because it may be too incomplete to be renamed.
+  // A draft (an image still being written) is removed under its own name, because it may be too incomplete to be renamed.
   if (disk.name.startsWith(draftPrefix)) {
     try {
       await removeImage(work, disk.id);

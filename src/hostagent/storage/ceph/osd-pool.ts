@@ -3,7 +3,7 @@ import { listLoginArgs } from './ceph-login.ts';
 import { answerMs, askJson, createCephTools, unlessSaid, type CephTools } from './ceph-tools.ts';
 
 const absence = /error opening pool .*\(2\)|namespace .* does not exist/;
-/** This object marks, in a pool's namespace, that the OSD pool was created for that pool. */
+/** A RADOS object in the pool's namespace. It records that Muster created the OSD pool for this storage pool. */
 const madeObject = 'muster_made';
 
 // Prints the first object that is neither in the pool's namespace nor RBD's own metadata. A failure prints "unknown".

@@ -18,7 +18,7 @@ const features = '--image-feature=layering,exclusive-lock,object-map,fast-diff,d
 const forgetClientMs = 40_000;
 const retryMs = 2_000;
 const depthKey = 'muster.depth';
-// Linux maps no image with more than 16 ancestors. A restore is flattened early, so that later snapshots need not be.
+// Linux cannot map an image with over 16 ancestors. Restores flatten at a lower depth, so later snapshots need not.
 const maxAncestors = { ofRestore: 8, ofAny: 14 };
 
 /** "@" is stored as "+", because RBD uses "@" for its own snapshots. */
@@ -44,7 +44,7 @@ export async function cloneImage(tools: CephTools, from: Disk, image: string): P
   await tools.rbd(['image-meta', 'set', image, depthKey, `${isTooDeep ? 0 : depth}`]);
 }
 
-/** All clones of an image or a snapshot share one RBD snapshot, because Linux maps no image whose parent has over 510. */
+/** Clones an unchanging image. Its clones share one RBD snapshot, as Linux cannot map a parent with over 510 snapshots. */
 async function cloneAtRest(tools: CephTools, from: string, image: string): Promise<void> {
   const base = `${from}@base`;
   if ((await unlessSaid(/clone error: \(2\)/, clone(tools, base, image))) !== undefined) return;
@@ -91,7 +91,7 @@ export async function renameImage(tools: CephTools, image: string, to: string): 
   await takeName(tools, to, ['rename', image, locate(tools, to)]);
 }
 
-/** A killed rename can leave one of its two names taken by an ID object, although the name is not listed. */
+/** Runs an `rbd` command that claims a name. If a killed rename left a stale `rbd_id` object, removes that and retries. */
 async function takeName(tools: CephTools, image: string, args: readonly string[]): Promise<string> {
   const answer = await unlessSaid(/File exists/, tools.rbd(args));
   if (answer !== undefined) return answer;
@@ -118,7 +118,7 @@ export async function removeUnusedParents(tools: RemovalTools): Promise<void> {
   // Repeats, because removing one can leave its own parent unused.
   for (let count = Infinity; ;) {
     const trash = await askJson<TrashEntry[]>(tools.rbd, ['trash', 'ls']);
-    // An image with another name was moved there by an administrator.
+    // Only images that Muster put into the trash. Those with other names belong to an administrator.
     const parents = trash.filter(({ name }) => name.startsWith(doomedPrefix) || name.startsWith(draftPrefix));
     if (parents.length >= count) return;
     count = parents.length;

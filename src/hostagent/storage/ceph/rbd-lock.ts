@@ -24,7 +24,7 @@ interface Holder {
 
 export interface Claim {
   readonly isTakeover: boolean;
-  /** The lock that this host last took, possibly under another name. */
+  /** The lock that this host last took on the disk. It counts as this host's own even if its name has changed since. */
   readonly former?: DiskLock | undefined;
 }
 
@@ -39,13 +39,13 @@ const fenceSeconds = 5 * 365 * 24 * hourSeconds;
 /** Ensures that no member holds the disk, or throws `InUse`. Returns the name of the RADOS object that carries its locks. */
 export async function vacate(tools: CephTools, disk: Disk, claim: Claim): Promise<string> {
   const object = await findHeader(tools, disk);
-  // The order matters: a joiner takes the holder's lock before it releases its own, and `takeLock` then fails.
+  // Check the holder first. A joiner that becomes the holder meanwhile has the holder's lock, so our `takeLock` then fails.
   await vacateRole(tools, disk, { object, role: 'holder' }, claim);
   if (isRawDisk(disk.name)) await vacateRole(tools, disk, { object, role: 'joiner' }, claim);
   return object;
 }
 
-/** Ensures that the disk has no joiner, as `vacate` does for the holder. The disk keeps its holder, whose lock is returned. */
+/** Ensures that no live move's target has the disk open. Returns the lock of the member that holds the disk. */
 export async function vacateJoiner(tools: CephTools, disk: Disk, former?: DiskLock): Promise<DiskLock> {
   const object = await findHeader(tools, disk);
   await vacateRole(tools, disk, { object, role: 'joiner' }, { isTakeover: false, former });
@@ -88,9 +88,7 @@ async function vacateRole(
   await breakLock(tools, object, role, holder);
 }
 
-/**
- * Returns the lock for a disk that this host has just opened, and not yet used. The clients of `other` are not this host's.
- */
+/** Builds the lock for a disk that this host has just opened. It lists the disk's Ceph clients, except those in `other`. */
 export async function describeLock(
   tools: CephTools,
   disk: Disk,

@@ -58,7 +58,7 @@ export class RbdMappings {
       if (device !== undefined && (await this.#hold(tools, known, isTakeover))) return device;
       await close(await this.#describe(tools, known), known);
     }
-    // A draft needs no lock: its name contains its member, and no other member touches it.
+    // A disk still being created (a draft) needs no lock: it is named after its member, and no other member touches it.
     const object = disk.name.startsWith(draftPrefix)
       ? undefined
       : await vacate(tools, disk, { isTakeover, former: known?.lock });
@@ -71,7 +71,7 @@ export class RbdMappings {
     const holder = await vacateJoiner(tools, disk);
     return this.#withUndo(tools, disk, async () => {
       const device = await this.#open(tools, disk, holder.object, holder);
-      // The holder must be unchanged: a member that has mapped the disk since has not seen the joiner's lock.
+      // Fail if the holder has changed: a member that mapped the disk meanwhile did not see this member's joiner lock.
       if (await hasLock(tools, holder, 'holder')) return device;
       throw new HostError('Unavailable', `joining ${disk.name}: its holder has released it`);
     });

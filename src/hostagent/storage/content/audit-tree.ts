@@ -16,7 +16,7 @@ const privilegedKinds = ['attribute', 'device', 'flags'];
 /** Returns what is needed to copy the tree. Throws `NotSupported` if no method can copy it. */
 export async function auditTree(files: PoolFiles, tree: OwnedTree, signal: AbortSignal): Promise<TreeNeeds> {
   const { directory, owner, ids, storedAs } = tree;
-  // No privileged container runs on a tree that is stored with shifted IDs.
+  // Only trees with unshifted IDs can hold a privileged container's files.
   const isShifted = storedAs !== 0;
   const base = isShifted && ids.count === fewestIds ? undefined : storedAs;
   const found = await audit(files, describeAudit(directory, base), signal);
@@ -35,8 +35,8 @@ export async function auditTree(files: PoolFiles, tree: OwnedTree, signal: Abort
 }
 
 /**
- * Throws if the tree cannot be adopted. Adoption reads another process's directory through `withBorrowed`, and only with an
- * unprivileged container's rights.
+ * Throws if a container's tree in another process's mount namespace cannot be adopted (imported). Adoption copies it with only
+ * an unprivileged container's rights.
  */
 export async function requireAdoptable(
   files: PoolFiles,

@@ -9,7 +9,7 @@ import { asRootOf, type OwnedTree } from './as-root-of.ts';
 import { foldPaths } from './fold-paths.ts';
 import { flagsKey } from './flags-entry.ts';
 
-// Labels are assigned by the host's kernel, and attributes in other namespaces belong to another file system, so neither is a loss.
+// Attributes that may be dropped: security labels, which the host's kernel assigns, and those of other file systems.
 const harmlessAttributes = '(security[.](selinux|SMACK64|ima|evm)|trusted[.]SGI_ACL_[A-Z]+)';
 const reportLoss = `
 END {
@@ -29,7 +29,7 @@ const lossFilter = `
 }
 { print }
 ${reportLoss}`;
-// unsquashfs is told to ignore all errors, because it cannot skip single attributes. So any other message is a failure.
+// unsquashfs cannot skip single attributes, so it runs with errors ignored. This filter fails on any unexpected message.
 const squashfsLossFilter = `
 /^$/ || /^write_xattr: failed to write xattr ${harmlessAttributes} / { next }
 /^write_xattr: failed to write xattr / || /: failed to change uid and gids on .*Invalid argument$/ ||
@@ -123,8 +123,8 @@ export async function extractArchive(
     stash: `.muster-${randomBytes(8).toString('hex')}`,
     allowsFlags: tree.isHostRoot === true,
   };
-  // Directories' times and modes are set last, because the directories that `foldPaths` has moved
-  // interrupt their parents' entries.
+  // Sets directories' times and modes last, because `foldPaths` moves deep directories, so the entries of one directory are no
+  // longer consecutive.
   const tar = reportingLosses(['tar', ...tarOptions(directory), '--delay-directory-restore', ...options]);
   const words = ['bash', '-c', extractScript, 'extract', directory, folding.stash, diskProgram, ...tar];
   const command = { ...limitMemory(asRootOf(tree, words)), doing: `unpacking into ${tree.directory}` };

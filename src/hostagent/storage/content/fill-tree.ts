@@ -103,7 +103,7 @@ async function unpack(
     (sizeBytes) => deps.trees.limit(directory, sizeBytes, signal),
     () => unpackImage(deps, image, target, report, signal),
   );
-  // A system image is not flushed: it can be unpacked again, and each launch would wait for all other pending writes.
+  // Only data and backups are flushed. A system image can be unpacked again, and a flush would slow down each launch.
   if (image.isData === true || image.isOfOneHost === true) await flushFiles(deps.files, directory, signal);
 }
 

@@ -85,7 +85,7 @@ function foldEntry(
   const places = new Map<string, string>();
   const folded = records.map((record): PaxRecord => {
     const [key, path] = record;
-    // This path is only a placeholder for the real name, and its directory does not exist.
+    // A sparse file's real name is in `GNU.sparse.name`. Its `path` is a placeholder in a directory that does not exist.
     if (key === 'path' && find(records, 'GNU.sparse.name') !== undefined) return [key, 'sparse'];
     return isLong(record) ? [key, foldPath(path, type === '5', stash, places)] : record;
   });

@@ -32,7 +32,7 @@ export async function growDiskIn(
   refuseShrinking(had, sizeBytes);
 }
 
-/** Allows for rounding, because the size of a disk that has been in a block device pool is rounded up. */
+/** Throws if the disk would shrink. The new size is rounded up first, as block device pools do with a disk's size. */
 export function refuseShrinking(had: number, sizeBytes: number): void {
   if (had > roundRawBytes(sizeBytes))
     throw new HostError(

@@ -14,7 +14,7 @@ const aclLibrary = join(dirname(diskProgram), 'muster-acl');
 
 const tarPrograms: Readonly<Record<Packing, readonly string[]>> = {
   gzip: ['tar', '--use-compress-program=gzip -1 -n'],
-  // tar puts its process ID into the header of each sparse file, which on ZFS is every compressed file.
+  // A PID namespace makes the output reproducible: tar puts its PID in the header of each sparse (on ZFS, compressed) file.
   stable: [
     'unshare',
     '--pid',

@@ -13,7 +13,7 @@ interface Replacement {
   readonly entries: readonly string[];
 }
 
-/** Gives a volume the content of a draft, and deletes or keeps its former content. */
+/** Replaces a volume's content with a fully written temporary directory (`draft`), and deletes or keeps the old content. */
 export async function replaceTree(
   deps: TreeDriver,
   pool: PoolRef,

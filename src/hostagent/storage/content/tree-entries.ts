@@ -43,7 +43,7 @@ export function describeEntries(
 }
 
 export function requireRenameFits(snapshots: readonly string[], volume: string, to: string): void {
-  // A name of the maximum length may have been truncated, and would not be found under a volume name of another length.
+  // A snapshot's name of the maximum length may be truncated, and then no longer matches if the volume name's length changes.
   const capacity = 255 - draftPrefix.length - Math.max(0, to.length - volume.length);
   const long = snapshots.find((name) => name.length >= capacity);
   if (long !== undefined)
@@ -81,7 +81,7 @@ export async function withDraft(
   using _ = holdPath(beingMade, draft);
   if (entries.includes(`${draftPrefix}${name}`)) await trees.remove(draft, signal);
   await withRevert(async (revert) => {
-    // A short timeout: on a hung disk the removal fails too, and the draft is found later as a leftover.
+    // The cleanup has a short timeout, because it fails on a hung disk anyway. The directory is then removed as a leftover.
     revert.add(() => trees.remove(draft, AbortSignal.timeout(tidyMs)));
     await work(draft);
   });
@@ -120,7 +120,7 @@ export function findLeftovers(
     .filter((path) => !beingMade.has(path));
 }
 
-/** Returns the volume that an entry other than a snapshot belongs to, and is deleted with. */
+/** Returns the volume that a temporary entry (of a transfer or an unfinished copy) belongs to, and is deleted with. */
 export function volumeOfPart({ trees }: TreeDriver, entry: string): string | undefined {
   const isDraft = trees.areShared === true && entry.startsWith(draftPrefix);
   return isDraft ? entry.slice(draftPrefix.length).split('@')[0] : volumeOfTransfer(entry);

@@ -12,7 +12,7 @@ export interface Allowance {
 
 export const usualAllowance: Allowance = { idCount: fewestIds, isPrivileged: false };
 
-/** Above the containers' usual range and that of the OCI workspaces, so these IDs own no file. */
+/** The first host ID of a temporary, wide ID map. It is above those of containers and OCI workspaces, so it owns no file. */
 const wideBase = 30_000 * fewestIds;
 
 /**
@@ -32,7 +32,7 @@ export function rightsFor({ isPrivileged, highestId }: TreeNeeds): Rights {
   return highestId < fewestIds ? 'usual' : 'wide';
 }
 
-/** Returns the tree with the rights to read it. A container's own IDs cover whatever it can create unprivileged. */
+/** Adds the privileges needed to read the tree. An unprivileged container's own IDs suffice for any file that it created. */
 export function equipReader(tree: OwnedTree, rights: Rights): OwnedTree {
   if (rights === 'hostRoot' && tree.storedAs === 0) return { ...tree, isHostRoot: true };
   return rights === 'wide' && tree.owner === 0 ? widen(tree, maxIds) : tree;
@@ -50,10 +50,7 @@ export function equip(tree: OwnedTree, needs: TreeNeeds, allowance: Allowance): 
   throw new HostError('NotSupported', `${needs.cause}, ${limit}; ${advice}`);
 }
 
-/**
- * Returns the tree with all allowed rights, for files that are not known in advance. Returns `tree` itself if it
- * already has those rights.
- */
+/** Adds all allowed privileges, for files that are not known in advance. Returns `tree` itself if it already has them. */
 export function equipFully(tree: OwnedTree, { idCount, isPrivileged }: Allowance): OwnedTree {
   if (isPrivileged) return { ...tree, isHostRoot: true };
   return idCount > tree.ids.count ? widen(tree, idCount) : tree;

@@ -6,7 +6,7 @@ import type { UnpackTools } from './unpack-image.ts';
 export interface Trees {
   /** Whether copies are instant. If so, an image is unpacked once and volumes are copied from it. */
   readonly areCopiedAtOnce: boolean;
-  /** Other members use the pool too. A draft may be theirs, so it is removed only with its volume. */
+  /** Other members use the pool too. An unfinished directory may be theirs, so it is removed only with its volume. */
   readonly areShared?: true;
   /** Returns the on-disk owner of a container's root's files. */
   rootOf(ids: IdMap): number;
@@ -34,7 +34,7 @@ export interface TreeDriverDeps extends UnpackTools {
 }
 
 export interface TreeDriver extends TreeDriverDeps {
-  /** Drafts that are being filled or removed, and must not be treated as leftovers. */
+  /** Temporary directories that are being filled or removed, and must not be cleaned up as leftovers. */
   readonly beingMade: Set<string>;
   /** The images that are being unpacked into the cache, by their final paths. */
   readonly unpacking: Map<string, Promise<void>>;

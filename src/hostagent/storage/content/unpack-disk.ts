@@ -65,7 +65,7 @@ export function checkDisk(header: Buffer): DiskFormat {
 
 /** Checks the output of `qemu-img info`, which opens no backing file. */
 function checkDescription(json: string, maxBytes = Infinity): void {
-  const said = JSON.parse(json) as DiskDescription; // any other shape fails the checks below
+  const said = JSON.parse(json) as DiskDescription; // a wrong shape fails the checks below
   const kind = said['format-specific']?.data?.['create-type'];
   const isWhole = kind === undefined || ['monolithicSparse', 'streamOptimized'].includes(kind);
   if (said['backing-filename'] !== undefined || !isWhole) throw refusal(notAlone);

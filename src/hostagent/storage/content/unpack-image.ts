@@ -31,8 +31,8 @@ const slowestBytesPerMs = 2_000;
 
 const devices = 'dev/*';
 /**
- * Device nodes cannot be created in a user namespace, and a container gets its own /dev at start. An image's
- * host name is that of its builder: without the file, the guest keeps the host name of its instance.
+ * Paths left out of system images. Device nodes cannot be created in a user namespace, and a container gets its own /dev at
+ * start. /etc/hostname names the image's build host; without it, the guest uses its instance's name.
  */
 const notOfSystems: readonly string[] = [devices, 'etc/hostname'];
 

@@ -6,8 +6,8 @@ import type { PoolFiles } from '../pool-files.ts';
 import { spaceForDisk, type DiskSpace } from '../space-for-disk.ts';
 
 /**
- * Adds a limit on the unpacked size to the origin of a disk that has a size. The margin allows importing the
- * export of a full disk. A backup is not limited, because the cluster wrote it.
+ * Limits how much an image may unpack to, based on the disk's size. The limit has a margin, so that the export of a full disk
+ * can be imported. A backup is not limited, because the cluster wrote it.
  */
 export function withUnpackLimit<T extends { readonly kind: string; readonly image?: VolumeImage }>(
   origin: T,
@@ -57,7 +57,7 @@ export function exceedsSize(maxBytes: number, detail: string, cause?: unknown): 
   );
 }
 
-/** A pool without quotas reports that later, when the finished disk gets its size. */
+/** Returns false if the pool has no quotas. That error is reported later, when the finished disk gets its size limit. */
 async function tryLimit(limiting: Promise<void>): Promise<boolean> {
   try {
     await limiting;

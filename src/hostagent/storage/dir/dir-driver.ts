@@ -28,7 +28,7 @@ const noProject =
 
 /** Plain directories: each volume and each snapshot is a full copy, stored with its container's shifted IDs. */
 export function createDirDriver(deps: DirDriverDeps): StorageDriver {
-  // `Trees` gets only paths, so each call records whether its pool has `optionalQuotas`.
+  // The `Trees` methods get only a path, so each driver call first records here whether its pool sets `optionalQuotas`.
   const isOptionalIn = new Map<string, boolean>();
   const note = (pool: PoolRef): PoolRef => {
     isOptionalIn.set(pool.source, pool.settings?.dir?.optionalQuotas === true);

@@ -23,7 +23,7 @@ async function read(path: string, above: readonly string[] = []): Promise<PoolHe
     .filter(({ directory }) => `${path}/`.startsWith(join(directory, '/')))
     .toSorted((a, b) => a.directory.length - b.directory.length)
     .at(-1);
-  // A mount may hide its own loop file.
+  // `above` stops an endless recursion: a loop file may lie under the mount point of its own file system.
   if (mount?.source.startsWith('/dev/') !== true || above.includes(mount.directory)) return {};
   const device = basename(await realpath(mount.source));
   const { devices = [device], ...health } =

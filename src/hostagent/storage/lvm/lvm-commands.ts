@@ -23,8 +23,8 @@ const changeMs = 5 * 60_000;
 // Disables LVM's archive, which would keep a copy of all metadata in /etc for a month after each change. The
 // newest backup is still kept.
 const noArchive = ['--config', 'backup/archive=0'];
-// Without udev, LVM must create device nodes itself. The shell stays to hold the lock, because LVM closes
-// inherited descriptors.
+// Without udev, LVM must create device nodes itself. The script does not `exec` LVM, which closes inherited descriptors and so
+// would release our lock file.
 const lvmScript = `
 trap '' PIPE
 [ -S /run/udev/control ] || export DM_DISABLE_UDEV=1
@@ -32,7 +32,7 @@ LVM_SUPPRESS_FD_WARNINGS=1 lvm "$@"
 exit
 `;
 
-/** A group's name also depends on its source, because members may share a kernel. */
+/** Describes the pool's volume group. A new group's name is a hash of UID and source, because members may share a kernel. */
 export function describeGroup(files: PoolFiles, pool: PoolRef, signal: AbortSignal): Group {
   const { uid, source, settings } = pool;
   const { provisioning, thinPool = 'muster' } = settings?.lvm ?? {};
@@ -112,7 +112,7 @@ export async function change(
   });
 }
 
-/** This lock makes the next caller wait for a change that has outlived its own caller, even before that takes LVM's lock. */
+/** The lock file held by each LVM change. Callers thus wait for an orphaned command, even before it takes LVM's own lock. */
 function lockOf(uuid: string): string {
   return `/run/muster-lvm-${uuid}.lock`;
 }

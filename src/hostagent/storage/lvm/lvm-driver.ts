@@ -30,7 +30,7 @@ export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): Storag
   const scratchInUse = new Set<string>();
   const devices: BlockDevices = {
     areClonedAtOnce: isThin,
-    // If lvcreate fails and cannot roll back, it leaves a volume without content, which must not replace a good one.
+    // A failed lvcreate may leave an empty volume, so a clone that replaces a good volume needs a temporary name.
     areClonesAtomic: (pool, { isReplacement }) => isThin(pool) && !isReplacement,
     list: (pool, signal) => list(at(pool, signal), scratchInUse).catch(withoutLvm({ disks: [] })),
     measure: (pool, signal) => measure(at(pool, signal)),
@@ -67,7 +67,7 @@ export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): Storag
   return { ...driver, grow: (pool, sizeBytes, signal) => growGroup(at(pool, signal), sizeBytes) };
 }
 
-/** A member without the LVM tools reports that when it creates a pool, and must not block that pool's deletion. */
+/** Returns `answer` if the LVM tools are missing. Creating the pool reports that, and its deletion must not be blocked. */
 function withoutLvm<T>(answer: T): (error: unknown) => T {
   return (error) => {
     if (isHostError(error, 'NotSupported')) return answer;
@@ -88,7 +88,7 @@ async function list(group: Group, scratchInUse: ReadonlySet<string>): Promise<Di
   };
 }
 
-/** A report waits for running changes, so a suspended volume was left by a killed LVM command. */
+/** LVM's listing waits for running changes, so a volume that it shows as suspended was left by a killed LVM command. */
 function findLeftovers({ pool }: Group, rows: readonly Row[], scratchInUse: ReadonlySet<string>) {
   return {
     suspended: readDisks(

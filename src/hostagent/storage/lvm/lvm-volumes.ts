@@ -19,7 +19,7 @@ said=$(e2image -ra -- "$1" "$2" 2>&1) && ! printf %s "$said" | grep -qi error ||
 dd if="$1" of=/dev/null bs=4096 count=1 iflag=direct status=none && exec sync -- "$2"
 `;
 
-// A guest may use any block, and the target holds old data wherever nothing is written.
+// Copies every block of a raw disk: a guest may use any of them, and a skipped block would expose the target's old data.
 const rawCopyScript = 'exec dd if="$1" of="$2" bs=4M iflag=direct oflag=direct conv=fsync status=none';
 const slowestBytesPerMs = 10_000;
 
@@ -119,7 +119,7 @@ export async function deactivate(group: Group, disk: Disk): Promise<void> {
 }
 
 async function add(group: Group, name: string, args: readonly string[]): Promise<Disk> {
-  // The package's udev rule recognizes a raw disk by this name.
+  // The udev rule in Muster's package recognizes a raw disk by the `_raw` suffix.
   const id = chooseId() + (isRawDisk(name) ? '_raw' : '');
   await change(
     group,

@@ -43,7 +43,7 @@ export async function finishZeroing(group: Group, disk: Disk): Promise<void> {
   if (to < bytes) await finishZeroing(group, disk);
 }
 
-/** Zeroes a whole volume without recording progress. Only for a draft, because an unfinished draft is discarded after a crash. */
+/** Zeroes a volume without recording progress. Only for a volume under a temporary name, which a crash discards anyway. */
 export async function zeroVolume(group: Group, disk: Disk): Promise<void> {
   const { bytes } = await readSize(group, disk);
   for (let from = 0; from < bytes; from += stepBytes)

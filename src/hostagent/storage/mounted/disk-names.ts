@@ -2,7 +2,7 @@ import { tagReceiver } from '../../transfer/volume-transfer.ts';
 import { draftPrefix, imagePrefix } from '../content/tree-entries.ts';
 import type { PoolRef } from '../driver.ts';
 
-/** The name of this member's draft for a volume or an image. Other members of a shared pool leave it alone. */
+/** Names a draft: the temporary disk in which this member builds a volume or image. Other members leave it alone. */
 export function nameDraft({ member = '' }: PoolRef, subject: string): string {
   return `${draftPrefix}${tagReceiver(member)}-${subject}`;
 }
@@ -12,7 +12,7 @@ export function nameScratch(pool: PoolRef, subject: string): string {
   return nameDraft(pool, `${subject}${subject.startsWith(imagePrefix) ? '.' : '@'}scratch`);
 }
 
-/** A successor is complete and counts as the volume, but does not have its name yet: no backend swaps two names atomically. */
+/** Names a successor: a finished disk that is about to replace the volume. No backend can swap two names atomically. */
 export function nameSuccessor(volume: string): string {
   return `.next-${volume}`;
 }

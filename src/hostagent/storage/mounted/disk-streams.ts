@@ -21,6 +21,6 @@ export interface DiskStreams {
   readonly format: string;
   /** The sent state is kept as a disk: see `nameSent`. */
   describeSending(pool: PoolRef, disk: Disk, call: StreamCall, signal: AbortSignal): Promise<StreamedCommand>;
-  /** Receives a new disk with that name, incrementally to what has already arrived. */
+  /** Receives a stream as a new disk called `name`. The stream may be incremental to a disk that arrived earlier. */
   receive(pool: PoolRef, name: string, part: StreamPart, signal: AbortSignal): Promise<Disk>;
 }

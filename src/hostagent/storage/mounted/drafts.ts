@@ -5,7 +5,7 @@ import { nameDraft, nameSuccessor, subjectOf } from './disk-names.ts';
 import { flush, unmount, unmountForRemoval } from './mounts.ts';
 import { findDisk, directoryOf, look, regardless, type PoolWork, type Turn } from './pool-work.ts';
 
-/** Serializes the tasks on a volume or an image, and first finishes any interrupted replacement. */
+/** Serializes the tasks on a volume or an image, and first finishes any interrupted replacement of its disk. */
 export function inTurn<T>(work: PoolWork, subject: string, task: (turn: Turn) => Promise<T>): Promise<T> {
   return inTurnAsFound(work, subject, async (turn) =>
     task((await succeed(turn, subject)) ? await look(work) : turn),
@@ -25,7 +25,7 @@ export function inTurnAsFound<T>(
   return work.turns.take(directoryOf(work, subject), work.signal, async () => task(await look(work)));
 }
 
-/** Works under a temporary name, so that a disk with `name` is always complete. Any existing disk with `name` is replaced. */
+/** Builds a disk under a temporary name (a draft), then renames it to `name`, replacing any disk of that name. */
 export async function withDraft(
   turn: Turn,
   name: string,
@@ -45,8 +45,8 @@ export async function place(turn: Turn, draft: Disk, name: string): Promise<void
   await unmount(turn, name);
   if (former !== undefined && keepAs !== undefined && findDisk(turn, keepAs) === undefined) {
     turn.signal.throwIfAborted();
-    // The draft is not renamed to a successor here, because after a crash, any step that finds a successor deletes the
-    // former disk.
+    // The old disk must be kept, so the draft does not become a successor (a pending replacement): after a crash, any step
+    // that finds a successor deletes the old disk.
     await turn.fileSystems.rename(turn.pool, former, keepAs, regardless(turn).signal);
     return place({ ...(await look(regardless(turn))), keepAs: undefined }, draft, name);
   }

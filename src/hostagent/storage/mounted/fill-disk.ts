@@ -59,7 +59,7 @@ export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, wan
 
 /** Whether the volume, and so its snapshots and clones, has the wanted owner. False if that is unknown without mounting it. */
 async function isMarkedAs(work: PoolWork, volume: string, { isShared, idCount }: Shape): Promise<boolean> {
-  // Root also owns a directory on which nothing is mounted, so only another owner proves anything.
+  // An empty mount point is owned by root too, so only another owner proves that the mounted volume is marked.
   if (isShared === true || idCount !== undefined) return false;
   const { base } = await readIds(work, directoryOf(work, volume), work.signal).catch(() => sharedIds);
   return base !== sharedIds.base;
@@ -82,8 +82,8 @@ export async function createRaw(work: PoolWork, name: string, space: DiskSpace):
 }
 
 /**
- * Sets the owner of the volume's directory. Any owner other than root marks a volume that gets its own IDs on the
- * host where it is attached.
+ * Sets the owner of the volume's directory, which records its type: root for a volume that containers share, and any other
+ * owner for a volume that gets its own ID range on the host where it is attached.
  */
 export async function markOwner(work: PoolWork, disk: Disk, shape: Shape): Promise<Disk> {
   const directory = await mount(work, disk);
@@ -107,7 +107,7 @@ export function allowanceOfShape({ isShared, idCount }: Shape, isPrivileged: boo
   return { idCount: isShared === true ? maxIds : roundIdCount(idCount), isPrivileged };
 }
 
-/** An image's disk must not be larger than the volume could hold as a file, because no quota has counted that space. */
+/** Throws if an image's disk is larger than the volume's size allows, because the excess would escape the quota. */
 function requireCounted(
   { fileSystems: { capacity }, pool }: PoolWork,
   diskBytes: number,
@@ -165,7 +165,7 @@ async function unpackFiles(
     const { capacity } = work.fileSystems;
     const target = { directory, ids: workerOf(sharedIds, idMap), storedAs: 0, allowance };
     const fill = (): Promise<void> => unpackImage(work, image, target, report, signal);
-    // A file system with a fixed size is a limit in itself.
+    // A file system of fixed size limits the unpacking without a quota.
     if (capacity.kind === 'sizes') await fill();
     else await unpackWithinLimit(image, (bytes) => capacity.limit(work.pool, disk, bytes, signal), fill);
   }
@@ -191,7 +191,7 @@ async function findKept(turn: Turn, from: ImageOrigin, shape: Shape): Promise<Di
   const name = nameImage(from.digest);
   const found = findDisk(turn, name);
   if (found !== undefined && (found.raw !== undefined) === isRaw) return found;
-  // A volume that keeps its disk as a file is rare, so it does not evict the image's cached raw disk.
+  // The cache has this image as a raw disk. A volume that needs it as a file is rare, so it is unpacked without the cache.
   if (found?.raw !== undefined) return undefined;
   try {
     return await inTurn(turn, name, (own) => keep(own, name, from.image, isRaw));

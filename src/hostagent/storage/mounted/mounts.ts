@@ -20,9 +20,7 @@ export async function listMounted(work: PoolWork): Promise<ReadonlySet<string>> 
   return new Set(directories.filter((one) => one.startsWith(parent)).map((one) => one.slice(parent.length)));
 }
 
-/**
- * Returns the names of the disks that may be mapped here. A disk's directory exists from before its mapping until after it.
- */
+/** Lists the disks that may be mapped here, by their mount points: those are created before mapping and removed after it. */
 export function listHeld(work: PoolWork): Promise<readonly string[]> {
   return listDirectory(directoryOf(work));
 }
@@ -108,7 +106,7 @@ async function release(
   await dropMount(turn, name);
   attached.delete(directory);
   await hideRawDevice(directory);
-  // The file system's lock is taken first and released last, so it covers both.
+  // The raw disk is unmapped first, because the file system's lock protects both disks and must be released last.
   if (disk?.raw !== undefined) await unmapRawDisk(turn, disk.raw);
   // A raw disk without a file system is unmapped as a raw disk, because it is a zvol even in a ZFS pool of datasets.
   if (disk !== undefined)

@@ -33,7 +33,7 @@ export async function observePool(work: PoolWork, freshness?: Freshness): Promis
   };
 }
 
-/** A raw disk without a file system counts as an unfinished part of its volume or image, so that it is deleted with that. */
+/** Returns a disk's listed name. An unpaired raw disk is listed as part of its volume or image, and is deleted with it. */
 function countAs(name: string): string {
   const owner = ownerOfRawDisk(name);
   const subject = subjectOf(owner ?? name);
@@ -55,7 +55,7 @@ export async function removeLeftovers(work: PoolWork): Promise<void> {
   await fileSystems.apply(pool, { action: 'removeLeftovers' }, signal);
 }
 
-/** Returns the idle volumes and images for which this member has left a draft or a mount. */
+/** Returns the idle volumes and images for which this member has left an unfinished disk or a mount. */
 async function findUntidy(turn: Turn): Promise<readonly string[]> {
   const drafts = turn.disks
     .map(({ name }) => name)

@@ -22,7 +22,7 @@ export interface PoolWork extends MountedTools {
   readonly turns: Turns;
   /** The name that a replaced volume gets, instead of being deleted. */
   readonly keepAs?: string | undefined;
-  /** The volumes whose owners have been set on this host, with the space ensured in each. */
+  /** The volumes that are attached and have this host's IDs, each with the capacity that was last ensured. */
   readonly attached: Map<string, { capacity?: string }>;
   /** The number of readers of each temporary mount. */
   readonly readers: Map<string, number>;

@@ -38,7 +38,7 @@ export async function receiveDisk(turn: Turn, asked: Reception): Promise<void> {
   }
   if (reception.isLeftOut !== true) await receivePart(await look(turn), reception, undefined);
   else if (!isChanging && space !== undefined) {
-    // A live move writes into this disk, and cannot resize it.
+    // Create the raw disk at its full size now, because a live move writes into it and cannot resize it.
     const now = await look(turn);
     await withDraft(now, volume, async (draft) => markOwner(now, await createRaw(now, draft, space), offer));
   }
@@ -127,7 +127,7 @@ async function receiveFitting(
   await fit();
 }
 
-/** The snapshot begins as a clone of its volume, and so has no more space than the volume. */
+/** Receives a snapshot from another cluster. It starts as a clone of its volume, so it can be no larger than the volume. */
 export async function receiveForeignDisk(
   turn: Turn,
   volume: string,
@@ -168,7 +168,7 @@ async function receiveByStream(
 ): Promise<void> {
   const arriving = nameArriving(name);
   const source = counted(turn, part.source, turn.report);
-  // The disk from an earlier pass is the base of this stream, and is gone by the time the new one gets its name.
+  // Hide the disk of an earlier pass: this stream builds on it, and it is gone by the time the new disk is renamed.
   const disks = turn.disks.filter((disk) => disk.name !== arriving);
   const isKept = part.isChanging || part.isRepeated === true;
   await withDraft({ ...turn, disks }, isKept ? arriving : name, async (draft) => {
@@ -207,7 +207,7 @@ async function begin(
   create: (turn: Turn, draft: string) => Promise<Disk>,
 ): Promise<Disk> {
   const arriving = nameArriving(name);
-  // Any data that has arrived so far has the other layout.
+  // Discard what an earlier pass has received, because it has the wrong layout (raw disk or file).
   await discard(turn, arriving);
   const now = { ...turn, disks: turn.disks.filter((disk) => disk.name !== arriving) };
   await withDraft(now, arriving, (draft) =>

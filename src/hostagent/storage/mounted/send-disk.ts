@@ -75,7 +75,7 @@ function describeStream(work: PoolWork, name: string, call: StreamCall): Promise
 
 async function dropSent(work: PoolWork, volume: string, tag: string): Promise<void> {
   if (work.fileSystems.streams === undefined) return;
-  // Not cancellable, because the receiver waits only briefly, and a leftover would occupy space for a day.
+  // Not cancellable: the receiver waits only briefly for this cleanup, and a skipped one would waste space for a day.
   await inTurn(regardless(work), volume, async (turn) => {
     for (const { name } of turn.disks)
       if ((ownerOfRawDisk(name) ?? name).startsWith(nameSent(volume, tag))) await discard(turn, name);

@@ -80,7 +80,7 @@ async function resize(
   }
 }
 
-/** Returns the volume's directory. A disk larger than requested, as from an image, gets no space: no quota has counted it. */
+/** Grows the volume to fit `wanted`, and returns its directory. Throws if its disk file needs more: no quota counted that. */
 export async function ensureSpace(turn: Turn, name: string, wanted: DiskSpace): Promise<string> {
   const {
     files,

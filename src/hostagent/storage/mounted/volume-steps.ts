@@ -16,7 +16,7 @@ import { limitVolume, ensureSpace, readShape } from './sizes.ts';
 type VolumeStep = Exclude<StorageStep, PoolStep>;
 
 export function applyVolumeStep(work: PoolWork, step: VolumeStep): Promise<void> {
-  // The volume keeps its size, so the expensive pool listing is skipped. Every restore and copy takes this path.
+  // Removing a fixed-size volume's limit is a no-op, so skip the expensive listing. Every restore and copy does this.
   if (
     step.action === 'limitVolume' &&
     step.sizeBytes === undefined &&

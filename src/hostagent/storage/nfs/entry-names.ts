@@ -3,7 +3,7 @@ const packedPrefix = '=';
 const plainDigits = 'abcdefghijklmnopqrstuvwxyz0123456789._-@';
 const packedDigits = `${plainDigits}ABCDEFGHIJKLMNOPQRSTUVWXYZ!#$%&'()+,;=[]^{}~`;
 
-/** Returns the directory entry of a disk. A name of up to 300 characters that is too long for one is rewritten in a larger base. */
+/** Returns a disk's file name. A name that is too long for the file system is re-encoded with a larger alphabet. */
 export function encodeName(name: string): string {
   return name.length <= maxBytes ? name : packedPrefix + convert(name, plainDigits, packedDigits);
 }
@@ -14,7 +14,7 @@ export function decodeName(entry: string): string | undefined {
   return /^(?!\.nfs|\.snapshots?$|@)[a-z0-9._@-]+$/.test(entry) ? entry : undefined;
 }
 
-/** Bijective numeration has no zero, so leading digits survive. */
+/** Re-encodes text as a number in another alphabet. The numeration is bijective (it has no zero), so leading digits survive. */
 function convert(text: string, from: string, to: string): string {
   let value = 0n;
   for (const digit of text) value = value * BigInt(from.length) + BigInt(from.indexOf(digit) + 1);

@@ -96,7 +96,7 @@ async function clone(work: NfsWork, from: Disk, name: string): Promise<Disk> {
 
 async function rename(work: NfsWork, disk: Disk, name: string): Promise<void> {
   const volume = subjectOf(name);
-  // A disk with a successor's name counts as the volume, so the volume must have no holder, which would lose its writes.
+  // Once a disk is named as the volume's replacement, no member may have the old one mapped: its writes would be lost.
   if (name === nameSuccessor(volume)) await move(work, describeDisk(volume), volume);
   await move(work, disk, name);
 }
@@ -110,7 +110,7 @@ async function move(work: NfsWork, disk: Disk, name: string): Promise<void> {
 }
 
 async function remove(work: NfsWork, disk: Disk): Promise<void> {
-  // A draft is erased without a rename: only this member uses it, and a rename may need space that a full server does not have.
+  // Erase an unfinished disk without renaming it: only this member uses it, and a rename may fail on a full server.
   if (disk.name.startsWith(draftPrefix)) return erase(work, disk.name);
   const doomed = doomedPrefixOf(work.pool) + randomUUID();
   work.beingRemoved.add(doomed);
@@ -148,7 +148,7 @@ function findHalfRemoved({ beingRemoved, pool }: NfsWork, names: readonly string
   return names.filter((name) => name.startsWith(doomedPrefixOf(pool)) && !beingRemoved.has(name));
 }
 
-/** Returns the disks that another member has taken over and deleted. A draft may just be newer than the listing. */
+/** Returns the mapped disks that another member has deleted. Skips unfinished disks, which may be newer than the listing. */
 async function findVanished(work: NfsWork, names: readonly string[]): Promise<readonly Disk[]> {
   const others = await work.mappings.listOthers(work, names.map(describeDisk));
   return others.filter(({ name }) => !name.startsWith(draftPrefix));

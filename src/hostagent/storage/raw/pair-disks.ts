@@ -37,7 +37,7 @@ export function pairDisks(disks: readonly Disk[]): readonly Disk[] {
   const byName = new Map(disks.map((disk) => [disk.name, disk]));
   const pairs = disks.map((disk): Disk => {
     const volume = subjectOf(disk.name);
-    // If the replaced volume is gone, a raw disk with the volume's name belongs to the successor, and was renamed ahead of it.
+    // After an interrupted replacement, the new raw disk may already have the volume's name while its file system does not.
     const isSucceeding = disk.name === nameSuccessor(volume) && !byName.has(volume);
     const raw =
       byName.get(nameRawDisk(disk.name)) ?? (isSucceeding ? byName.get(nameRawDisk(volume)) : undefined);

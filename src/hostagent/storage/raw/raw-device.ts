@@ -27,8 +27,8 @@ export function roundRawBytes(bytes: number): number {
 }
 
 /**
- * The name of the raw disk that belongs to a volume, snapshot, draft or image. To a backend it looks like the same kind of entry of
- * another volume, so the rules for locks and drafts apply to it unchanged.
+ * Returns the name of the raw disk that is paired with a volume, snapshot, image or temporary disk. The name has the same form
+ * as the original, so a backend applies the same locking and cleanup rules to both.
  */
 export function nameRawDisk(volume: string): string {
   return volume.replace(/^\.(new-[0-9a-f]+|next)-/, '').startsWith(imagePrefix)

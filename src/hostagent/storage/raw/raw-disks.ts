@@ -8,7 +8,7 @@ import { directoryOf, type PoolWork } from '../mounted/pool-work.ts';
 import { exposeRawDevice, nameRawDisk, rawMarker, roundRawBytes, withholdRawDevice } from './raw-device.ts';
 
 const gently = { isTakeover: false };
-// The file has the length of the disk and no data. Transfers need it, because rsync deletes what the sender does not list.
+// Creates a sparse placeholder for the disk file. Transfers need it, because rsync deletes files that the sender lacks.
 const beginScript = `cd -- "$1" && mkdir -p ${rawMarker} rootfs && umask 077 && exec truncate --size="$2" rootfs/${machineDiskFile}`;
 
 function devicesOf({ fileSystems, pool }: PoolWork): RawDevices {
@@ -20,7 +20,7 @@ export async function canHoldRawDisks({ fileSystems: { raw }, pool, signal }: Po
   return raw !== undefined && ((await raw.canHoldRawDisks?.(pool, signal)) ?? true);
 }
 
-/** Gives a mounted draft an empty raw disk, and returns the pair. */
+/** Adds an empty raw disk to a mounted file system that is being created (`draft`), and returns the pair. */
 export async function addRawDisk(work: PoolWork, draft: Disk, diskBytes: number): Promise<Disk> {
   const { files, pool, signal } = work;
   const sizeBytes = roundRawBytes(diskBytes);
@@ -30,7 +30,7 @@ export async function addRawDisk(work: PoolWork, draft: Disk, diskBytes: number)
   return { ...draft, raw };
 }
 
-/** `name` is that of the mounted file system. Returns the device. */
+/** Maps the raw disk that is paired with the mounted file system `name`, and returns its device. */
 export async function mapRawDisk(work: PoolWork, name: string, raw: Disk, how = gently): Promise<string> {
   const device = await devicesOf(work).map(work.pool, raw, how, work.signal);
   await exposeRawDevice(directoryOf(work, name), device);

@@ -40,8 +40,8 @@ export async function findOrphans(
 }
 
 /**
- * Whether no other member can be using this disk: all are online, and have listed all their strays, without this one. A
- * volume may also be in use by any running stray of its namespace.
+ * Whether no other member can be using this disk: all are online, and none reports it as a stray (an orphan). A custom volume
+ * also counts as used while any orphaned instance of its namespace is running.
  */
 export async function isForsaken(
   { clusterApi, memberName }: Pick<AgentTools, 'clusterApi' | 'memberName'>,

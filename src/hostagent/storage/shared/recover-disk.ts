@@ -27,7 +27,7 @@ export async function recoverDisk(
   const { clusterApi, disks, events } = deps;
   const { pool, volume } = claim;
   if (!(await claimVolume(disks, claim, signal))) return false;
-  // The pool is listed first, because an object exists before its snapshot and after it.
+  // List the pool before the API: a Snapshot object is created before its data and deleted after it, so none is missed.
   const unknown = new Set(await disks.listSnapshots(pool, volume, signal));
   if (unknown.size === 0) return true;
   const { namespace = 'default' } = stored.metadata;

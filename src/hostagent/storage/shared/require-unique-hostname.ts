@@ -41,12 +41,12 @@ export function findHostnameObstacle(
     .map((one) => one.metadata.name);
   const hasPool = (name: string): boolean =>
     pool.status?.members?.some((part) => part.name === name && part.state === 'Created') === true;
-  // A newcomer that was refused must not keep an established member from its disks after a reboot.
+  // A member that already has the pool ignores a namesake that was refused, so that it can remount after a reboot.
   const twin = named.find((name) => name !== self.name && (!self.isKnown || hasPool(name)));
   // Renaming the twin would not help: Linux keeps its name towards the server until the export is unmounted.
   if (twin !== undefined)
     return `members ${self.name} and ${twin} both have the host name ${self.hostname}, so the server would drop their locks; change that of ${self.name} with "hostnamectl set-hostname"`;
-  // Each newcomer publishes its name before it looks, so of two that arrive together, at least one sees the other.
+  // A member waits until its own host name is published, so of two that start together, at least one sees the other.
   // The CRDs of an older leader drop that field.
   const isUpgrading = all.some(
     ({ status }) => (status?.featureLevels?.newest ?? hostnameLevel) < hostnameLevel,

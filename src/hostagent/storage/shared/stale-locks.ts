@@ -11,7 +11,7 @@ type Deps = Pick<AgentTools, 'clock' | 'clusterApi' | 'memberName'>;
 
 /** How long a lock must persist before it may be stale. That is longer than the source of a move needs to release a disk. */
 const patienceMs = 60_000;
-/** Longer than the pause between two retries. A failure to lock that is older than this does not count against a later lock. */
+/** A failed attempt to lock is forgotten after this time, which is longer than the pause between two retries. */
 const forgetMs = 10 * 60_000;
 
 /**
@@ -28,7 +28,7 @@ export function createStaleLockCheck(deps: Deps): (volume: string, signal: Abort
     refusals.set(volume, { firstMs, lastMs: nowMs });
     if (nowMs - firstMs < patienceMs || !(await isForsaken(deps, volume, signal))) return false;
     const { status = {} } = (await findOwner(deps, volume, signal)) ?? {};
-    // The former member of a volume may be unable to release it, and may still have unflushed writes.
+    // Keep the lock during a move, or if the volume lists a former member, which may still have unflushed writes.
     return status.member === deps.memberName && status.move === undefined && !('formerMembers' in status);
   };
 }

@@ -37,7 +37,7 @@ export function unpackFiles(archive: Buffer): SimFiles {
   return new Map(Array.from(parseTar(archive), ([name, bytes]) => [name, bytes.toString()]));
 }
 
-/** Unpacks only what a simulated pool may have packed. A system image gives an empty volume, because nothing runs it. */
+/** Reads an archive that a simulated pool has packed. A real system image gives an empty volume, because nothing runs it. */
 export function readImage({ path, compression, isBare }: VolumeImage): SimFiles {
   if (!existsSync(path)) throw new HostError('NotFound', 'creating a volume: there is no such image');
   if (isBare !== true || (compression !== 'gzip' && compression !== 'none')) return new Map();

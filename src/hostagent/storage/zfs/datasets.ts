@@ -4,7 +4,7 @@ import { ask, hasSaid, topOf, type ZfsWork } from './zfs-tools.ts';
 /** A ZFS file system or snapshot. */
 export interface Dataset {
   readonly path: string;
-  /** The name of the disk that it is, or is a snapshot of. Absent for datasets that Muster did not create. */
+  /** The Muster disk that this dataset stores, or is a snapshot of. Absent for datasets that Muster did not create. */
   readonly disk?: string | undefined;
   /** The path of the snapshot that it is a clone of. */
   readonly origin?: string | undefined;

@@ -22,7 +22,7 @@ export function planSweep(datasets: readonly Dataset[], nowMs: number): readonly
     if (disk === undefined || clones.has(path)) return [];
     if (!isSnapshot(dataset))
       return isAbandoned(disk, nowMs) ? [['set', `${nameProperty}=${doomedName}`, path]] : [];
-    // A received snapshot is the base of the next stream. Under a volume, it would retain all data that is deleted there.
+    // Keep the newest received snapshot as the next stream's base, except on a volume, where it would retain deleted data.
     const isBase = disk !== subjectOf(disk) && newest.get(fileSystemOf(path)) === dataset;
     const isSpent = path.includes(snapshotKinds.origin) || (isReceived(dataset) && !isBase);
     return isSpent ? [['destroy', path]] : [];

@@ -30,7 +30,7 @@ export interface DiskWork extends ZfsWork {
   readonly listings: RecentListings<DatasetListing>;
 }
 
-/** The prefix of a snapshot whose clone is never written. The ID of that clone follows the prefix. */
+/** The name prefix of a ZFS snapshot whose clone is never written to. The clone's ID follows the prefix. */
 const finalOrigin = `${snapshotKinds.origin}final-`;
 
 // The kernel keeps a dataset's kstats for as long as any mount namespace has it mounted.
@@ -86,8 +86,8 @@ export function cloneDisk(work: DiskWork, from: Disk, name: string, how?: Clonin
 }
 
 /**
- * The ID of a successor is derived from the disk that it replaces. A killed `zfs clone` may still take effect
- * after the next listing, and the retry must then fail: a second successor would later replace the volume again.
+ * Returns a new dataset's ID. A volume's replacement gets an ID derived from the old disk: a killed `zfs clone` may still take
+ * effect late, and the retry must then fail, because a second replacement would later overwrite the volume again.
  */
 function chooseId(datasets: readonly Dataset[], name: string): string {
   const replaced = datasets.find((one) => !isSnapshot(one) && nameSuccessor(one.disk ?? '') === name);

@@ -17,7 +17,7 @@ import {
 } from './zfs-tools.ts';
 import { canMapIds, findImportable, parseStatus } from './zpool-status.ts';
 
-// While the file is being created or removed, it has a second hard link, $2, by which a retry recognizes it as its own.
+// While the pool's file is being created or removed, it has a second hard link, $2. That tells a retry that the file is ours.
 const makeFileScript = `
 [ ! "$1" -ef "$2" ] || exit 0
 [ ! -e "$1" ] || { echo taken; exit; }
@@ -143,7 +143,7 @@ async function destroyZpool(work: ZfsWork): Promise<void> {
   else await ask(work, 'zpool', ['destroy', zpoolOf(pool)], changeMs);
 }
 
-/** For a pool that was taken over, other data in its source counts as used. */
+/** Returns the pool's usage. If the pool uses an existing zpool or dataset, other data in there counts as used. */
 export async function measurePool(work: ZfsWork): Promise<PoolUsage> {
   const { pool } = work;
   const whole = isTakenOver(pool) ? pool.source : topOf(pool);

@@ -11,8 +11,8 @@ const answerMs = 90_000;
 const pageBytes = 4096;
 const objectBytes = 4 * 1024 ** 2;
 
-// CephFS keeps a snapshot inside its directory. A link beside the volume represents it, and is created first, so
-// none is lost.
+// CephFS keeps a snapshot inside the volume's directory, so a symlink beside the volume lists it in the pool. The link is
+// created first, so that a crash cannot leave an unlisted snapshot.
 const snapshotScript = `
 cd -- "$1" && ln -sT -- "$3" "$2" && chown -h -- "$4:$4" "$2" && exec mkdir -- "$3"
 `;
@@ -38,7 +38,7 @@ fi
 exec rm -rf --one-file-system -- "$1"
 `;
 
-// The volume's directory stays, because it holds the snapshots. The quota is lifted for the renames, and set again later.
+// Swaps the volume's files but not its directory, which holds the snapshots. The quota is lifted for the renames.
 const exchangeScript = `
 setfattr -n ceph.quota.max_bytes -v 0 -- "$2" || exit
 # A draft is deleted after a failure, so the former files go there last.

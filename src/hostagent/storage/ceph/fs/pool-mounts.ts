@@ -4,7 +4,7 @@ import type { PoolFiles } from '../../pool-files.ts';
 import { explainLogin } from '../ceph-login.ts';
 import { describeCephFuse, describeSnapshotFuse, locateInCephfs } from './ceph-fuse.ts';
 
-// A member mounts each pool twice. Files that tenants have named are changed only in the mount where ".snap" is not special.
+// Each pool is mounted twice. Tenants' files are changed only through `files`, where ".snap" is an ordinary name.
 const [filesMount, snapshotsMount] = ['files', 'snapshots'];
 
 const mountScript = `
@@ -48,9 +48,7 @@ export function createPoolMounts(files: PoolFiles, directory: string) {
   };
 }
 
-/**
- * Returns the relative path from a pool's volumes directory to the same directory in the other mount. It fits every member.
- */
+/** Returns the relative path from a pool's volumes directory to its twin in the snapshots mount. Valid on every member. */
 export function findWayToSnapshots(volumes: string): string {
   return join('../../..', snapshotsMount, relative(join(volumes, '../..'), volumes));
 }
