@@ -47,8 +47,8 @@ export function resolveDisk(
 }
 
 /**
- * Returns an empty object for the default owner and mode. A tmpfs that an earlier release mounted would otherwise
- * look changed, and be emptied.
+ * Returns the tmpfs's owner and mode, or nothing for the defaults. An earlier release stored no such field, so its tmpfs would
+ * otherwise look changed, and be emptied by a remount.
  */
 function readTmpfsAccess({ mode, uid, gid }: InstanceDeviceDisk): Pick<TmpfsSpec, 'access'> {
   if ((mode ?? uid ?? gid) === undefined) return {};
@@ -68,7 +68,7 @@ export function createDiskDriver(): DeviceDriver<ResolvedDisk> {
             ...(spec.access && { access: spec.access }),
           },
         ]);
-      // Disks are mounted with `nodev`, so the container gets a node of its own.
+      // If the source is a standard device node, create the node in the container, because disks are mounted with `nodev`.
       const node = findStandardNode(`${spec.base}/${spec.source}`);
       if (node !== undefined)
         return Promise.resolve([

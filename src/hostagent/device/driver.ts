@@ -31,7 +31,7 @@ export interface NicSpec {
   readonly name: string;
   /** The bridge of the host-side interface. Without one, the network's script connects it: see `portScriptOf`. */
   readonly bridge?: string;
-  /** The network's `interface`, if that is not the bridge. */
+  /** The name of the network's host interface, if that differs from `bridge`. */
   readonly network?: string;
   /** The NIC has no host-side interface. The network's script moves it into the container. */
   readonly isDirect?: true;
@@ -46,7 +46,7 @@ export interface NicSpec {
   readonly altName?: string;
   /** The network sets these routes. They are listed here so that a change reattaches the NIC, which reports any conflict. */
   readonly routes?: readonly string[];
-  /** The VM has lost the network, but has not released the NIC yet. */
+  /** The NIC is disconnected from its network, but the guest has not completed the hot-unplug yet. */
   readonly isCutOff?: true;
 }
 
@@ -71,7 +71,7 @@ export interface DirectorySpec {
   readonly server?: readonly string[];
   /** Skipped if the host lacks the directory. */
   readonly isOptional?: boolean;
-  /** The VM has lost the files, but has not released their PCI device yet. The unplug is retried. */
+  /** The directory is no longer served, but the guest has not released its PCI device yet. The unplug is retried. */
   readonly isCutOff?: true;
 }
 
@@ -134,7 +134,7 @@ export interface ProxySpec {
   readonly mode?: string;
   /** nftables rules that apply while the proxy listens. */
   readonly natRules?: string;
-  /** The ID of the NIC whose address the NAT rules target. Hosts store the field under this name. */
+  /** The ID of the NIC whose address the NAT rules target. The field keeps its name because hosts have stored it. */
   readonly natCard?: string;
 }
 

@@ -118,7 +118,7 @@ export function buildNetworkHost(
   const { metadata, spec, status } = instance;
   const { name, namespace = defaultNamespace, uid = '', labels = {} } = metadata;
   const { hwaddr, ingressLimit, egressLimit } = nic;
-  // Until it may use the addresses that it reserves, the NIC keeps its present ones.
+  // Ignore the NIC's static addresses until they are granted, so that it keeps its current ones.
   const { ipv4Address, ipv6Address } = findAwaited(instance, nic, network) === undefined ? nic : {};
   const { granted, denied } = validateNicRequests({ namespace, name, uid }, nic, network);
   const aliases = listDnsAliases({ metadata: { name }, spec });
@@ -127,7 +127,7 @@ export function buildNetworkHost(
     { instance: { namespace, name, uid }, isMachine, device, nic, denied },
     network,
   );
-  // No other instance can have the default MAC address.
+  // A default MAC address is unique to the instance. An explicit one counts as its own only once the status records it.
   const isOwnHwaddr = hwaddr === undefined || holdsAddress({ status }, nic.network, hwaddr.toLowerCase());
   return {
     id: deviceId(uid, device),

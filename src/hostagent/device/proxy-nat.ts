@@ -6,8 +6,8 @@ import { familyOf } from '../network/nft-words.ts';
 import type { Nic } from './driver.ts';
 
 /**
- * `nics` are those of the proxy's instance. The target must be one of them, because the kernel would forward
- * packets anywhere.
+ * Builds the nftables rules of a NAT proxy. The target must be an address of one of the instance's `nics`, because the kernel
+ * would otherwise forward packets to any host.
  */
 export function buildNatRules(
   id: string,
@@ -25,7 +25,7 @@ export function buildNatRules(
   if (nic === undefined)
     return { problem: "nat must connect to the ipv4Address or ipv6Address of one of the instance's NICs" };
   const connect = proxy.connect.replace(ends.to.host, to.host);
-  // A loopback address has only the host's own clients, which the proxy process serves.
+  // A loopback listener needs no NAT rules: its clients are all on the host, and the proxy process serves them.
   if (['127.0.0.0/8', '::1'].some((loopback) => containsSubnet(loopback, from.host))) return { connect, nic };
   return { connect, natRules: render(id, from, to, networkInterfaceName(nic.network.metadata.name)), nic };
 }

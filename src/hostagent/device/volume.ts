@@ -19,7 +19,7 @@ export function resolveVolume(
   }
   if (volume !== undefined && path === '') return resolveDrive({ id, name: device, base }, volume, readOnly);
   const access = readOnly === true ? ({ isReadOnly: true } as const) : {};
-  // The volume's files are stored with the IDs that the instance sees.
+  // The volume's files are stored with the IDs that the instance sees, so the mount must be idmapped.
   return {
     type: 'disk',
     spec: { type: 'directory', id, path, base, source: '.', isShifted: true, ...access },

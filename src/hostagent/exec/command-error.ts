@@ -63,7 +63,7 @@ export function summarizeStderr(stderrTail: string): string {
   if (cause !== undefined && stderrTail.includes('/'))
     return `${cause}; free some space, or enlarge the pool or disk`;
   const said = stderrTail.trim();
-  // Drop a path that the truncation has cut, because the rest would not be recognized as a host path and hidden from
+  // Truncation can cut a path in half. Drop that fragment, because it would escape the filter that hides host paths from
   // tenants.
   return (said.length > lastLinesChars ? said.slice(-lastLinesChars).replace(/^\S*\/\S*/, '') : said)
     .split('\n')

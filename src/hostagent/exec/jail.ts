@@ -12,7 +12,7 @@ export interface Jail {
   readonly directory: string;
   /** The program runs as the first of these IDs. */
   readonly ids: IdMap;
-  /** The user that owns its files on disk. */
+  /** The host user ID under which the program's files are stored on disk. */
   readonly storedAs: number;
 }
 

@@ -47,7 +47,7 @@ export function sendSignal(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch (error) {
-    if (systemCodeOf(error) !== 'ESRCH') throw error; // it has exited since it was last seen
+    if (systemCodeOf(error) !== 'ESRCH') throw error; // ESRCH: the process has already exited
   }
 }
 

@@ -17,7 +17,7 @@ export interface LinkAddress {
 
 export interface Watcher {
   readonly onEnd: () => void;
-  /** Called when the network namespace gets an address. Limited to the first few, so that a container cannot keep us busy. */
+  /** Called when the process's network namespace gets an address, but only for the first few, so a guest cannot flood us. */
   readonly onAddress?: () => void;
 }
 

@@ -5,7 +5,7 @@ import type { Clock } from '../../base/clock.ts';
 export type HelperProcess = ChildProcessByStdio<Writable, Readable, null>;
 
 const exitMs = 2_000;
-/** The children of this process, whichever driver started them. */
+/** The running helper processes of all drivers, each with a promise for its exit. */
 const running = new Map<HelperProcess, Promise<void>>();
 
 /** Starts a helper that exits when its standard input ends. */

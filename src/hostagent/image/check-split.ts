@@ -16,9 +16,9 @@ all=$(tar --list --ignore-zeros --file="$1" | wc -l) && [ "$all" = "$(tar --list
 `;
 
 /**
- * Checks that an image is split in the right place. Its digest does not cover the boundary between its two files, and all
- * namespaces share the content stored under a digest, so the first importer of a public image must not be able to move that
- * boundary. `path` is the file with the metadata. Returns the instance type of a unified image.
+ * Checks that an image's metadata file (`path`) ends at the right byte, and returns the instance type of a unified image. The
+ * digest covers only the two files concatenated, and all namespaces share the content under a digest. Without this check, the
+ * first importer of a public image could corrupt it for all by moving the boundary.
  */
 export async function checkSplit(
   commands: CommandRunner,

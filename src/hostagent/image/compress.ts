@@ -29,7 +29,7 @@ export function createCompressor(sessions: SessionRunner): Compress {
   };
 }
 
-/** Without a compression, the storage driver's own fast gzip applies. */
+/** Wraps a packer so that it uses this compression. If none is requested, the storage driver's own fast gzip applies. */
 export function withCompression(
   disks: Packer,
   compress: Compress | undefined,

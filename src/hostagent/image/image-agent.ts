@@ -55,8 +55,8 @@ export function createImageAgent(agentDeps: ImageAgentDeps): Reconcile {
     const { digest } = stored.status ?? {};
     const local = digest === undefined ? undefined : await store.find(digest);
     const plan = planImage(stored, memberName, local !== undefined, mayTearDown(stored));
-    // The job is not cancelled if the plan is `keep`: it has just imported the image and ends by itself, and a client may
-    // be waiting for its result.
+    // With the plan `keep`, the import job has just stored the image and is about to end. Do not cancel it, because a client
+    // may be waiting for its result.
     if (plan !== 'import' && plan !== 'keep') await jobs.cancel(key);
     switch (plan) {
       case 'nothing':
@@ -128,7 +128,7 @@ async function removeUnwanted(deps: Deps, signal: AbortSignal): Promise<void> {
   const wanted = digestsOf(deps, items);
   for (const digest of doomed.filter((one) => !wanted.has(one))) {
     await deps.keepTemplates(digest);
-    // An import that has begun since may have found this content and not stored it again. The next reconcile decides.
+    // Stop if an import began meanwhile: it may rely on this content being here. The next reconcile decides again.
     if (arrivals.begun !== begun) return;
     logger.info({ digest }, 'deleting an unused image');
     await store.remove(digest);

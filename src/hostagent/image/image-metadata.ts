@@ -32,7 +32,7 @@ export interface ImageTemplate {
 
 const textMap: Schema = { additionalProperties: { type: 'string' } };
 const templateSchema: Schema = { properties: { create_only: { type: 'boolean' }, properties: textMap } };
-/** The schema keeps a value such as `release: 22.10` a string. */
+/** Declares properties as strings, so that `release: 22.10` is not parsed as a number. */
 const schema: Schema = {
   properties: { properties: textMap, templates: { additionalProperties: templateSchema } },
 };

@@ -21,7 +21,7 @@ export async function readImageQuota(
   signal: AbortSignal,
 ): Promise<CheckSize> {
   const { items } = await clusterApi.list(resourceQuotas, { namespace }, signal).catch((error: unknown) => {
-    // During an upgrade, the stored role of host agents may still be that of a release without this quota.
+    // During an upgrade, the host agents' RBAC role may not allow listing quotas yet. Apply no limit then.
     if (isApiError(error, 'Forbidden')) return { items: [] };
     throw error;
   });

@@ -44,8 +44,8 @@ export interface ImageStore {
   open(digest: string, fromBytes?: number): Promise<ImageContent | undefined>;
   list(): Promise<readonly string[]>;
   /**
-   * Reads the whole stream, verifies it and stores it. Without `wantedDigest`, any digest is accepted. Existing
-   * content never replaces reading the source, because a digest is not a proof of possession.
+   * Reads the whole stream, verifies it and stores it. Without `wantedDigest`, any digest is accepted. The stream is read even
+   * if the content is already stored, because knowing a digest must not give access to another tenant's image.
    */
   add(content: ContentSource, wantedDigest: string | undefined, signal: AbortSignal): Promise<StoredImage>;
   /** Like `add`, for a digest that the API vouches for. Concurrent calls for one digest share the first one's stream. */
@@ -73,7 +73,7 @@ export interface ImageStoreDeps {
 /** Omits the path, because the data directory may be moved. */
 type Manifest = Omit<StoredImage, 'file'> & Pick<VolumeImage, 'compression'>;
 
-/** A plain cloud image has no metadata, and VMs are supported on only one architecture. */
+/** The metadata assumed for a plain cloud image, which has none. VMs are supported only on x86_64. */
 const ofPlainDisk: ImageMetadata = { architecture: 'x86_64', properties: {} };
 
 const draftPrefix = '.new-';

@@ -12,8 +12,8 @@ export interface ImportFile {
   readonly file: string;
 }
 
-// A user who may put files into the import directory need not be allowed to read the host's files. A symlink would be
-// followed as root, and a named pipe would block.
+// The file is opened as root for a user who may not read the host's files, so symlinks are not followed. O_NONBLOCK keeps a
+// named pipe from blocking the open.
 const flags = constants.O_RDONLY | constants.O_NONBLOCK;
 
 /** Opens a file in the namespace's own directory, or one that an earlier release shared with all namespaces. */
@@ -28,7 +28,7 @@ export async function openImportFile(
     }
   }
   const path = await locate(directory, { namespace, file });
-  // The administrator may have made the directory a link, and so may an instance that was granted its parent.
+  // The directory itself may be a symlink, from the administrator or from an instance that can write to its parent.
   const resolving = resolve?.(dirname(path)) ?? realpath(dirname(path));
   const handle = await resolving
     .then((parent) => openWithoutLinks(join(parent, file), flags))
@@ -54,7 +54,7 @@ export async function openImportFile(
 
 async function locate(directory: string, { namespace, file }: ImportFile): Promise<string> {
   const [own, shared] = [join(directory, namespace, file), join(directory, 'default', file)];
-  // Opening the namespace's own path reports any error.
+  // Errors are ignored here. The fallback is the namespace's own path, and opening that reports them.
   const [ownEntry, sharedEntry] = await Promise.all(
     [own, shared].map((path) => lstat(path).catch(() => undefined)),
   );

@@ -75,8 +75,8 @@ interface Failure {
 
 // A missing file is checked again soon, because the user may be about to copy it there.
 const missingFileRecheckMs = 5_000;
-// How long a missing file is awaited. `muster import` always uploads its disks, but any other file may really be
-// missing, which the user should learn soon.
+// How long to wait for a missing file. `muster import` always uploads its disks after creating the Image, but any other file
+// may really be missing, which the user should learn soon.
 const uploadGraceMs = { ofImport: 60_000, other: 3_000 };
 // An import that finishes within this time reports no progress.
 const firstLookMs = 1_000;
@@ -185,7 +185,7 @@ async function bring(
       deadline.signal,
     );
     const message = `imported from ${source.description}, ${image.sizeBytes} bytes`;
-    // An upload cannot be read again, so an election must not fail it.
+    // Retry the report through a leader election, because an upload cannot be repeated if the import fails.
     await outlastElection(() => report(deps, stored, image, message, signal));
     failures.delete(keyOf(stored));
     source.settle?.();
@@ -240,7 +240,7 @@ async function takeFromBeside(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { namespace, uid } = stored.metadata;
-  // Admission lets only the sharing controller mark a copy and write its spec.
+  // A shared copy's origin can be trusted: admission lets only the sharing controller mark a copy and write its spec.
   const origin = originalOf(stored) === undefined ? namespace : defaultNamespace;
   const twins = deps.images
     .list()
@@ -254,7 +254,7 @@ async function takeFromBeside(
   const known = await deps.store.find(wanted);
   if (known === undefined || findWrongType(stored, known) !== undefined) return false;
   checkSize(known.sizeBytes);
-  // The requirements of a remote's product are not stored with the content, so they come from the other Images.
+  // An image's requirements come from its remote's index, not its content, so copy them from the Images with this digest.
   const requirements = twins.flatMap(({ status }) => Object.entries(pickRequirements(status?.properties)));
   const properties = { ...known.properties, ...Object.fromEntries(requirements) };
   await report(

@@ -23,8 +23,8 @@ export async function migrateImportFiles(directory: string, logger: Logger): Pro
     const entry = await findEntry(join(directory, name));
     if (entry?.isFile() === true && !isSharedList(name)) files.set(name, entry);
   }
-  // Every release that separates namespaces creates import/default. If it is missing, all namespaces could import these files
-  // so far, so they stay shared.
+  // No import/default means an upgrade from a release in which all namespaces could import these files. Record them, so that
+  // they stay shared.
   if (files.size > 0 && (await findEntry(target)) === undefined)
     await recordSharedFiles(directory, files).catch((error: unknown) => {
       logger.warn({ cause: describeError(error) }, 'cannot share the files to import with other namespaces');

@@ -62,7 +62,7 @@ export function createSourceOpener(deps: SourceDeps): OpenSource {
     const server = requireRemote(deps.web.listRemotes(), remote);
     if (server.spec.protocol === 'oci')
       return openRegistrySource(deps, { image, server, digest }, report, signal);
-    // The recorded architecture takes precedence, so that it stays the same whichever member updates the image.
+    // Prefer the architecture in the Image's status to this host's, so that it does not depend on which member updates it.
     const architecture = toDebianArchitecture(image.status?.architecture ?? deps.architecture);
     const type = image.spec.type ?? 'container';
     const wanted = { remote: server, alias, architecture, digest, type, current: image.status?.digest };

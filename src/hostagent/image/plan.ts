@@ -28,7 +28,7 @@ function planArrival(image: Image, memberName: string, isSource: boolean): Image
   const { status = {} } = image;
   const hasHolder = holdersOf(image).some((name) => name !== memberName);
   if (status.digest !== undefined && hasHolder) return 'fetch';
-  // If the source member has lost its copy and no other member has one, the original source may still exist.
+  // No other member has a copy, so the importing member imports again from the image's source, which may still exist.
   if (isSource) return 'import';
   return status.digest === undefined ? 'nothing' : 'fetch';
 }
@@ -39,7 +39,7 @@ const retryUpdateMs = 15 * 60_000;
 export function isUpdateDue(image: Image, memberName: string, nowMs: number, intervalMs: number): boolean {
   const { metadata, spec, status = {} } = image;
   if (importerOf(image) !== memberName || metadata.deletionTimestamp !== undefined) return false;
-  // Only a snapshot's member can read it, so this waits until the controller has made that member the importer.
+  // An image from a snapshot can be refreshed only on the snapshot's member, so wait until the controller has chosen it.
   const isImporterKnown =
     spec.source.snapshot === undefined ||
     findCondition(status, 'Ready')?.observedGeneration === metadata.generation;

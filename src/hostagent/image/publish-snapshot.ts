@@ -77,7 +77,7 @@ export async function publishSnapshot(
   };
 }
 
-/** Returns the status of the instance's Image. The snapshot is assumed to still contain the same operating system. */
+/** Returns the status of the Image that the snapshot's instance uses, assuming that both have the same operating system. */
 function findOrigin(
   { instances, images }: PublishDeps,
   namespace: string,

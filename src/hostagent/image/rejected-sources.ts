@@ -16,7 +16,7 @@ export interface IdentifiedSource {
   readonly identify?: (signal: AbortSignal) => Promise<string>;
 }
 
-/** By the key of the Image. */
+/** The rejected downloads, by the key of their Image. */
 export type Rejections = Map<string, Rejection>;
 
 interface Rejection {

@@ -30,7 +30,7 @@ export function createUploads(clock: Clock): Uploads {
       if (offers.has(key)) throw new HostError('InUse', `importing ${key}: another upload is in progress`);
       let cancel: (() => void) | undefined;
       const expire = (): void => {
-        // The importer has taken this upload, so any upload that is now pending for the key belongs to another client.
+        // Do nothing if the importer has taken this upload: any upload now pending for the key belongs to another client.
         if (offers.get(key) !== offered) return;
         offers.delete(key);
         settle(new HostError('Busy', `importing ${key}: this member is not expecting an upload`));

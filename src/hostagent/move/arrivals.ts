@@ -28,7 +28,7 @@ const retryMs = 2_000;
 // How long a failing copy is retried. That is longer than the cluster usually takes to notice that the source is
 // offline, which makes the move wait instead.
 const patienceMs = 60_000;
-// An attempt that lasted this long has made progress, so its failure restarts the `patienceMs` period.
+// An attempt that ran this long counts as progress, so its failure starts a new retry period (`patienceMs`).
 const headwayMs = 5 * 60_000;
 
 /** The copy jobs for instances that are moving to this host, by key. */

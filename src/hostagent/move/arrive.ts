@@ -98,7 +98,7 @@ function describePass(
       (isShared ? makeWay : copy)(deps, { stored, hostName, from, isLast }, report, signal),
     wake: () => deps.wake(hostName),
     async end() {
-      // The transfer is not ended after a handover, because the source then deletes all of its data at once.
+      // After a handover there is no need to end the transfer, because the source deletes all of its data anyway.
       if (isShared || deps.informers.instances.get(keyOf(stored)) !== undefined) return;
       using remote = deps.openRemoteSource(from, resource, stored);
       await endTransfer(remote.source, tagReceiver(deps.memberName));
@@ -168,8 +168,8 @@ async function copy(
   requirePlanned(stored, pool, isShared);
   using remote = deps.openRemoteSource(from, resource, stored);
   const { source } = remote;
-  // Reads the source's offer first, so that the leftovers of an earlier move are discarded only once the source has
-  // shown that it has the disk.
+  // Ask the source first, so that a copy from an earlier move is discarded only once the source has shown that it has the
+  // disk.
   const offer = await readOffer(source, signal);
   if (!isBegunIn(pool, await records.get(volume))) await ensureSpace(deps, arriving, signal);
   await remember(deps, arriving, { pool, isMade: false });
@@ -214,12 +214,12 @@ async function requireParts(
   if (resolution.parts.isProtectedFromStart && shouldRun(stored)) {
     throw new HostError('NotSupported', 'security.protectedFromStart would prevent it from starting again');
   }
-  // Checked only for a running instance. One that is already waiting for a Secret loses nothing by the move.
+  // Only a running instance needs its Secrets here. One that is already waiting for a Secret loses nothing by the move.
   if (stored.status?.pid !== undefined) await requireInputs(deps, stored);
   return resolution.parts;
 }
 
-/** The controller may see a changed profile sooner or later than this member does. */
+/** Throws if the root disk's pool is not the one that the move planned, as when a profile's change reached only one side. */
 function requirePlanned({ status }: Instance, pool: string, isShared: boolean): void {
   if ((isShared || status?.sharedPool !== undefined ? pool : undefined) !== status?.move?.pool)
     throw new HostError(
@@ -237,7 +237,7 @@ function isBegunIn(pool: string, record: FoundRecord | undefined): boolean {
   );
 }
 
-/** Removes earlier copies with this name. Throws if one is not known to be a spare copy. */
+/** Removes this host's earlier copies of the instance. Throws if one may be the only copy of its data. */
 async function ensureSpace(
   deps: ArriveDeps,
   { stored, hostName }: Arriving,

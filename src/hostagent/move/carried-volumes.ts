@@ -41,8 +41,8 @@ export function isSharedVolumeBusy(
 }
 
 /**
- * Throws if another instance has attached one of the VM's shared volumes just before this member learned of the move. The
- * target would fence that instance. Runs on the source of a live move.
+ * On the source of a live move: throws if another instance here has just attached one of the VM's shared volumes. The target's
+ * takeover of that volume would cut that instance off from it.
  */
 export async function requireSoleUser(
   { driver, informers }: Uses<'driver'> & Watches<'volumes'>,

@@ -3,9 +3,8 @@ import { isHealedSince, isSetBackSince } from '../../api/healing/run-lease.ts';
 import type { InstanceRecord } from '../instance/instance-records.ts';
 
 /**
- * Decides what to do with a disk copy that a move or a healing has left on this member, for an instance that is placed
- * elsewhere. Returns undefined if it is not such a copy, or may be the last one. The disk is then a stray, and a user
- * decides.
+ * Decides what to do with a disk copy that a move or a failover has left on this member, for an instance that is placed
+ * elsewhere. Returns undefined if it is not such a copy, or may be the last one. It is then reported as a stray (an orphan).
  */
 export function evaluateCopy(
   { uid, move, isDeleted, object, disk }: InstanceRecord,
@@ -19,7 +18,7 @@ export function evaluateCopy(
   if (move === undefined) return undefined;
   if (isDeleted === true || same?.metadata.deletionTimestamp !== undefined) return 'remove';
   if (takesPart(memberName, same)) return 'keep';
-  // If the instance never ran here, its source still has the disk.
+  // An incoming copy can go, because the source still has the disk. An outgoing one can go once the instance has arrived.
   return move === 'arriving' || hasArrivedSince(object, same) ? 'remove' : undefined;
 }
 

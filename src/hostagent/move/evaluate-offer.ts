@@ -1,13 +1,13 @@
 import type { LiveReport, LiveRequest } from '../../api/link/live-transfer.ts';
 
-/** A VM that is offered to another cluster, and has not been killed for it yet. */
+/** The state of a VM that is offered to another cluster for a live move, and has not been terminated here yet. */
 export interface Offer {
   readonly step: LiveRequest['step'];
   /** The state that this host has reported so far. */
   readonly state: LiveReport['state'] | undefined;
   /** The VM runs here, and only the move requires it to stop. */
   readonly staysUp: boolean;
-  /** The VM is frozen, and no send in progress can still succeed. */
+  /** The VM is paused, and no migration in progress can still succeed. */
   readonly isLeftFrozen: boolean;
 }
 

@@ -26,7 +26,7 @@ export async function giveBack(
   const volume = volumeName(hostName, uidOf(heir));
   const to = volumeName(hostNameOf(former), uidOf(former));
   if (disks.isBusy(to)) return underWay;
-  // The new instance gets its record before anything is renamed, and loses it when everything is renamed back.
+  // The record exists from before the first rename until the rollback is complete, so without it there is nothing to undo.
   const record = await records.get(volume);
   const disk = typeof record === 'object' ? record.disk : undefined;
   if (disk === undefined) return undefined;

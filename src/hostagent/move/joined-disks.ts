@@ -11,8 +11,8 @@ const releaseMs = 30_000;
 export const awaitingRelease = 'waiting until the source of its live move has released its disks';
 
 /**
- * Whether the VM that is paused here is the one that was handed over. A VM from another attempt would corrupt the disks
- * if it ran.
+ * Whether the VM that is paused here belongs to the live move that was just handed over. A VM left from another attempt would
+ * corrupt the shared disks if it ran.
  */
 export function isJoinedArrival({ disk, move, object }: InstanceRecord, { status }: Instance): boolean {
   return (
@@ -53,7 +53,7 @@ export function describeJoined(
   };
 }
 
-/** The VM uses its joined volumes before they are handed over. */
+/** Overlays the shared volumes that a live move has opened here, because the VM uses them before they are reassigned. */
 export function withJoinedVolumes(
   world: InstanceWorld,
   volumes: readonly StorageVolume[] = [],

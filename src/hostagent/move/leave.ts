@@ -11,8 +11,8 @@ const resumeMs = 2_000;
 const resumeRecheckMs = 200;
 
 /**
- * The source's part after the handover. It keeps its copy until the move ends, which requeues the instance. A deletion waits
- * until the source ends the move, because the source could not distinguish a deleted object from a lost one.
+ * Runs on the source of a move after the handover, and keeps the old copy until the move ends. If the instance is being
+ * deleted, the source ends the move itself: it could not tell a deleted object from a lost one later, so the deletion waits.
  */
 export async function leave(
   deps: StrayDeps,
@@ -22,7 +22,7 @@ export async function leave(
   const { name, namespace = 'default', deletionTimestamp } = stored.metadata;
   if (deletionTimestamp === undefined)
     return joinsDisks(stored) ? releaseDisks(deps, stored, signal) : undefined;
-  // This call records that the source's copy may be removed, however long the removal takes.
+  // Record that this member's copy may be removed before ending the move, because the removal may outlast the object.
   const result = await lookAfterUnknown(deps, { namespace, name }, signal);
   if (isHandedOver(stored.status?.move))
     await commitStatus(deps, instances, stored, { move: undefined }, signal);

@@ -55,9 +55,9 @@ export async function moveLiveOverLink(
 }
 
 /**
- * The source of a live move to another cluster. The target runs its copy only after `Ended`, which is reported
- * only for a VM that was killed without running again. So this host may resume the VM at any time, without
- * asking the target. Returns undefined if the VM should be treated like any held instance.
+ * Runs on the source of a live move to another cluster. The target resumes its copy only after this host reports `Ended`,
+ * which means that the VM was killed while still paused. Until then, this host may safely resume the VM without asking the
+ * target. Returns undefined if the VM should be stopped like any instance with `spec.hold`.
  */
 async function sendToLink(
   deps: LinkedLiveDeps,

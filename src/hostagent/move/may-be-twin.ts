@@ -2,8 +2,8 @@ import type { InstanceObservation } from '../instance/driver.ts';
 import type { FoundRecord } from '../instance/instance-records.ts';
 
 /**
- * Whether the VM may be one of the two paused VMs that a live move leaves. Such a VM is killed, because a graceful
- * shutdown would resume it while the other one may be running.
+ * Whether the VM may be paused by a live move, with a twin on the other member. Such a VM is killed, because a graceful
+ * shutdown would resume it while its twin may be running.
  */
 export function mayBeTwin(
   observed: InstanceObservation | undefined,

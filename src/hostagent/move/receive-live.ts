@@ -38,7 +38,7 @@ export async function receiveLive(
   const { driver } = deps;
   if (driver.memory === undefined)
     throw new HostError('NotSupported', 'it does not support virtual machines');
-  // Checks now that no failover target has taken over, because the VM will run here without the checks of a start.
+  // Check that no linked cluster has taken over the namespace. A normal start checks that, but a live move skips the start.
   const home = await askNamespace(deps.clusterApi, arriving.stored.metadata.namespace ?? '', signal);
   const obstacle = await deps.findHeirObstacle(home);
   if (obstacle !== undefined) throw new HostError('Unavailable', obstacle);

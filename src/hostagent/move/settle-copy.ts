@@ -26,7 +26,7 @@ export async function settleCopy(
   if (typeof record !== 'object' || record.move === undefined) return undefined;
   const current = await clusterApi.get(instances, { namespace, name }, signal);
   if (current === undefined || !isPlacedAlike(stored, current)) return { recheckMs: cacheRecheckMs };
-  // A live move writes to a volume that already has its final name, and its source may have failed midway.
+  // After a failover, an unfinished copy is unusable even under its final name: a live move writes to that name directly.
   const isCutOff = record.disk?.isMade === false && isHealedSince(stored, record.object.status?.epoch);
   const disk =
     record.isDeleted === true || isCutOff

@@ -13,8 +13,8 @@ export type RemoveCopyDeps = RemoveDeps & Uses<'clusterApi' | 'memberName'>;
 const removalRecheckMs = 500;
 
 /**
- * Claims the spare disk. Call this before writing to a shared pool, and after writing the record that later
- * releases the claim.
+ * Records in `status.spareDisk` that this member writes a second copy of the disk into a shared pool. Call it before the first
+ * write, and after saving the local record that later releases the claim.
  */
 export async function claimSpare(
   deps: Uses<'clusterApi' | 'memberName'>,

@@ -72,7 +72,7 @@ export async function stopForHandover(
 
 async function advance(deps: HandoverDeps, held: Held, signal: AbortSignal): Promise<Progress> {
   const move = held.stored.status?.move;
-  // A shared disk has at most two clients, and the source of the last move may still be one of them.
+  // Wait until the last live move is finished: a shared disk allows two clients, and that move's source may still be one.
   if ((await findJoined(deps, held.stored)) !== undefined) return { changes: {}, recheckMs };
   if (move?.live === true) return letRun(deps, held, move, signal);
   const waitMs = await stop(deps, held, signal);
@@ -87,7 +87,7 @@ async function advance(deps: HandoverDeps, held: Held, signal: AbortSignal): Pro
 
 /** In a live move, the VM keeps running until the migration pauses it at the end. A paused VM is not thawed here. */
 async function letRun(deps: HandoverDeps, held: Held, move: Move, signal: AbortSignal): Promise<Progress> {
-  // The store accepts either this failure or the handover, never both.
+  // This failure cannot race with the handover, because the store accepts only one of the two writes.
   if (held.stored.status?.state === 'Running' && deps.driver.memory?.isOverdue(held.hostName) === true)
     throw new HostError('Unavailable', 'it was not handed over within migration.maxPauseMilliseconds');
   if (move.phase !== 'Stopping') return { changes: {}, recheckMs };

@@ -88,7 +88,7 @@ async function obtain(
 ): ReturnType<typeof promoteCopy> {
   const copy = findPromoted(stored);
   if (copy !== undefined) return promoteCopy(deps.disks, { hostName, pool, volume }, copy.serial, signal);
-  // Only a healing or a recovery breaks a lock: the source of a move has released it, and any other holder may still run the instance.
+  // Only a failover or a recovery may break the lock: a move has released it, and any other holder may still use the disk.
   if (findHealing(stored) === undefined) return 'Done';
   const mayBreak = (): Promise<boolean> => isStillOwn(deps, stored, signal);
   return (await claimVolume(deps.disks, { pool, volume, mayBreak }, signal)) ? 'Done' : 'UnderWay';

@@ -27,12 +27,12 @@ interface Order {
   readonly round: StandbyRound;
 }
 
-/** Returns the prefix of all tags under which the instance's member keeps transfer state for this member's copies. */
+/** Returns the tag prefix under which a source member keeps incremental transfer state for this member's standby copies. */
 export function tagStandby(memberName: string): string {
   return tagReceiver(`standby ${memberName}`);
 }
 
-/** Updates the older of the two copies to the snapshots of this round. */
+/** Refreshes the standby copy from this round's snapshots. Two copies alternate, and the older one is overwritten. */
 export async function fetchCopy(
   deps: FetchDeps,
   stored: Instance,
@@ -82,15 +82,15 @@ async function requireSnapshot(
 ): Promise<Snapshot> {
   const name = nameStandbySnapshot(disk, round);
   const snapshot = await clusterApi.get(snapshots, { ...stored.metadata, name }, signal);
-  // Checks the snapshot's source, because any user in the namespace can take the snapshot's name first. A volume that became a
-  // root disk in this way would have no ID range of its own.
+  // Check what the snapshot is of, because any user in the namespace can create one with this name first. A custom volume that
+  // became a root disk in this way would have no ID range of its own.
   if (snapshot !== undefined && (snapshot.spec.of.kind !== disk.kind || snapshot.spec.of.name !== disk.name))
     throw new HostError(
       'Unavailable',
       `snapshot ${name} does not belong to ${disk.kind} ${disk.name}; delete it`,
     );
-  // A snapshot without the label was created by a user, who cannot set it. Its content may be older, and a healing
-  // would restore it as the newest.
+  // Users cannot set the standby label, so a snapshot without it is a user's. Its content may be old, and a failover would
+  // restore it as the newest.
   if (snapshot !== undefined && snapshot.metadata.labels?.[standbyLabel] === undefined)
     throw new HostError('Unavailable', `snapshot ${name} was not taken for the standby copy; delete it`);
   if (snapshot?.status?.takenAt !== undefined && snapshot.metadata.deletionTimestamp === undefined)

@@ -2,7 +2,7 @@ import { volumeName } from '../instance/names.ts';
 
 /** One disk in the standby copy of an instance. */
 export interface StandbyDisk {
-  /** The instance's name on the host. A volume that has changed users may temporarily be in the copies of both. */
+  /** The instance's name on the host. A volume that was moved between instances may briefly be in both their copies. */
   readonly hostName: string;
   /** The original's name in its pool. */
   readonly volume: string;

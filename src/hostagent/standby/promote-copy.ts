@@ -2,8 +2,8 @@ import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { nameSlot, type StandbyDisk } from './name-slot.ts';
 
 /**
- * Renames a standby copy to its original's name; the caller polls while that is under way. A copy is missing on a replaced
- * host. The disk is then reported as lost, so that a backup can restore it.
+ * Renames a standby copy to its original's name; the caller polls while that is under way. Returns `Missing` if there is no
+ * copy, as on a replaced host. The disk is then reported as lost, so that a backup can restore it.
  */
 export async function promoteCopy(
   disks: Pick<InstanceDisks, 'changeSnapshot' | 'find' | 'isBusy'>,

@@ -36,7 +36,7 @@ export function createStandbyAgent(deps: StandbyDeps): Reconcile {
       (id) => ownerOfVolume(id) === instanceHostName(namespace, name),
     );
     const unwanted = ids.filter((id) => !isWanted(deps, stored, id));
-    // Queries the API: the cache may lag, and lacks an instance whose last copy stays here until its new standby has one.
+    // Ask the API: the cache may lag, and omits an instance whose copy must stay here until its new standby has one.
     const current =
       unwanted.length === 0 ? stored : await deps.clusterApi.get(instances, { name, namespace }, signal);
     for (const id of unwanted) {

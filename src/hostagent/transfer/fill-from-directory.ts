@@ -33,7 +33,7 @@ export interface Filling extends FillOrder {
 
 const borrowedRootfs = join(borrowedDirectory, 'rootfs');
 
-// rsync later copies whatever cp has missed. cp treats the files that are marked as changed as older, and replaces them.
+// Reflinks the files with cp, and leaves the rest to rsync. Files marked as changed look older, so cp replaces them.
 const shareFilesScript = `
 cd -- "$1"
 probe=$(mktemp -p .)

@@ -6,8 +6,8 @@ import { findRawDevice, rawMarker } from '../storage/raw/raw-device.ts';
 import { receiveFiles, receiveState, type FilesPass } from './sync-files.ts';
 import type { ForeignOrigin } from './volume-transfer.ts';
 
-// The host's root opens the files beside rootfs/, and mounts rootfs/ itself. Saved memory is removed, because
-// QEMU would load it.
+// Sanitizes a received tree, because the host's root mounts rootfs/ and opens the files beside it. Saved memory is removed,
+// because QEMU would load it.
 const sealScript = `
 [ -d "$1/rootfs" ] && [ ! -L "$1/rootfs" ] || { echo 'what has arrived has no root file system' >&2; exit 1; }
 find "$1" -mindepth 1 -maxdepth 1 ! -name rootfs \\( ! -type f -o -links +1 -o -name memory -o -name memory.json -o -name ${rawMarker} \\) \\

@@ -26,7 +26,7 @@ export interface PeerReception extends RsyncOptions {
 }
 
 const nodesLibrary = join(dirname(diskProgram), 'muster-nodes');
-// With any filter for attributes, rsync also transfers those that hold ACLs.
+// Giving any xattr filter also makes rsync transfer the attributes that hold ACLs.
 const sharedOptions = ['--numeric-ids', '--sparse', '--delete', '--xattrs', '--filter=-x security.selinux'];
 // The peer sends no keepalives, and may work on one large file for long.
 const timeout = '--timeout=14400';
@@ -86,7 +86,7 @@ export async function* receiveFromPeer(
   await flushFiles(deps.files, tree.directory, signal);
 }
 
-/** The files beside a shifted `rootfs/` belong to the root of the sender's host, which has no ID in the namespace. */
+/** Returns an rsync option that maps ID 0, the sender's owner of the files beside `rootfs/`, to the container's root. */
 function adoptRoot(option: string, ranges: readonly StoredIds[] | undefined): readonly string[] {
   const [root] = ranges ?? [];
   return root === undefined || ranges?.some(({ stored }) => stored === 0)

@@ -93,7 +93,7 @@ async function tryStream(
 ): Promise<boolean> {
   const needsArchive = async (): Promise<boolean> =>
     (await readSurvey(part.source, part.snapshot, signal))?.needsArchive === true;
-  // Asking the sender what a tree needs makes it visit every file, so for unshared trees that happens only after a failure.
+  // A survey makes the sender visit every file, so for a volume of a single container it is requested only after a failure.
   if (part.offer.isShared && (await needsArchive())) return false;
   try {
     await fillByStream(deps, streams, part, draft, signal);
@@ -141,7 +141,7 @@ async function fillByStream(
 ): Promise<void> {
   const { clock, sessions, trees } = deps;
   const { pool, entry, volume, snapshot, source, entries } = part;
-  // No snapshot name begins with a dot.
+  // The inbox for streams is named like a snapshot. It cannot collide with one, because no snapshot name begins with a dot.
   const inboxName = nameArriving(nameSnapshot({ volume, snapshot: '.streams' }));
   const inbox = join(volumesOf(pool), inboxName);
   const hasInbox = entries.includes(inboxName);

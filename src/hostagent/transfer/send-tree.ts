@@ -63,7 +63,7 @@ async function makeOffer(
     .flatMap((entry) => parseSnapshot(entry) ?? [])
     .filter((one) => one.volume === volume);
   const directories = [directory, ...snapshots.map((one) => join(volumesOf(pool), nameSnapshot(one)))];
-  // A directory's ctime is when it got its name. The order only saves bytes, and nothing else depends on it.
+  // Snapshots are ordered by their directories' ctime. A wrong order only makes the transfer larger.
   const answer = await files.run('sh', ['-c', offerScript, 'offer', ...directories], signal);
   const lines = answer.split('\n').map((line) => line.split(' '));
   const [own, ...others] = lines.filter(([what]) => what === '0d').map((words) => words.slice(1).map(Number));

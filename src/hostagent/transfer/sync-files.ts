@@ -79,7 +79,7 @@ export function describeSending(tree: OwnedTree, call: FilesCall, kibPerSecond =
   };
 }
 
-/** Runs as the host's root, which is safe because no process in an instance can reach this directory. */
+/** Packs the files beside `rootfs/`. Runs as the host's root, which is safe because no instance can reach this directory. */
 export function describePackingState(directory: string): StreamedCommand {
   return {
     program: 'tar',
@@ -95,7 +95,7 @@ export function describePackingState(directory: string): StreamedCommand {
   };
 }
 
-// Files from a stream or from the instance have owners outside tar's namespace, so tar cannot replace them.
+// Deletes the old files as root first: their owners may be outside tar's user namespace, so tar could not replace them.
 const replaceStateScript = 'find "$0" -maxdepth 1 -type f -delete && exec "$@"';
 
 export async function receiveState(
@@ -128,24 +128,21 @@ export interface FilesPass {
   readonly source: VolumeSource;
   readonly offer: Pick<VolumeOffer, 'hasDisk'>;
   readonly snapshot: string | undefined;
-  /** The draft is empty. */
+  /** The target directory (`draft`) is empty. */
   readonly isFirst: boolean;
   readonly isChanging: boolean;
-  /** The draft is a copy of another tree than the source, so times and inodes cannot be compared. */
+  /** The target directory was copied from another tree than the source, so times and inodes cannot be compared. */
   readonly isUnrelated?: boolean;
 }
 
 interface SurveyedPass extends FilesPass {
   /** The rights with which the sender reads the tree. */
   readonly rights?: Rights | undefined;
-  /** The draft's raw disk. */
+  /** The raw disk of the target directory, if it has one. */
   readonly device: string | undefined;
 }
 
-/**
- * Makes the draft match the source. Every pass rejects files that cannot be preserved, so the first fails before
- * any downtime.
- */
+/** Syncs the target directory from the source. Every pass rejects files that it cannot preserve, so before any downtime. */
 export async function receiveFiles(
   { files, sessions }: { readonly files: PoolFiles; readonly sessions: SessionRunner },
   pass: FilesPass,
@@ -159,7 +156,7 @@ export async function receiveFiles(
   const draft = needs === undefined ? pass.draft : equip(pass.draft, needs, allowance);
   const device = await findRawDevice(join(draft.directory, 'rootfs'));
   if (device !== undefined && needs?.needsArchive === true) throw refuseRawArchive();
-  // An archive replaces everything, so an early pass would save nothing.
+  // An archive is always sent in full, so skip the early passes and send it only in the last one.
   if (needs?.needsArchive === true && pass.isChanging) return;
   if (held !== undefined && (needs?.needsArchive === true || !canUpdate(draft, held))) {
     await files.run('rm', ['-f', '--', join(draft.directory, indexFile)], signal);
@@ -179,7 +176,7 @@ export function refuseRawArchive(): HostError {
   );
 }
 
-/** Whether rsync can change or delete everything that an earlier pass has left in the draft. */
+/** Whether rsync can change or delete everything that an earlier pass has left in the target directory. */
 function canUpdate({ isHostRoot, ids }: OwnedTree, held: TreeNeeds): boolean {
   return !held.needsArchive && (isHostRoot === true || (!held.isPrivileged && held.highestId < ids.count));
 }
@@ -200,8 +197,8 @@ async function syncFiles(sessions: SessionRunner, pass: SurveyedPass, signal: Ab
       signal,
     );
   }
-  // In place, a partial file survives a kill. But it would corrupt files that were hard-linked in an earlier
-  // pass and no longer are.
+  // Updating in place lets a partial file survive a kill. But it would corrupt files that were hard-linked in an earlier pass
+  // and no longer are.
   const call: FilesCall = {
     kind: 'files',
     snapshot,

@@ -1,5 +1,5 @@
-// Transfers keep entries in a pool beside the volumes. Unlike drafts, these survive a restart, so that a
-// transfer can resume.
+// Names of the entries that transfers keep in a pool beside the volumes. Unlike other temporary entries, these survive a
+// restart, so that a transfer can resume.
 
 const dayMs = 24 * 3_600_000;
 

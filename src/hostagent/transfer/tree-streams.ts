@@ -8,7 +8,7 @@ export interface TreeStreams {
   canSend(directory: string, signal: AbortSignal): Promise<boolean>;
   /** Copies the directory to `kept`, and writes a stream of that copy. */
   describeSending(directory: string, kept: string, parent: string | undefined): StreamedCommand;
-  /** Returns the tag of the last complete stream in the inbox, and removes anything after it. */
+  /** Returns the tag of the last complete stream in the inbox (the directory that receives them), and removes later ones. */
   findParent(inbox: string, signal: AbortSignal): Promise<string | undefined>;
   describeReceiving(inbox: string, tag: string): StreamedCommand;
   /** Removes the inbox with its content. */

@@ -108,7 +108,7 @@ export interface Reception {
   readonly sizeBytes?: number | undefined;
   /** See `VolumeSpec.disk`. The disk gets the size that it has at the sender. */
   readonly disk?: DiskSpace | undefined;
-  /** The volume gets a size limit afterwards. A pool without quotas then rejects the first pass, before the disk has moved. */
+  /** The volume will get a size limit. A pool without quotas then fails the first pass, instead of after the move. */
   readonly isLimited?: boolean;
   /** Fetch only the snapshots, because the volume itself arrives another way. */
   readonly isLeftOut?: boolean;

@@ -30,7 +30,7 @@ const dropPause: WorkResult = { recheckMs: 2_000 };
 const erasureMs = 60_000;
 const resyncMs = 10 * 60_000;
 
-/** Reconciles an item whose disk is on this member, or in a shared pool whose keeper it is. */
+/** Reconciles a TrashItem whose disk is on this member, or in a shared pool that this member manages. */
 export async function reconcileItem(
   deps: TrashAgentDeps,
   stored: TrashItem,
@@ -93,7 +93,7 @@ async function renameDisk(
   const request = { doing: 'restoring it from the trash', wake: () => deps.wake(stored) };
   if (disks.isBusy(volume) || disks.isBusy(to)) return soon;
   if (await disks.has(pool, volume, signal)) {
-    // The restore has been undone, so a rename that keeps failing must not hold the item.
+    // No object wants the new name any more: the restore was undone. Revert it instead of retrying the rename forever.
     if ((await findOwner(deps, to, signal)) === undefined) {
       if ((await disks.listSnapshots(pool, to, signal)).length === 0)
         await commitStatus(deps, resource, stored, { nextDisk: undefined }, signal);
@@ -126,8 +126,8 @@ async function erase(
     findOwner(deps, volume, signal),
     clusterApi.get(namespaces, { name: namespace }, signal),
   ]);
-  // The controller hands the items of a deleted namespace to the administrators. This cache may not show yet that it
-  // has released this item, so the item is read again.
+  // When a namespace is deleted, the controller passes its items to the administrators and releases them here. The cache may
+  // not show that release yet, so read the item again before erasing its disk.
   if (home?.metadata.deletionTimestamp !== undefined) return later;
   if (
     (await clusterApi.get(resource, stored.metadata, signal))?.metadata.resourceVersion !==
@@ -142,7 +142,7 @@ async function erase(
     (isDeleted || owner.status?.member === undefined)
   )
     return soon;
-  // An interrupted restore leaves its item, and the restored object may have been deleted since.
+  // Keep the disk if another TrashItem names it, as when an interrupted restore's object was deleted again.
   const isNamedAgain = deps.items
     .list()
     .some((one) => one.metadata.deletionTimestamp === undefined && readTrashDisk(one) === volume);

@@ -39,9 +39,8 @@ const cacheLagMs = 60_000;
 const recordMs = 60_000;
 
 /**
- * Decides whether an erased disk goes to the trash. A disk in the trash is an ordinary volume of its pool that a
- * TrashItem names. If the item is lost, as in a restore of the database, the disk therefore becomes a stray, and is not
- * erased.
+ * Decides whether an erased disk goes to the trash. A disk in the trash is an ordinary volume of its pool that a TrashItem
+ * names. If the item is lost, as in a restore of the database, the disk is therefore reported as an orphan, not erased.
  */
 export class Trash {
   readonly #deps: TrashDeps;
@@ -132,8 +131,8 @@ export class Trash {
   }
 
   /**
-   * Whether a deleted Snapshot must keep its data, because its disk is on its way to the trash. A namespace, or a foreground
-   * deletion, deletes the snapshots without waiting for their owner. This asks the API, because caches of two kinds have no order.
+   * Whether a deleted Snapshot must keep its data, because its disk is on its way to the trash. Deleting a namespace, or a
+   * foreground deletion, deletes snapshots before their owner. Reads the owner from the API, as its cache may lag.
    */
   async awaits(snapshot: Snapshot, signal: AbortSignal): Promise<boolean> {
     const { clusterApi } = this.#deps;

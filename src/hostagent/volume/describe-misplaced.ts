@@ -3,8 +3,8 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { cannotMoveReason } from '../../api/placement/move.ts';
 
 /**
- * Returns `Ready` for an unused volume that is on the wrong member. One in use stays Ready, or its instances
- * could not start.
+ * Returns a false `Ready` condition for a volume that cannot move to its requested member. A volume in use stays Ready,
+ * because its instances could not start otherwise.
  */
 export function describeMisplaced({ status }: StorageVolume): ConditionText | undefined {
   const placed = findCondition(status, 'Placed');

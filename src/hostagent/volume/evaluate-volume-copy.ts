@@ -4,8 +4,8 @@ import { carries, type Move } from '../../api/placement/move.ts';
 import type { VolumeRecord } from './volume-record.ts';
 
 /**
- * Decides the fate of the local files of a volume that is not this member's. `unknown`: no move explains them,
- * and they may be the last copy. `move` is that of the instance with which they arrived.
+ * Decides what to do with the local files of a volume that is assigned elsewhere. `unknown` means that no move explains them,
+ * so they may be the last copy. `move` is the move of the instance that they arrived with.
  */
 export function evaluateVolumeCopy(
   { epoch = 0, arrivesWith, isDiscarded }: VolumeRecord,

@@ -12,7 +12,7 @@ export interface HeldVolumeDeps {
   readonly leaving: Pick<Informer<Instance>, 'list'>;
 }
 
-/** Whether a change to the volume's local files would be lost: they are being copied for the last time, or it has left. */
+/** Whether local changes to the volume would be lost, because a move's final copy is running or the volume has left. */
 export function isVolumeHeld(deps: HeldVolumeDeps, key: string): boolean {
   const { placed, volumes } = deps;
   const volume = volumes.get(key);

@@ -28,9 +28,9 @@ export interface RestoreVolumeDeps extends HeldVolumeDeps, Pick<AgentTools, 'clu
 }
 
 /**
- * Returns `status.restored` when no restore is due. The spec takes precedence over the record: a database from
- * an older backup has an older request, which only its status marks as done. Overwriting that would make the
- * request erase the volume again.
+ * Returns the value for `status.restored` when no restore is due. It prefers the spec to the host's record: after the database
+ * is restored from a backup, the spec has an older request, and marking only the newer one as done would make the older one
+ * run again and erase the volume.
  */
 export function lastRestoreOf(
   { spec }: Pick<StorageVolume, 'spec'>,
@@ -69,7 +69,7 @@ export async function restoreVolume(
     const names = users.map((user) => parseInstanceHostName(user)?.name ?? user).join(', ');
     return { status: 'False', reason: 'InUse', message: `${doing}: waiting until ${names} is stopped` };
   }
-  // Once the volume is reported as not ready, no new start uses it. `StartGate` blocks the starts that were planned earlier.
+  // Report the volume as not ready first, so that no new start uses it. `StartGate` blocks starts that are already planned.
   if (findCondition(stored.status, readyCondition)?.status !== 'False' || awaitsStart(stored))
     return { status: 'False', reason: 'Restoring', message: doing };
   if (!(await isVolumeStillOwn(deps, stored, signal)) || isVolumeHeld(deps, keyOf(stored)))
@@ -85,9 +85,9 @@ export async function restoreVolume(
       async around(work, until) {
         using closure = deps.disks.gate.close(path, doing);
         await orAborted(closure.settled, until);
-        // An instance was just starting, which the next reconcile reports.
+        // An instance started meanwhile, so skip the restore. The next reconcile reports that the volume is in use.
         if ((await listVolumeUsers(deps.instances, path, until)).length > 0) return;
-        // A restore that fails or is interrupted may have removed the limit, and the request may be withdrawn at any time.
+        // Forget the recorded size limit, so that it is reapplied: a failed or withdrawn restore may have removed it.
         const forgetLimit = () => deps.records.put(id, { ...record, sizeBytes: undefined });
         await forgetLimit();
         await work().finally(forgetLimit);

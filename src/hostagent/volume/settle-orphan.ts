@@ -7,7 +7,7 @@ import { findOwner } from '../storage/shared/stale-locks.ts';
 import type { StrayVolumes } from './stray-volumes.ts';
 import { keyOfVolumeId } from './volume-id.ts';
 
-/** A volume without an object, in a shared pool whose keeper this member is. */
+/** An orphan: a volume without an object, in a shared pool that this member manages. */
 export interface Orphan {
   readonly pool: string;
   readonly id: string;
@@ -16,11 +16,11 @@ export interface Orphan {
 export interface OrphanDeps extends Pick<AgentTools, 'clusterApi' | 'memberName'> {
   readonly disks: Pick<InstanceDisks, 'listOf' | 'remove'>;
   readonly strays: Pick<StrayVolumes, 'set'>;
-  /** Whether a user has asked to discard that stray. */
+  /** Whether a user has asked to discard the orphan with this ID. */
   readonly isDiscarded: (id: string) => boolean;
 }
 
-/** Reports the volume as a stray, and removes it once a user has discarded it. Returns false while that is under way. */
+/** Reports the orphan as a stray, and removes it once a user has discarded it. Returns false while that is under way. */
 export async function settleOrphan(
   deps: OrphanDeps,
   { pool, id }: Orphan,

@@ -22,7 +22,7 @@ export function volumeShapeOf(spec: StorageVolume['spec']): Pick<VolumeSpec, 'di
   return { sizeBytes: volumeSizeOf(spec), ...(diskBytes === undefined ? {} : { disk: { diskBytes } }) };
 }
 
-// An ISO volume has no size in its spec. The largest installers are half this size.
+// The size limit of an ISO volume, which has none in its spec. The largest installers are half this size.
 const maxIsoBytes = 16 * 1024 ** 3;
 
 /** Returns how much an image may unpack into the volume. */

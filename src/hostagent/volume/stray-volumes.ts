@@ -6,7 +6,7 @@ export class StrayVolumes {
   readonly #known: Map<string, StrayVolume>;
   readonly #watchers = new Set<() => void>();
 
-  /** Starts with the strays that were reported before, because a discard request lasts only while its stray is reported. */
+  /** Starts with the previously reported orphans, because a request to discard one is dropped once it is no longer reported. */
   constructor(told: readonly StrayVolume[]) {
     this.#known = new Map(told.map((stray) => [stray.id, stray]));
   }

@@ -36,7 +36,7 @@ export async function takeUpVolume(
   if (formerMembers === undefined) return undefined;
   const record = await records.get(volume);
   if (record?.epoch === epoch) return describeArrived(stored);
-  // A mount from an earlier placement may have been taken over since. If it is still in use, the volume never left.
+  // Drop a mount from an earlier placement, which another member may have fenced. If it is busy, the volume never left.
   if (record !== undefined && record.isJoined !== true)
     await disks.detach(pool, volume, signal).catch((error: unknown) => {
       if (!isHostError(error, 'Busy')) throw error;

@@ -80,7 +80,7 @@ export function createVolumeAgent(deps: VolumeAgentDeps): Reconcile {
     const fetching = await fetchVolume(deps, key, signal);
     if (stored === undefined) return fetching ?? tidy();
     const own = await lookAfter(deps, stored, signal).catch(async (error: unknown) => {
-      // Cleans up even after a failure, because a stray may be what fills the pool.
+      // Remove stale copies even after a failure, because they may be what fills the pool.
       await tidy();
       throw error;
     });
@@ -123,7 +123,7 @@ async function lookAfter(
 async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortSignal): Promise<WorkResult> {
   const { disks, records } = deps;
   const id = volumeIdOf(stored);
-  // A restore runs to its end even if it is withdrawn, and a record that is read before then would start it again.
+  // A running restore finishes even if it is withdrawn. Wait for it, because its outdated record would start it again.
   const progress = disks.findReplacement(id);
   if (progress !== undefined) {
     if (findCondition(stored.status, readyCondition)?.reason === 'Restoring')
@@ -142,8 +142,8 @@ async function keep(deps: VolumeAgentDeps, stored: StorageVolume, signal: AbortS
   const path = isMereCopy(record, stored) ? undefined : await disks.find(pool, id, signal);
   if (path !== undefined && movesAlone(stored)) return releaseVolume(deps, stored, path, signal);
   const restore = findRestore(stored, record);
-  // After a crash during a restore, the volume may have been renamed for the trash without a replacement. The path then
-  // comes from the status.
+  // A crash during a restore may leave the volume renamed for the trash, with no replacement yet. Use the path from the status
+  // then.
   const restoredPath = path ?? (isMereCopy(record, stored) ? undefined : stored.status?.path);
   if (restoredPath !== undefined && restore !== undefined && record !== undefined) {
     const wake = (): void => {

@@ -149,8 +149,8 @@ export class VolumeCopies {
     const id = volumeIdOf(volume);
     using remote = openRemoteSource(member, storageVolumes, volume);
     const { source } = remote;
-    // This comes first: the leftovers of an earlier move are discarded only after the source has shown that it
-    // has the volume.
+    // Ask the source first, so that a copy from an earlier move is discarded only once the source has shown that it has the
+    // volume.
     const offer = await readOffer(source, signal);
     await this.#ensureSpace(volume, signal);
     const record = { pool, epoch: epoch + 1, arrivesWith: carrier?.metadata.name ?? '', restored };
@@ -227,10 +227,7 @@ export class VolumeCopies {
     return !isDiscarded(id) || this.#discard(id, record, signal);
   }
 
-  /**
-   * Whether these files are newer than the copy that a healing continued from. They are removed when a user
-   * discards their instance.
-   */
+  /** Whether these files have writes that a failover left behind. They are kept until a user discards the orphaned instance. */
   async #belongsToStray(
     { arrivesWith, epoch = 0 }: VolumeRecord,
     volume: StorageVolume | undefined,
@@ -249,7 +246,7 @@ export class VolumeCopies {
     return true;
   }
 
-  /** Ends the transfer, because the volume's member has kept the base for another pass. */
+  /** Ends the transfer, so that the volume's member drops the state that it kept for another incremental pass. */
   async #callOff(volume: StorageVolume | undefined): Promise<void> {
     if (volume?.status?.member === undefined) return;
     using remote = this.#deps.openRemoteSource(volume.status.member, storageVolumes, volume);

@@ -9,7 +9,7 @@ export function volumeIdOf(volume: StorageVolume): string {
   return volumeName(storageVolumeName(namespace, name), uidOf(volume));
 }
 
-/** False for a root disk, also in a namespace that is named `volume`, and for a standby copy. */
+/** Whether the ID names a custom volume, and not a standby copy or a root disk (even one in a namespace called `volume`). */
 export function isVolumeId(id: string): boolean {
   return id.startsWith('volume_') && id.split('_').length === 4;
 }

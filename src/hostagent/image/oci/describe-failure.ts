@@ -10,7 +10,7 @@ const badContent =
 
 /**
  * Explains why skopeo or umoci failed. The code is NotSupported if the same image would fail again, else Unavailable.
- * `trouble` is why the gate could not connect.
+ * `trouble` is the connection error, if any, from the local proxy that skopeo uses (see `Gate`).
  */
 export function describeFailure(doing: string, error: HostError, trouble: Error | undefined): HostError {
   if (trouble !== undefined) return new HostError('Unavailable', `${doing}: ${describeError(trouble)}`);

@@ -9,8 +9,8 @@ import { portOf } from '../../../base/net/outbound/choose-proxy.ts';
 import { findRoute, type Chooser } from '../remote/find-route.ts';
 
 /**
- * The only network of a jailed skopeo, or of git behind a proxy: a local proxy that enforces ADR 52 wherever a server sends
- * the program. It forwards to the configured proxy, whose credentials therefore never enter the jail.
+ * A local HTTP proxy that is the only network of a jailed skopeo, or of git behind a proxy. It keeps redirects from reaching
+ * private addresses (ADR 52), and forwards to the configured proxy, whose credentials therefore never enter the jail.
  */
 export interface Gate extends AsyncDisposable {
   /** The jail's loopback ports that lead to the gate. The first is the proxy's. */

@@ -137,8 +137,8 @@ async function* pull(
 }
 
 /**
- * The author of an image chooses the `urls` of its descriptors. Without a proxy the gate checks their addresses, but it leaves
- * a name that the member cannot resolve to the proxy, which might reach a private host.
+ * Behind a proxy, rejects an image whose layers name their own `urls`. The image's author chooses those, and a name that this
+ * member cannot resolve goes unchecked to the proxy, which might reach a private host.
  */
 async function refuseForeignBlobs(workshop: Workshop, name: string, signal: AbortSignal): Promise<void> {
   if (findProxy(new URL('https://blobs.invalid')) === undefined) return;

@@ -37,7 +37,7 @@ export interface Workshop extends AsyncDisposable {
   readonly directory: string;
   readonly ids: IdMap;
   readonly countFetched: () => number;
-  /** Runs skopeo in a jail, with the workspace at /disk and the gate as its only network. */
+  /** Runs skopeo in a jail, with the workspace at /disk and a filtering proxy (`Gate`) as its only network. */
   skopeo(doing: string, verb: string, words: readonly string[], signal: AbortSignal): Promise<string>;
   /** Kills the command if it exceeds the space limit. */
   run(doing: string, command: Command, signal: AbortSignal): Promise<string>;

@@ -7,7 +7,7 @@ import { openUrl, type Web } from './open-url.ts';
 
 export interface JsonRequest {
   readonly url: string;
-  /** Contacts the server even if it sends no validators and the copy is recent. */
+  /** Bypasses the cache's grace period, in which a recent copy without an ETag or Last-Modified is used unchecked. */
   readonly isFresh: boolean;
   readonly signal: AbortSignal;
 }

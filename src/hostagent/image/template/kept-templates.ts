@@ -7,7 +7,7 @@ import type { ImageStore } from '../image-store.ts';
 export interface KeptTemplates {
   /** Returns undefined if this member does not know that version. */
   find(digest: string | undefined): Promise<readonly ImageTemplate[] | undefined>;
-  /** Saves the templates before the content is removed. Versions that are not in `used` are dropped. */
+  /** Saves the templates of `digest` before its content is removed. Drops the saved templates of digests not in `used`. */
   keep(digest: string, used: ReadonlySet<string>): Promise<void>;
 }
 

@@ -89,8 +89,8 @@ function listFirstTriggers(
   origin: Image | undefined,
   hasRun: boolean,
 ): readonly string[] {
-  // `create` templates would overwrite the owner's edits. `copy` is added because most images write the host
-  // name only for it.
+  // After a rename, skip `create` templates, which would overwrite the owner's edits. Run `copy` templates too, because most
+  // images write the host name only on that trigger.
   if (status?.renamedFrom !== undefined && hasRun) return ['rename', 'copy'];
   const former = metadata.annotations?.[restoredFromAnnotation];
   if (former !== undefined && hasRun) return former === metadata.name ? [] : ['copy'];

@@ -14,7 +14,7 @@ import type { InstanceInformers } from '../instance-tools.ts';
 import type { StrayList } from '../strays/stray-list.ts';
 import { shouldRun } from '../../../api/instance/should-run.ts';
 
-/** Returns the NICs that a network's DHCP and DNS must know: those of this host's instances, including running strays. */
+/** Returns the NICs that a network's DHCP and DNS must serve: those of this host's instances, including running orphans. */
 export function listNetworkHosts(
   network: Network,
   {
@@ -28,7 +28,7 @@ export function listNetworkHosts(
 ): readonly NetworkHost[] {
   return [...instances.list(), ...strays.listRunning()].flatMap((instance) => {
     const { namespace = 'default' } = instance.metadata;
-    // Works even while a profile is missing, so that a grant that the network revokes still reaches the NIC.
+    // Missing profiles are skipped, so that a NIC still loses an address whose grant the network has revoked.
     const { devices } = expandPresent(instance, (name) => profiles.get(formatKey({ namespace, name })));
     return [...devices].flatMap(([device, { nic }]) => {
       if (nic?.network !== network.metadata.name) return [];
@@ -38,7 +38,7 @@ export function listNetworkHosts(
   });
 }
 
-/** Returns the network of a local port whose allocation has changed, because its NIC may be in use. */
+/** Returns the network to reconcile when a NetworkPort on this member gets other addresses or routes: its NIC may be in use. */
 export function listConcernedNetworks(
   { before, after }: InformerChange<NetworkPort>,
   memberName: string,
@@ -54,8 +54,8 @@ export function listConcernedNetworks(
 }
 
 /**
- * Whether this host's networks must reconcile all their NICs again. A launch, start or stop does not require
- * that, because an instance registers its own NICs before it starts.
+ * Whether a change to an Instance requires this host's networks to reconcile their NICs. A launch, start or stop does not,
+ * because an instance registers its own NICs before it starts.
  */
 export function concernsNetworks({ before, after }: InformerChange<Instance>): boolean {
   if (after === undefined) return true;
