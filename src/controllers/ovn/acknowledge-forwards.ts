@@ -7,7 +7,7 @@ import type { OvnTerm } from './ovn-term.ts';
 import type { OvsdbConnection } from './ovsdb-connection.ts';
 
 const pollMs = 50;
-// The number of polls is limited, because other changes to the networks are blocked while the chassis are polled.
+// Poll the chassis only this often per pass, because other changes to the networks wait meanwhile.
 const pollsMax = 20;
 
 /** The forwards on OVN networks with a removal that some member has not acknowledged. */
@@ -19,8 +19,8 @@ export function listUnacknowledged({ forwards, networks }: ControllerInformers):
 }
 
 /**
- * Increments `nb_cfg` after the rows of these forwards were written, as `ovn-nbctl --wait=hv` does. A chassis reports that
- * number once it has installed the flows. The number is reused for the same revisions, or a slow chassis would never catch up.
+ * Increments `nb_cfg` after these forwards were written, as `ovn-nbctl --wait=hv` does. Each chassis reports that number once
+ * it has installed the flows. It is incremented only once per set of revisions, or a slow chassis would never catch up.
  */
 export async function raiseBarrier(
   term: OvnTerm,

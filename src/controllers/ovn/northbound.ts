@@ -46,7 +46,7 @@ async function readRows(
   const rows = tables.flatMap((table, index) =>
     (results[index]?.rows ?? []).map((columns) => {
       const marks = new Map((columns['external_ids'] as ['map', [string, string][]])[1]); // a row with Muster's mark has a map here
-      const [, uuid] = columns['_uuid'] as ['uuid', string]; // as RFC 7047 specifies
+      const [, uuid] = columns['_uuid'] as ['uuid', string]; // RFC 7047's format for a UUID
       return { table, uuid, columns, key: marks.get(keyMark) ?? '', owner: marks.get(ownerMark) ?? '' };
     }),
   );

@@ -77,7 +77,7 @@ export class OvsdbConnection implements Disposable {
     const results = (await this.call('transact', [
       database,
       ...operations,
-    ])) as readonly (OperationResult | null)[]; // as RFC 7047 specifies
+    ])) as readonly (OperationResult | null)[]; // RFC 7047's result format
     const failed = results.find((result) => result?.error !== undefined);
     if (failed) throw new TransactionError(`${failed.error ?? ''}: ${failed.details?.slice(0, 500) ?? ''}`);
     return results.map((result) => result ?? {});

@@ -25,7 +25,7 @@ export async function reconcileDeployment(
   };
   const isManaged = cluster.spec?.ovn === undefined;
   if (!informers.networks.list().some(isOvn)) {
-    // An external database must be emptied of our rows first. Managed databases are deleted with their content.
+    // With no OVN network left, wait until our rows are removed from an external database. Managed ones are simply deleted.
     if (!isManaged && term.hasRows) return { recheckMs };
     await write(undefined);
     return undefined;

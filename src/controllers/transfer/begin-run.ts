@@ -89,7 +89,7 @@ async function renewTransfers(
   return [...known.values()];
 }
 
-/** Lists what to copy. Objects without a disk, or with only what the other side replicated to them, are skipped. */
+/** Lists what to replicate. Skips objects without a disk, and replicas that have not run since they were replicated here. */
 async function listUnits(source: Side, since: string | undefined): Promise<readonly Unit[]> {
   const origin = await source.readOrigin();
   const users = mapUsers(origin);
@@ -149,7 +149,7 @@ function buildTransfer(
   };
 }
 
-/** The replica of an instance that was deleted or is moving away is kept, but must not start at a failover. */
+/** Keeps the replica of a deleted or departing instance from starting at a failover. The replica itself is kept. */
 async function keepStopped(
   { spec: { of, to } }: Transfer,
   local: Side,

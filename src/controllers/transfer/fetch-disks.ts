@@ -104,7 +104,7 @@ async function ensureSnapshot(
   });
 }
 
-/** If the other cluster is the one that fetches, it fills in its own name for this cluster. */
+/** Returns the `spec.from` for a snapshot's copy. On a push, the target cluster fills in its own name for this cluster. */
 function pointAt({ spec, stored }: Passage, { metadata: { name, uid = '' }, status }: Snapshot) {
   const namespace = spec.targetNamespace && stored.metadata.namespace;
   return { cluster: spec.from, namespace, name, uid, takenAt: status?.takenAt };
@@ -122,7 +122,7 @@ export const fetchHistory: Phase = async (passage) => {
     const [theirs, ours] = [await listOf(source, pair.original), await listOf(target, pair.copy)];
     const byName = new Map(ours.map((one) => [one.metadata.name, one]));
     const uids = new Set(theirs.map(({ metadata }) => metadata.uid));
-    // A move mirrors the original's final snapshots. Other modes delete only copies that can never be completed.
+    // Find a copied snapshot whose original is gone. A move deletes any such copy, other modes only an unfinished one.
     const stale = listHistory(ours, pair.copy, passage.nowMs).find(
       ({ spec: { from }, status }) =>
         from !== undefined && !uids.has(from.uid) && (isMove || status?.takenAt === undefined),

@@ -24,7 +24,7 @@ import {
 import { requireSameVolumes } from './plan.ts';
 import { resourceOf, type Side } from './side.ts';
 
-/** Puts the originals of a move on hold, and waits until their member reports that the instance has stopped. */
+/** Sets `spec.hold` on the originals of a move, which stops them, and waits until their member reports the stop. */
 export const stop: Phase = async (passage) => {
   const { spec, status, run, source } = passage;
   const origin = await source.readOriginOf(await source.getDisk(spec.of), spec);
@@ -64,7 +64,7 @@ export const handOver: Phase = async (passage) => {
   const copies = await releaseAll(passage, target, 'copy');
   const wait = pairs.flatMap((pair, index) => {
     const copy = copies[index];
-    // Another object with the copy's name, such as one that a manifest has recreated, does not have the original's data.
+    // Keep the original unless the copy has its data. An object that a manifest recreated under the copy's name does not.
     if (copy === undefined || !hasArrived(passage, pair, copy))
       return [
         { waitsFor: `${pair.copy.name}, which is gone or has another disk ${target.where}`, isTrouble: true },
@@ -144,7 +144,7 @@ export const tidy: Phase = async (passage) => {
   return hasFailed ? 'Failed' : 'Completed';
 };
 
-/** Checks the disk's source too, because a user can put any disk on hold, but cannot change what it was created from. */
+/** Whether this transfer created the disk and still holds it. Users can set `spec.hold`, but cannot change `spec.from`. */
 function isHeldCopy({ run, stored }: Passage, { spec: { from, hold } }: Disk): boolean {
   return hold === run && from?.kind === 'Transfer' && from.name === stored.metadata.name;
 }
@@ -171,7 +171,7 @@ function isLeftAlone(name: string, disk: Disk | undefined): boolean {
   // The snapshot is kept while a disk waits to be restored from it, or the instance would never start
   // again. It expires by itself.
   const isAwaited = disk?.spec.restore?.snapshot === name && disk.status?.restored?.snapshot !== name;
-  // The member removes the snapshot with the disk, and would abort a deletion that is in progress.
+  // A disk that is being deleted takes its snapshots with it, and deleting one now could abort that deletion.
   const goesAnyway = disk?.metadata.deletionTimestamp !== undefined;
 
   return isAwaited || goesAnyway;

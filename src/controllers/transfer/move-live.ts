@@ -44,7 +44,7 @@ async function proceed(
   got: LiveReport | undefined,
 ): Promise<void> {
   const isToEnd = got?.state === 'Received' && original.spec.live?.step !== 'End';
-  // The spec is copied twice, so that the copy includes the changes that the original's owner has made meanwhile.
+  // Copy the spec at the start, and again before the original is terminated, to include changes made in between.
   if (copy.spec.live === undefined || isToEnd) {
     const { name, uid } = original.metadata;
     const live: LiveRequest = copy.spec.live ?? { step: 'Receive', cluster: passage.spec.from, name, uid };

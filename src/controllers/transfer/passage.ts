@@ -40,7 +40,7 @@ export interface Pair {
   readonly copy: SnapshotOf;
 }
 
-/** Pairs each original with its copy. The transfer's subject comes first. */
+/** Pairs each original disk with its copy. The object that the Transfer names comes first, then its volumes. */
 export function listPairs({ spec, status }: Passage): readonly Pair[] {
   return (status.disks ?? []).map((original, index) => ({
     original,

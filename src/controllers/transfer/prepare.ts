@@ -36,9 +36,7 @@ import { isGrantAwaited } from '../../api/instance/awaited-grant.ts';
 /** Marks a Profile that a transfer has created. Replicators keep it in sync with its original. */
 const carriedAnnotation = 'muster.dev/carried';
 
-/**
- * Creates each copy on hold with an empty disk, so that its references, placement and quota are settled before data is sent.
- */
+/** Creates each copy with `spec.hold` and an empty disk, so that references, placement and quota are settled first. */
 export const prepare: Phase = async (passage) => {
   const { spec, status, target } = passage;
   await requireSameStandby(passage);
@@ -154,10 +152,7 @@ async function prepareExisting(
   return undefined;
 }
 
-/**
- * Whether the copy may be overwritten without a snapshot. A user's refresh is meant to overwrite only a copy of this same
- * original.
- */
+/** Whether an existing copy may be overwritten without a safety snapshot. Only a copy of this same original may be. */
 function isExpendable({ spec, status }: Passage, { original }: Pair, copy: Disk): boolean {
   const { annotations = {} } = copy.metadata;
   if (annotations[replicaOfAnnotation] !== original.uid) return false;

@@ -88,8 +88,8 @@ export class Side {
   }
 
   /**
-   * Reads the part of the origin that concerns one disk. Every transfer of a replicator calls this, so all instances are
-   * listed only if a volume is moved.
+   * Reads the profiles and instances that affect the transfer of one disk. Every transfer of a replicator calls this, so all
+   * instances are listed only if a volume is moved.
    */
   async readOriginOf(disk: Disk | undefined, { mode }: Pick<TransferSpec, 'mode'>): Promise<Origin> {
     const own = disk !== undefined && isInstance(disk) ? [disk] : [];
@@ -134,7 +134,7 @@ export class Side {
     return this.change(resourceOf(stored), stored, draft);
   }
 
-  /** A linked cluster ignores `requestedBy`, and logs the deletion under the link. */
+  /** Deletes the object. `requestedBy` names the user for the audit log; a linked cluster logs the link instead. */
   async delete<T extends KubernetesObject>(
     resource: Resource<T>,
     { metadata }: T,

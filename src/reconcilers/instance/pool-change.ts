@@ -1,6 +1,6 @@
 import type { Instance, InstanceStatus } from '../../api/generated/instance.ts';
 
-/** Returns the root disk's pool if moving the disk there enters or leaves a shared pool, and otherwise undefined. */
+/** Returns `pool` if the existing root disk has to enter or leave a shared pool to get there, and otherwise undefined. */
 export function findPoolChange(
   { status = {} }: Instance,
   pool: string | undefined,
@@ -11,7 +11,7 @@ export function findPoolChange(
     : pool;
 }
 
-/** Makes the copy in `pool` the instance's disk, and its former shared disk a spare, in the write that assigns it to `to`. */
+/** On a move to member `to`: makes the copy in `pool` the root disk, and records the old shared disk as `status.spareDisk`. */
 export function exchangeDisks(status: InstanceStatus, to: string, pool: string | undefined): void {
   const { member = '', sharedPool, spareDisk } = status;
   status.sharedPool = spareDisk?.member === to && spareDisk.pool === pool ? pool : undefined;
@@ -19,7 +19,7 @@ export function exchangeDisks(status: InstanceStatus, to: string, pool: string |
   if (status.sharedPool !== undefined) delete status.standby;
 }
 
-/** Drops `status.spareDisk` if its member is gone or healing has made that copy the disk: no member would release it then. */
+/** Clears `status.spareDisk`, a member's claim on a second copy, if that member is gone or the copy is now the root disk. */
 export function dropStaleClaim(status: InstanceStatus, hasMember: (name: string) => boolean): void {
   const { sharedPool, spareDisk } = status;
   if (spareDisk !== undefined && (!hasMember(spareDisk.member) || spareDisk.pool === sharedPool))

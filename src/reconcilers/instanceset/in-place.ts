@@ -36,9 +36,9 @@ interface ReplicaStep {
   readonly write?: Write | undefined;
 }
 
-// A replica's snapshot is used for 300 s, and retaken after 310 s. After a pause or a rejected change, an older snapshot would
-// make a rollback lose more data than necessary. The gap between the two times keeps a stale cache from deleting the snapshot
-// of a replica that has just been changed.
+// The snapshot taken before a replica's update is valid for 300 s, because a rollback to an older one would lose more data
+// than necessary. It is retaken only after 310 s: the gap keeps a stale cache from deleting the snapshot of a replica that has
+// just been updated.
 const snapshotFreshMs = 300_000;
 const snapshotRetakenMs = 310_000;
 
@@ -52,8 +52,8 @@ export function beginRollout({ set }: Situation): Rollout {
 }
 
 /**
- * A replica is recorded in the status one pass before anything is done to it. A new template joins the rollout in
- * progress, so a rollback returns to the last state that was complete. Returns no rollout once it is done.
+ * Plans the next step of an in-place rollout, and returns no rollout once it is done. Each replica is recorded in the status
+ * one pass before it is changed. A new template joins the running rollout, so a rollback returns to the last complete state.
  */
 export function planInPlace(situation: Situation, stored: Rollout): RolloutStep {
   const { set, plan, kept, settings } = situation;
@@ -128,7 +128,7 @@ function planReplica(
   return isChanged ? change : (planSnapshot(situation, rollout, replica, record) ?? change);
 }
 
-/** Records a replica that was created during the rollout. It has no former disk, so a rollback gives it only the stable spec. */
+/** Records a replica created during the rollout. It has no snapshot, so a rollback only gives it the last stable spec. */
 function recordCreated({ set }: Situation, replica: Instance): ReplicaStep {
   const { name, uid = '' } = replica.metadata;
   return { replica, record: { name, uid, hash: set.status?.stableHash ?? '' }, activity: `creating ${name}` };

@@ -80,7 +80,7 @@ export function isRestartDue(restartedAt: string | undefined, { metadata }: Inst
   return restartedAt !== undefined && metadata.annotations?.[restartedAnnotation] !== restartedAt;
 }
 
-/** Whether this is a temporary replica that `maxSurge` still allows. */
+/** Whether this is an extra replica that the rollout added temporarily, and that `maxSurge` still allows. */
 export function isSurge(set: InstanceSet, { metadata: { name, annotations } }: Instance): boolean {
   const beyond = Number(name.slice(set.metadata.name.length + 1)) - set.spec.replicas;
   return (

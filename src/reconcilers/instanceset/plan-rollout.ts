@@ -25,7 +25,7 @@ export function planRollout(situation: Situation): RolloutStep {
   return planIdle(situation, rollout);
 }
 
-/** No in-place rollout is in progress. `rollout` is the last one, if it is still stored. */
+/** Plans a pass while no in-place rollout is in progress. `rollout` is the last one, if it is still stored. */
 function planIdle(situation: Situation, rollout: Rollout | undefined): RolloutStep {
   const { set, plan } = situation;
   const cleanup = listOwnSnapshots(situation).map((object): Write => ({ verb: 'delete', object }));

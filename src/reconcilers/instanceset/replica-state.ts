@@ -65,7 +65,7 @@ export function isInterrupted(replica: Instance): boolean {
   return isOffline || isShuttingDown || isHeld(replica) || findOtherClaim(replica) !== undefined;
 }
 
-/** Returns the replica's claim, unless that is a restart. A rollout restarts replicas itself, and a change may race with that. */
+/** Returns the disruption, such as a move, that has claimed the replica. Ignores restarts, which the rollout itself causes. */
 export function findOtherClaim(replica: Instance): Claim | undefined {
   const claim = findClaim(replica);
   return claim?.action === 'Restart' ? undefined : claim;

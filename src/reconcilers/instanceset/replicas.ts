@@ -25,8 +25,8 @@ export const replicas: Step<Draft<InstanceSet>, ReplicasDeps> = {
   condition: readyCondition,
   async run(draft, deps, signal) {
     const { status, batches, outcome } = planAdoption(draft, deps) ?? planStep(draft, deps, deps.nowMs());
-    // With a stale cache, this could erase a replica for a size or template that has since been reverted, or adopt an
-    // instance for a deleted set.
+    // Before updating or deleting an instance, confirm that the cached set is current. Otherwise this could erase a replica
+    // for a change that has since been reverted, or adopt an instance for a deleted set.
     const isRisky = batches
       .flat()
       .some(({ verb, object }) => verb !== 'create' && object.kind === 'Instance');

@@ -68,8 +68,8 @@ export function recordReplica(set: InstanceSet, replica: Instance): ReplicaRecor
 }
 
 /**
- * Returns the replica with its recorded spec and labels. Disk-related fields stay, because a former value could erase the
- * disk.
+ * Returns the replica with its pre-rollout spec and labels. Fields that request disk operations keep their current values,
+ * because reverting them could erase the disk.
  */
 export function revertReplica(set: InstanceSet, replica: Instance, record: ReplicaRecord): Instance {
   const { from, renamedFrom, rebuild, restore, moveToPool, hold, live, image } = replica.spec;

@@ -39,20 +39,20 @@ function findArrival(draft: Draft<Instance>, deps: MoveDeps): Ending | undefined
   if (isTrue(status, 'Running') || isTrue(status, 'Ready'))
     return isArriving ? undefined : { result: 'Moved' };
   if (findGraceMs(draft, deps) > 0) return undefined;
-  // An instance that cannot start on the target must be able to move to another member, or back to the source.
+  // The instance has not started on the target. End the move if the spec asks for another member, so that it can go there.
   const next = isRequested(draft, status.member ?? '', deps.getMember) ? undefined : findTarget(draft, deps);
   if (typeof next !== 'string') return undefined;
   return { result: 'Failed', message: `it was redirected to ${next} before it had started` };
 }
 
 /**
- * Returns how much longer the target has to start the instance. Another move before that start would leave a stray on
- * the source.
+ * Returns how much longer the target has to start the instance. Another move before then would leave an orphaned copy on the
+ * source.
  */
 export function findGraceMs({ status }: Draft<Instance>, { nowMs }: MoveDeps): number {
   const { handedOverAt } = status.move ?? {};
   if (handedOverAt === undefined) return 0;
-  // The previous leader's clock may have been hours ahead.
+  // Use the absolute difference, because the previous leader's clock may have been hours ahead.
   return Math.max(0, startGraceMs - Math.abs(nowMs() - Date.parse(handedOverAt)));
 }
 

@@ -14,8 +14,8 @@ import type { MoveDeps } from './move-deps.ts';
 
 interface Obstacle {
   /**
-   * A `claim` and a member's `outage` end without intervention. `unavailable` needs an operator, and `unfit` needs the
-   * instance's owner.
+   * `claim` (another operation is under way) and `outage` (a member is offline) end by themselves. `unavailable` needs an
+   * operator, and `unfit` a change by the instance's owner.
    */
   readonly kind: 'claim' | 'outage' | 'unavailable' | 'unfit';
   readonly message: string;
@@ -59,8 +59,8 @@ export function findObstacle(draft: Draft<Instance>, to: string, deps: MoveDeps)
   const claimed = findClaimObstacle(draft, deps);
   if (claimed !== undefined) return claimed;
   if (imageDigest === undefined) {
-    // A disk that is still being created is waited for. An evacuation would otherwise spend all its attempts on a new
-    // instance at once, and leave it behind.
+    // Wait for a disk that is still being created. An evacuation would otherwise use up all its attempts on a new instance at
+    // once, and leave it behind.
     const isComing = state !== 'Error' && deps.isResolvable(draft);
     return { kind: isComing ? 'claim' : 'unfit', message: 'it has no disk yet' };
   }

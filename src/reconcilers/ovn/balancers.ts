@@ -51,8 +51,8 @@ export function renderBalancers(logical: LogicalNetwork, problems: string[]): re
 }
 
 /**
- * A router translates a reply back only if its source is a backend of some load balancer. Draining targets therefore stay
- * backends, of an address that the router drops, so that their open connections from outside continue.
+ * Keeps connections to draining targets open. An OVN router un-NATs a reply only if its source is a backend of some load
+ * balancer, so they become the backends of a dummy address that the router drops.
  */
 export function renderDrainingBalancer({ forwards, network }: LogicalNetwork): readonly Row[] {
   const addresses = [...new Set(forwards.flatMap(({ draining = [] }) => draining))].toSorted();

@@ -18,7 +18,7 @@ export interface SeatFacts {
 export interface SeatPlan {
   readonly seats: readonly Seat[];
   readonly retired: readonly string[];
-  /** The databases are recreated, and all rows are written again. */
+  /** Whether the databases must be created from scratch, after which all rows are written again. */
   readonly isFounding: boolean;
 }
 

@@ -48,7 +48,7 @@ export function nameserversOf({ network, way }: LogicalNetwork): readonly string
   return way?.nameservers ?? gatewaysOf(network).map(hostOfCidr);
 }
 
-/** The source address of health checks. OVN answers for it, so it is the subnet's unused first address, not the router's. */
+/** Returns the source address for health checks. OVN claims it, so it is the unused subnet address and not the router's. */
 export function proberOf(gateway: string): string {
   return hostOfCidr(canonicalSubnet(gateway));
 }

@@ -77,7 +77,7 @@ function whereIs({ uuid }: FoundRow): unknown {
 /** Returns a canonical form for comparison: the database keeps no order, and writes a set of one as the bare element. */
 function spell(datum: unknown): string {
   const isMany = Array.isArray(datum) && (datum[0] === 'set' || datum[0] === 'map');
-  const items = isMany ? (datum[1] as readonly unknown[]) : [datum]; // as RFC 7047 specifies
+  const items = isMany ? (datum[1] as readonly unknown[]) : [datum]; // RFC 7047's format for a set
   return items
     .map((item) => JSON.stringify(item))
     .toSorted()

@@ -89,7 +89,7 @@ function renderOutside(logical: LogicalNetwork, { uplink, vlan, legs, gateways }
   const { network } = logical;
   const settings = networkSettings(network);
   const name = portNameOf(network, 'outside');
-  // With an empty group, some OVN releases bind the port to no chassis and others to all, hence the placeholder.
+  // Without gateways, list a dummy chassis: given an empty group, some OVN releases bind the port to all chassis.
   const chassis = (gateways.length > 0 ? gateways.map((one) => one.chassis) : ['nowhere']).map((one, index) =>
     row('HA_Chassis', one, { chassis_name: one, priority: 100 - index }),
   );

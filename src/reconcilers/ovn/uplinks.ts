@@ -62,8 +62,8 @@ export function describeWay({ uplink, legs, gateways }: Way): NetworkStatusOvn {
 }
 
 function findUnfitness(uplink: Network): string | undefined {
-  // The gateway of a bridge that spans members has a different MAC address on each member, which a router that
-  // changes members would not learn.
+  // A bridge that spans members cannot be an uplink: its gateway has a different MAC address on each member, which an OVN
+  // router would not learn after a failover.
   if (isJoinedBridge(uplink)) return 'spans the members; use a bridge in the mode standard';
   return uplink.spec.uplink === undefined
     ? 'has no spec.uplink, which defines the addresses for routers'

@@ -16,8 +16,8 @@ type Draining = Pick<NetworkForwardStatus, 'acknowledged' | 'draining' | 'member
 const maxDraining = 200;
 
 /**
- * Lists each former target until it has stopped or is a target again, with the revision that members must acknowledge before
- * it may stop. `status` already has the new targets. An undefined field is removed.
+ * Lists the forward's draining targets: instances that were removed from it but still run. Each has the revision that members
+ * must acknowledge before it may stop. `status` already has the new targets. An undefined field is removed from the status.
  */
 export function planDraining(
   before: NonNullable<NetworkForwardStatus['targets']>,

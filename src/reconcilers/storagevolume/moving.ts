@@ -17,7 +17,7 @@ export interface MovingDeps extends Pick<FollowingDeps, 'listInstances' | 'nowMs
   readonly pool: StoragePool | undefined;
   /** Set if all members share the pool. */
   readonly sharedPool: StoragePool | undefined;
-  /** The object that has the volume's name in its pool on that member. */
+  /** Returns another object that already uses this volume's name in the pool on that member, if any. */
   readonly findNamesake: (member: string) => string | undefined;
   /** Returns the member to which an evacuation sends the volume, if the instance that uses it is unplaced. */
   readonly findRefuge: () => string | undefined;
@@ -57,12 +57,12 @@ export function placedOn(member: string): Outcome {
   return { kind: 'settled', reason: 'Placed', message: `on member ${member}` };
 }
 
-/** Each value of `spec.member` is carried out once: a volume that has followed an instance since then does not go back. */
+/** Returns the member to move to, if any. Each `spec.member` is applied once, so a volume that followed an instance stays. */
 function findTarget(
   { spec: { member: wanted = '' }, status }: Draft<StorageVolume>,
   member: string,
 ): string | undefined {
-  // Earlier releases did not record the request.
+  // Earlier releases did not write `requestedMember`, so a volume that has already moved counts as having applied it.
   const hasFollowed = status.requestedMember === undefined && status.epoch !== undefined;
   if (wanted === '' || wanted === member || hasFollowed) status.requestedMember = wanted;
   return wanted === status.requestedMember ? undefined : wanted;

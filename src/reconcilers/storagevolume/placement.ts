@@ -9,11 +9,11 @@ import { moveVolume, placedOn, type MovingDeps } from './moving.ts';
 export interface VolumeDeps {
   readonly hasMember: (name: string) => boolean;
   readonly listInstances: () => readonly Instance[];
-  /** The object that has the volume's name in its pool on that member. */
+  /** Returns another object that already uses this volume's name in the pool on that member, if any. */
   readonly findNamesake: (member: string) => string | undefined;
   /**
-   * Returns a member that has the pool and that the namespace may use. It is the same for the whole namespace, because
-   * volumes may share users.
+   * Returns a member that has the pool and that the namespace may use. All volumes of a namespace get the same member, because
+   * one instance may attach several of them.
    */
   readonly findAnyMember: () => string | undefined;
   /** Returns the member of a snapshot in the volume's namespace. */
@@ -71,7 +71,7 @@ function chooseMember(
   const user = listInstances().find((instance) => instance.status?.member !== undefined);
   // A transferred volume needs a member to store its files even before any instance uses it.
   const keeper = from?.kind === 'Transfer' && listInstances().length === 0 ? findAnyMember() : undefined;
-  // A restore sets `status.requestedMember` in a namespace whose Restriction forbids `spec.member`.
+  // A restore from a backup names the member in `status.requestedMember` if a Restriction forbids `spec.member`.
   const restored = status?.requestedMember === '' ? undefined : status?.requestedMember;
   return (
     user?.status?.member ??

@@ -31,11 +31,11 @@ export const sharing: Step<Draft<StorageVolume>, SharingDeps> = {
       isJoinedBy(user.status?.move, draft.metadata.name, user.status?.member),
     );
     const wanted = (arrived.length > 0 ? arrived : users).flatMap((user) => user.status?.member ?? []);
-    // An unused volume on a lost member goes to the pool's keeper, so that it can still be resized or deleted.
+    // An unused volume on a lost member goes to the member that manages the pool, so it can still be resized or deleted.
     const [to = isWrittenOff(getMember(member)) ? sharedPool.status?.keeper : undefined] = wanted;
     if (wanted.includes(member) || to === undefined || to === member) return settled;
-    // A disk that a live move has opened cannot be replaced, so a restore that is waiting for the VM to stop
-    // would never end on the source.
+    // Wait while the old member may be replacing the disk, except after a live move: the disk cannot be replaced while the VM
+    // has it open, so a restore that waits for the VM to stop would block the reassignment forever.
     if (arrived.length === 0 && mayBeReplaced(draft) && !isWrittenOff(getMember(member))) return settled;
     status.formerMembers = [...(status.formerMembers ?? []).filter((name) => name !== to), member];
     handVolumeTo(draft, to, nowMs());
@@ -44,8 +44,8 @@ export const sharing: Step<Draft<StorageVolume>, SharingDeps> = {
 };
 
 /**
- * Whether a restore or resize may be replacing the disk. No lock is held meanwhile, and if two members both finished that,
- * the later one would delete the new disk. So the current member must first report that it has applied the spec.
+ * Whether a restore or resize may be replacing the disk. No lock is held meanwhile, and if two members both finished the
+ * replacement, the second would delete the new disk. So the current member must first report that it has applied the spec.
  */
 function mayBeReplaced({ metadata, status }: Draft<StorageVolume>): boolean {
   const ready = findCondition(status, readyCondition);

@@ -4,8 +4,8 @@ import type { Profile } from '../../api/generated/profile.ts';
 import { asObject, valueAt } from '../../base/json-object.ts';
 import type { Origin } from './evaluate-plan.ts';
 
-// Limits for another cluster's objects, which no schema has validated. Merging profiles costs the product of these numbers,
-// and would block the only thread of one leader after another. The first two limits are above what the schemas allow.
+// Limits for another cluster's objects, which no schema has validated. Merging profiles costs profiles times settings, so a
+// hostile cluster could block each leader's event loop in turn. The first two limits are above what the schemas allow.
 const max = { profiles: 50, settings: 1_000, layered: 2_000_000 };
 
 const layered = [

@@ -35,7 +35,7 @@ export function renameSnapshot(name: string, original: SnapshotOf, copy: Snapsho
   return nameOwnSnapshot(copy, name.startsWith(prefix) ? name.slice(prefix.length) : name);
 }
 
-/** `a` and `web.a` both map to `shop.a`. The first one gets the name, and each copy keeps its name in later runs. */
+/** Names snapshots' copies. Two can collide (`a` and `web.a` both give `shop.a`); the second gets a stable hash suffix. */
 export function createCopyNames(
   originals: readonly Snapshot[],
   copies: readonly Snapshot[],
