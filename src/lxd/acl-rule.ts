@@ -81,7 +81,7 @@ export function formatAclRule(
   );
 }
 
-/** Go leaves out empty fields when it reads, and may send them when it writes. */
+/** Drops a rule's empty fields, which LXD's Go clients may send and which mean the same as absent ones. */
 export function withoutEmpty(values: unknown): Values {
   const entries = Object.entries(asObject(values)).map(([key, value]) => [key, asText(value)] as const);
   return Object.fromEntries(entries.filter(([, value]) => value !== ''));

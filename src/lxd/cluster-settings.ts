@@ -21,7 +21,7 @@ export const clusterRules: ConfigRules = {
   ...settingRules,
   keys: {
     ...settingRules.keys,
-    // All members then serve LXD's API on their HTTPS port. The address itself belongs to the member that is asked.
+    // Any address enables LXD's API on every member's HTTPS port. The address itself is not a cluster-wide setting.
     'core.https_address': {
       path: ['lxdAPI', 'https'],
       read: (value) => (/^[\w.:[\]-]+$/.test(value) ? true : undefined),

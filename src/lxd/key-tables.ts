@@ -216,8 +216,8 @@ function readSwap(value: string): string | undefined {
 }
 
 /**
- * LXD's older keys. Their `or` rule never parses a value: it only lets get and unset find one that is stored in
- * `spec.config`.
+ * LXD's legacy keys. Their fallback (`or`) rule is never used to set a value. It only lets `get` and `unset` find one that is
+ * already stored in `spec.config`.
  */
 const olderKeys: KeyTable['keys'] = {
   ...Object.fromEntries(

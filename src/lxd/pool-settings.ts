@@ -65,7 +65,7 @@ export function readPoolSettings(settings: Readonly<Record<string, string>>): ob
     setByPath(patch, rule.path, value);
     return patch;
   });
-  // Some keys stand for several fields of a section that other keys also write to.
+  // Merge the patches deeply, because several keys can write to the same section of the spec.
   return patches.reduce<object>(patchSpec, {});
 }
 

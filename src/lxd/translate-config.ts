@@ -12,7 +12,7 @@ export interface ConfigRules {
   readonly free?: RegExp;
   /** Matches each `KEY=VALUE` that needs no field: LXD's internal state, and Muster's fixed behavior. */
   readonly needless?: RegExp;
-  /** Keys of the table that LXD does not have. A `config` from LXD leaves their fields unchanged. */
+  /** Keys that exist only in Muster. Replacing `config` with one from LXD leaves their fields unchanged. */
   readonly musterOnly?: RegExp;
   /** Returns a more helpful error for a key than the list of known keys. Also called for keys that match `free`. */
   readonly explain?: (key: string) => string | undefined;
@@ -134,7 +134,7 @@ export function patchSpec<Spec extends object>(spec: Spec, patch: object): Spec 
   return Object.fromEntries([
     ...Object.entries(spec).filter(([key]) => !Object.hasOwn(patch, key)),
     ...changed.filter(([, value]) => !isEmpty(value)),
-  ]) as Spec; // the API validates it
+  ]) as Spec; // the API validates the spec
 }
 
 /** The key on a source object in which `muster adopt` saves the original values of the settings that it changed. */

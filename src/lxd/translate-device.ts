@@ -103,7 +103,7 @@ export function translateDevice(device: Values, where: string): object {
   };
 }
 
-/** Returns a merge patch that sets some of LXD's keys on an existing device, which decides what `source` means. */
+/** Returns a merge patch that sets LXD's keys on an existing device. On a volume's disk, `source` names a volume. */
 export function translateChange(device: InstanceDevice, given: Values, where: string): object {
   const { pool: _pool, source, ...rest } = given;
   const isVolume = device.disk?.volume !== undefined && source !== undefined && !/[/:]/.test(source);
@@ -192,7 +192,7 @@ function requireServed(type: string, fields: Values, where: string): Values {
   return known;
 }
 
-/** The most that a device can have. It is checked here, because a short range stands for thousands. */
+/** The most IDs that one device can list. Checked here, because a short range can expand to thousands. */
 const maxIds = 64;
 
 function readIds(text: string, where: string): readonly number[] {

@@ -52,7 +52,7 @@ export function readDevice(device: Values, naming: Naming, where: string): Insta
   const ours = inOurWords(said, naming);
   for (const [key, value] of Object.entries(ours ?? said))
     atKey([key], () => translateDevice({ type, [key]: value }, where));
-  if (ours !== undefined) return translateDevice(ours, where) as InstanceDevice; // the API checks it
+  if (ours !== undefined) return translateDevice(ours, where) as InstanceDevice; // the API validates the device
   if (type === 'nic') throw new KeyError([], `${where}: a NIC needs a network, or a nictype and a parent`);
   throw new KeyError(
     ['source'],
@@ -91,7 +91,7 @@ export function translateDevices(
       return [name, translateOne(device, naming, keys)] as const;
     });
   return {
-    // Without "none", a profile's device of the same name would replace the one that could not be translated.
+    // An untranslatable device becomes type "none", so that a profile's device of the same name does not take its place.
     spec: Object.fromEntries(translated.map(([name, one]) => [name, one?.spec ?? { type: 'none' }])),
     left: translated.flatMap(
       ([name, one]) => one?.left.map((key) => `device ${name}: ${key}`) ?? `device ${name}`,
@@ -109,7 +109,7 @@ function translateOne(
   const { true: taken = [], false: left = [] } = Object.groupBy(Object.entries(fields), ([key, value]) =>
     String(!lacking.includes(key) && isServed({ type, [key]: value })),
   );
-  const spec = translateDevice({ type, ...Object.fromEntries(taken) }, '') as InstanceDevice; // the API checks it
+  const spec = translateDevice({ type, ...Object.fromEntries(taken) }, '') as InstanceDevice; // the API validates the device
   const unfiltered = filters.filter((key) => lacking.includes(key) && device[key] === 'true');
   return {
     spec,

@@ -26,7 +26,7 @@ export function translateInstance(instance: LxdInstance, naming = plainNaming): 
     spec: {
       ...(isMachine && { type: 'virtual-machine' }),
       ...(isMachine && namesWindows(instance.config?.['image.os']) && { guestOS: 'Windows' }),
-      ...(architecture !== '' && { architecture: architecture as InstanceSpec['architecture'] }), // the API checks it
+      ...(architecture !== '' && { architecture: architecture as InstanceSpec['architecture'] }), // the API validates the name
       running: false,
       ...(ephemeral === true && { ephemeral }),
       profiles: (instance.profiles ?? []).map((name) => naming.nameOf('profile', name)),
@@ -61,7 +61,7 @@ function listOwnDevices({ config, devices, expanded_devices }: LxdInstance, isMa
     if (type === 'nic') return [[name, { ...noted('hwaddr'), ...noted('name'), ...device }] as const];
     if (isMachine && type === 'disk' && path === '/')
       return [[name, { size: usualMachineDisk, ...device }] as const];
-    // Volume devices are copied too: if members have volumes of the same name, the instance must use its own member's.
+    // Copy volume devices from profiles too: members may have volumes of the same name, and the instance needs its own.
     const isVolume = pool !== undefined && source !== undefined;
     return isVolume || devices?.[name] !== undefined ? [[name, device] as const] : [];
   });

@@ -115,7 +115,7 @@ export const replicatorRules: ConfigRules = {
     maxLagSeconds: integer('maxLagSeconds'),
   },
   free,
-  // An edit in LXD's form keeps these fields: a Replicator cannot exist without its link.
+  // LXD's form lacks these fields, so an edit must keep them. A Replicator cannot exist without `cluster`.
   musterOnly: /^(cluster|pool|maxLagSeconds)$/,
 };
 

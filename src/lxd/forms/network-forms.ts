@@ -44,7 +44,7 @@ function listLxdDefaults(config: Values, stored: Spec, { note }: Site): Values {
   for (const family of withoutNat)
     note(`${family}.nat is not set, and for a fixed subnet LXD's default is false`);
   return {
-    // LXD has no other modes, so a document without the key does not reset them.
+    // Keep a bridge mode that only Muster has, because a document from LXD cannot express it.
     ...(!['standard', 'fan'].includes(mode) && { 'bridge.mode': mode }),
     ...Object.fromEntries(withoutNat.map((family) => [`${family}.nat`, 'false'])),
   };

@@ -46,7 +46,7 @@ export function readDocument<Spec extends object>(
   const isBoth =
     lead === 0 && [...node.entries.keys()].every((key) => form?.fields.some((one) => one === key));
   if (form === undefined || !(lead > 0 || (isBoth && whenBoth === 'lxd'))) {
-    const spec = readStrictly(node, specSchema, site) as Spec; // the API validates it
+    const spec = readStrictly(node, specSchema, site) as Spec; // the API validates the spec
     return { spec, locate: (field) => findPlace(node, splitField(field).slice(1)) };
   }
   const body = readBody(new Fields(node), form);
@@ -77,7 +77,7 @@ function readWhole<Spec>(node: MappingNode, expected: DocumentKind<Spec>, site: 
     spec: spec as Spec,
     metadata: asObject(metadata),
     locate: (field) => findPlace(node, splitField(field)),
-  }; // the API validates it
+  }; // the API validates the spec
 }
 
 function readStrictly(node: MappingNode, schema: Schema, { note }: Site): JsonObject {
@@ -88,7 +88,7 @@ function readStrictly(node: MappingNode, schema: Schema, { note }: Site): JsonOb
   return asObject(value);
 }
 
-/** Counts the keys that only LXD's form has, minus those that only the spec has. A misspelt key counts for neither. */
+/** Scores whether a document is in LXD's form (positive) or a Muster spec (negative), by the keys that only one has. */
 function countLxdLead(
   node: MappingNode,
   form: Pick<LxdForm<never>, 'fields' | 'readOnly'>,
@@ -102,7 +102,7 @@ function countLxdLead(
   return votes.reduce((sum, vote) => sum + vote, 0);
 }
 
-/** For a key that both forms have: 1 for each sign of LXD's form, and -1 for each sign of the spec. */
+/** For a key that both forms have: returns 1 for each part of its value that looks like LXD's, and -1 for a spec's. */
 function voteOnValue(key: string, value: YamlNode): readonly number[] {
   if (value.kind !== 'mapping') return [Number(value.kind === 'sequence' && key.endsWith('gress'))];
   if (key === 'config')

@@ -8,7 +8,7 @@ import { volumeRules } from '../volume-settings.ts';
 import { commonReadOnly, translateCommon, type LxdForm, type Site } from './lxd-form.ts';
 import { fitName } from './site-naming.ts';
 
-/** The key that `source` stands for in a pool that all members share. */
+/** For each shared driver: the setting that LXD's `source` is an alias for. */
 const sharedSources: ReadonlyMap<string, string> = new Map([
   ['ceph', 'ceph.osd.pool_name'],
   ['cephfs', 'cephfs.path'],
@@ -25,7 +25,7 @@ export const poolForm: LxdForm<StoragePoolSpec> = {
   translate({ config = {}, description, driver: given }, stored, site) {
     const driver = given ?? stored.driver;
     const { source, settings } = splitSource(driver, config, site);
-    // Each patch copies the spec, so the user's keys, which can be many, are one patch.
+    // Apply all `user.*` keys as one patch, because there can be many and each patch copies the spec.
     const { user = [], own = [] } = Object.groupBy(Object.entries(settings), ([key]) =>
       key.startsWith('user.') ? 'user' : 'own',
     );
@@ -62,7 +62,7 @@ function splitSource(
 ): { readonly source?: string; readonly settings: Values } {
   const { source = '', ...rest } = config;
   const isDefault = defaultSource.test(source);
-  // In these keys LXD records the source again, or a name that it chose itself.
+  // These keys are LXD's own bookkeeping, not settings: a copy of the source, or a name that LXD generated.
   const isRecord = (key: string, value: string): boolean =>
     /^volatile\.(initial_source|pool\.pristine|uuid)$/.test(key) ||
     (['lvm.vg_name', 'zfs.pool_name'].includes(key) && (isDefault || value === source));

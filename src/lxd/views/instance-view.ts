@@ -157,7 +157,7 @@ function findImage(instance: Instance, { images }: Surroundings): Image | undefi
     : undefined;
 }
 
-/** After a refresh, lxc writes the source's keys to the target, and LXD refuses to lose these. Clients never see shifted IDs. */
+/** ID map keys that show no shift. After a refresh lxc copies the source's keys, and LXD rejects a write without these. */
 const unshifted = {
   'volatile.idmap.base': '0',
   'volatile.idmap.current': '[]',

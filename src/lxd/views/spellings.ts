@@ -4,8 +4,8 @@ import { asObject, isJsonObject, parseJson } from '../../base/json-object.ts';
 import { hashValue } from './hash-value.ts';
 
 /**
- * The values that a client of LXD's API wrote differently from how their fields show. Terraform and Ansible compare text, so
- * `256MiB` must not come back as `256Mi`. Each has a hash of its field, so that a change by kubectl invalidates it.
+ * Values as a client of LXD's API originally wrote them, where Muster would print them differently. Terraform and Ansible
+ * compare text, so `256MiB` must not come back as `256Mi`. Each has a hash of its field, so a kubectl edit invalidates it.
  */
 export type Spellings = ReadonlyMap<string, readonly [guard: string, written: unknown]>;
 

@@ -52,7 +52,7 @@ export function showState(
     memory: { usage: usage?.memoryBytes ?? 0, usage_peak: 0, swap_usage: 0, swap_usage_peak: 0 },
     network: isUp ? { ...showInterfaces(instance, view, usage, networks), lo: loopback } : null,
     pid: instance.status?.pid ?? 0,
-    // Clients take a positive count as the sign that a VM's agent is up. The last measurement may be older than the start.
+    // LXD's clients take a positive count to mean that a VM's agent is up, so report -1 until the guest has been measured.
     processes:
       isUp && view.type === 'virtual-machine' && usage?.isFromGuest !== true
         ? -1
