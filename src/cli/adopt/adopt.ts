@@ -213,8 +213,8 @@ async function keepUntaken(adoption: Adoption, groups: readonly Group[]): Promis
 }
 
 /**
- * Whether an adopted object was deleted. It is created before its original is stopped and blocked from starting, so a
- * blocked original without an adopted object proves the deletion.
+ * Whether the user has deleted an adopted instance. Adoption creates it before it blocks the original from starting, so a
+ * blocked original without an adopted instance proves the deletion.
  */
 async function wasDeleted(adoption: Adoption, { instances }: Group): Promise<boolean> {
   const parked = instances.filter(({ original }) => readKept(original) !== undefined);

@@ -22,7 +22,7 @@ import { nameSnapshotOf, snapshotOf } from './snapshots.ts';
 
 // The expiry, after which the daemon deletes the leftovers of a killed run.
 const keptMs = 24 * 3_600_000;
-/** Stands for the current disk in an export, in place of a snapshot's name. */
+/** The snapshot name that stands for the instance's current disk in an export. */
 const present = '';
 
 /** Imports the missing snapshots from a single export of the original. */

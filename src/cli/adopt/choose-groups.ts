@@ -32,7 +32,7 @@ export function chooseGroups(
   const isHere = ({ original: { location = '' } }: Disk): boolean =>
     host?.isClustered !== true || ['', 'none', host.name].includes(location);
   const groups = formGroups(plan);
-  // A volume in a shared pool is on every member.
+  // Without names, choose the groups on this host. A volume in a shared pool has no location, and counts as here.
   if (names.length === 0)
     return groups.filter(({ instances, volumes }) =>
       (instances.length > 0 ? instances : volumes).every(isHere),

@@ -63,7 +63,7 @@ async function fill(
   using line = openProgressLine();
   try {
     for await (const text of createInterface({ input: response, signal })) {
-      const news = JSON.parse(text) as FillNews; // as the member writes it
+      const news = JSON.parse(text) as FillNews; // the format of the member's progress lines
       if ('isShared' in news) return news.isShared;
       if ('error' in news) throw new Error(briefLine(news.error, 1_000));
       line.show(`${what}: ${news.progress}`);

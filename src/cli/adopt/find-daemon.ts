@@ -75,7 +75,7 @@ export async function findLocalDaemon(socket: string, ownPid: number): Promise<L
   for (const pid of [`${ownPid}`, ...(await readdir('/proc')).filter((name) => /^\d+$/.test(name))]) {
     const read = (file: string): Promise<string> => readFile(`/proc/${pid}/${file}`, 'utf8').catch(() => '');
     const status = await read('status');
-    // Any user can give a process any name, but cannot run it as root.
+    // Trust only root's processes, because any user can start a process with the daemon's name.
     if (!/^Uid:\t0\t/m.test(status) || !new RegExp(`^NSpid:.*\\t${ownPid}$`, 'm').test(status)) continue;
     const [, named] = /(?:^|\0)(?:LXD|INCUS)_DIR=([^\0]+)/.exec(await read('environ')) ?? [];
     for (const directory of [...(named === undefined ? usualDirectories : [named]), incusRunDirectory]) {

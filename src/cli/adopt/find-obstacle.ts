@@ -29,7 +29,7 @@ function evaluateInstance(instance: PlannedInstance): string | undefined {
 }
 
 function evaluateVolume(sides: Sides, volume: PlannedVolume, { instances }: Group): string | undefined {
-  // An instance that is in another project, or mounts only a directory of the volume, would keep writing to the original.
+  // Refuse if a user of the volume is not adopted with it, as from another project: it would keep writing to the original.
   const known = instances.map(({ project, original }) => `${project}/${original.name}`);
   const stranger = listUsers(volume).find((user) => !known.includes(user));
   if (stranger !== undefined)

@@ -7,8 +7,8 @@ import type { Adoption } from './open-adoption.ts';
 import { isInstance } from './plan.ts';
 
 /**
- * Undoes an adoption. The adopted objects are kept and held, with their data. The originals start only after all have
- * stopped.
+ * Undoes an adoption. The adopted objects keep their data, but are stopped and put on hold (`spec.hold`). Only then are the
+ * originals started again.
  */
 export async function giveBack(adoption: Adoption, group: Group): Promise<void> {
   for (const disk of listDisks(group).toReversed()) {

@@ -80,7 +80,7 @@ export async function giveBackBridge(adoption: Adoption, bridge: PlannedBridge):
   await replug(adoption, from, to);
   await deleteIfUnused(adoption, from);
   const left = await adoption.clusterApi.get(networks, { name: from }, adoption.signal);
-  // Two bridges with one subnet would share its routes.
+  // Wait until the old Network is gone, because two bridges with the same subnet would have conflicting routes.
   if (left !== undefined)
     await waitAtMost(adoption, 'making', `the removal of network ${from}`, (bounded) =>
       waitUntilGone(bounded, left),
@@ -136,7 +136,7 @@ function listNics(devices: Devices | undefined, network: string) {
   return Object.entries(devices ?? {}).filter(([, { nic }]) => nic?.network === network);
 }
 
-/** Stops the instances. With `reserves`, each keeps its DHCP lease's IPv4 address, unless one on another member has the same. */
+/** Stops the network's instances. With `reserves`, makes each leased IPv4 address static, unless another NIC has it. */
 async function pauseUsers(adoption: Adoption, network: string, reserves: boolean): Promise<void> {
   const { clusterApi, signal } = adoption;
   const users = await listUsers(adoption, network);
@@ -171,7 +171,7 @@ function reserveAddresses(
   const devices: Record<string, object> = {};
   for (const [device, { nic }] of listNics(spec.devices, network)) {
     const { name = device, ipv4Address } = nic ?? {};
-    // A VM chooses its own interface names.
+    // A VM names its interfaces itself, so a sole address is used even if the interface's name differs.
     const address = own.find((one) => one.interface === name || own.length === 1)?.address;
     if (address === undefined || ipv4Address !== undefined) continue;
     if (reserved.has(address))

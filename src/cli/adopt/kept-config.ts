@@ -43,8 +43,8 @@ export function keepAndChange(
 
 export function configAsItWas(object: Pick<Described, 'config'>): Values {
   const { [modulesKey]: modules, ...kept } = readKept(object)?.config ?? {};
-  // The saved modules get a host access grant, so they count only while the real key names the blocking module. Otherwise a
-  // user who may not set that key could forge its saved value.
+  // Trust the saved `linux.kernel_modules` only while the real key has the blocking value. Those modules get a host access
+  // grant, and a user who may not set the real key could otherwise forge the saved one.
   const isBlocked = object.config?.[modulesKey] === blockingModule && modules !== undefined;
   const config = { ...object.config, ...kept, ...(isBlocked && { [modulesKey]: modules }) };
   return Object.fromEntries(Object.entries(config).filter(([key, value]) => key !== keptKey && value !== ''));

@@ -5,8 +5,8 @@ import { isInstance, type Disk } from './plan.ts';
 import { defaultProject } from './read-inventory.ts';
 
 /**
- * How a disk is copied. `folders`: everything is read in place. `mounted`: the snapshots are not mounted, so they are
- * exported while the original runs. `export`: the disk is exported after the original has stopped.
+ * How a disk is copied. `folders`: the disk and its snapshots are read from the host's directories. `mounted`: only the disk
+ * is, and the snapshots are exported while the original runs. `export`: the disk is exported after the original has stopped.
  */
 export type Way = 'export' | 'folders' | 'mounted';
 

@@ -47,7 +47,7 @@ export class LxdApi {
   }
 
   async get<T>(path: string, signal: AbortSignal): Promise<T> {
-    return (await this.#ask('GET', `/1.0${path}`, undefined, signal)).metadata as T; // as its API is documented
+    return (await this.#ask('GET', `/1.0${path}`, undefined, signal)).metadata as T; // LXD's documented response format
   }
 
   /** Resolves when the change is complete, however long its operation takes. */
@@ -72,7 +72,7 @@ export class LxdApi {
     return response;
   }
 
-  /** The disk of a container stays mounted for as long as a session for its files is open. */
+  /** Keeps a container's disk mounted until the result is disposed, by holding an SFTP session open. */
   async holdMounted(path: string, signal: AbortSignal): Promise<Disposable> {
     const socket = await this.#connect(signal);
     const headers = { connection: 'Upgrade', upgrade: 'sftp' };
@@ -108,7 +108,7 @@ export class LxdApi {
     const socket = await this.#connect(signal);
     const asked = request({ method, path, signal, createConnection: () => socket });
     asked.end(body && JSON.stringify(body));
-    const [response] = (await once(asked, 'response')) as [IncomingMessage]; // what the event carries
+    const [response] = (await once(asked, 'response')) as [IncomingMessage]; // the argument of the 'response' event
     asked.on('error', () => undefined); // the reader of the response gets the error
     return response;
   }
@@ -147,7 +147,7 @@ async function readAnswer(response: IncomingMessage, doing: string): Promise<Ans
   const { statusCode = 0 } = response;
   const answer = (await json(response).catch((cause: unknown) => {
     throw new Error(`${doing}: the response is not from an LXD or Incus server`, { cause });
-  })) as Answer; // as its API is documented
+  })) as Answer; // LXD's documented response format
   // A slow response has status 200 even if it ends in an error.
   if (statusCode >= firstFailure || answer.type === 'error')
     throw new LxdError(answer.error_code ?? statusCode, `${doing}: ${briefLine(answer.error ?? '', 500)}`);

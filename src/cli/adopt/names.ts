@@ -37,7 +37,7 @@ export function parseMapFlags(words: readonly string[]): ReadonlyMap<string, str
   );
 }
 
-/** Volumes of one project may have the same name in different pools and on different members. */
+/** Names a source volume. Adds its pool or member if another volume of the project has the same name. */
 export function nameOldVolume(
   { volumes }: OldProject,
   { name, pool, location }: LxdVolume & { readonly pool: string },
@@ -94,7 +94,7 @@ export function createNames(
       one.name,
     );
   }
-  // A bridge's name is also its interface's name, and the old bridge keeps its interface.
+  // A bridge needs a new name: its name is also its host interface's, and the old bridge still has that interface.
   add(
     'network',
     projects.flatMap(({ name: project, networks }) =>

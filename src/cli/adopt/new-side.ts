@@ -48,7 +48,7 @@ export async function requireNameFree(adoption: Adoption, disk: Disk): Promise<v
   if (stored !== undefined && (await findAdopted(adoption, disk)) === undefined) throw nameTaken(disk);
 }
 
-/** Builds the object to create: held, and placed on its target member. */
+/** Builds the object to create: placed on its target member, and kept stopped by `spec.hold`. */
 export async function buildHeld(
   adoption: Adoption,
   disk: Disk,
@@ -99,7 +99,7 @@ function dropRootSize(devices: Instance['spec']['devices'] = {}): object {
   );
 }
 
-/** Returns undefined to keep the planned size. A VM's disk gets its actual size, regardless of its settings. */
+/** Returns a size to override the planned one, if any. A VM's disk gets its actual size, whatever its settings say. */
 async function findSize(
   adoption: Adoption,
   disk: Disk,
@@ -122,7 +122,7 @@ async function findSize(
   return size === undefined ? undefined : { size };
 }
 
-/** An original that was renamed after its adoption is not found by name, and must not run beside its adopted instance. */
+/** Throws if the original was adopted under another name and renamed since. It must not run beside its adopted copy. */
 export async function requireNoTwin(adoption: Adoption, instance: PlannedInstance): Promise<void> {
   if (readKept(instance.original) === undefined || (await findAdopted(adoption, instance)) !== undefined)
     return;

@@ -56,7 +56,7 @@ export async function park(side: OldSide, instance: PlannedInstance, isForced: b
     });
   }
   const stopped = await readOriginal(side, instance);
-  // Most releases have no key that forbids a start. These values make it fail early, with an error that names the cause.
+  // Most LXD releases have no key that forbids a start, so set a bad value that fails the start and names the cause.
   const bolt =
     found.type === 'virtual-machine'
       ? { 'raw.qemu': '-adopted-by-muster' }
@@ -107,8 +107,8 @@ async function setConfig({ api, signal }: OldSide, instance: PlannedInstance, co
 }
 
 /**
- * Returns cloud-init's instance ID as an annotation, or none if it never ran. The ID may be from a seed on the disk, or the
- * daemon.
+ * Returns an annotation with cloud-init's instance ID, or none if cloud-init never ran. The guest's file is preferred, because
+ * the ID may come from a seed on the disk instead of the daemon.
  */
 export async function readCloudInitId({ api, signal }: OldSide, instance: PlannedInstance): Promise<Values> {
   const { type, config } = instance.original;

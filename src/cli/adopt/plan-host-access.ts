@@ -63,8 +63,8 @@ export function planHostAccess(instance: PlannedInstance): HostGrant | undefined
 }
 
 /**
- * Returns the host-wide sysctls of an unprivileged instance. LXD lets any tenant request them, and the kernel then refuses
- * them. In Muster the host's root would set them.
+ * Returns the host-wide sysctls that an unprivileged instance requests. In LXD they have no effect, because the kernel refuses
+ * them, but in Muster the host's root would apply them.
  */
 export function listUnearnedSysctls(instance: PlannedInstance): readonly string[] {
   const { linux, security } = expandPlanned(instance);
@@ -86,8 +86,8 @@ export function planNetworkAccess(planned: Iterable<Planned>): readonly HostGran
 }
 
 /**
- * Returns the path to grant. A granted path is trusted, including its symlinks, but a path that a tenant chose is not. So
- * for a restricted project this is the directory that the project was restricted to.
+ * Returns the host path to grant for a disk. Symlinks in a granted path are trusted, and a tenant may control `source`. So a
+ * restricted project is granted the directory that it was restricted to instead.
  */
 function findBase(source: string, allowedPaths: readonly string[]): string {
   const [path = '', ...allowed] = [source, ...allowedPaths].map((one) => one.replace(/(?<=.)\/+$/, ''));

@@ -129,7 +129,7 @@ function planParent(planning: Planning, project: OldProject, nic: Values): Plann
   const { nictype, parent, vlan } = nic;
   try {
     const spec = describeParentNetwork(nic, planning.nameOf({ kind: 'project', name: project.name }), '');
-    // Grants differ between NICs, so they are part of the name.
+    // NICs with different grants need separate Networks, so the grants are part of the name.
     const hasGrants = spec.grants !== undefined || spec.unfilteredInstances !== undefined;
     const words = [nictype, parent, vlan, hasGrants && JSON.stringify(spec)].filter(Boolean).join('-');
     const old = { kind: 'network', name: mapName('network', words) } as const;

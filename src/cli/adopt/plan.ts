@@ -84,9 +84,9 @@ export function planObject<T extends KubernetesObject>(
     name: nameOf(old),
     ...place,
     labels: { [sourceLabel]: inventory.server.id },
-    // An object with an explicit name is not the counterpart of the old object, so it does not record the old name.
+    // An object with an explicit name is only derived from the source object, so it does not record the source's name.
     ...(place.name === undefined && { annotations: { [oldNameAnnotation]: formatOldName(old) } }),
   };
   const object: KubernetesObject = { apiVersion, kind, metadata, ...(spec && { spec }) };
-  return { old, resource, object: object as T, left, needs }; // the API checks it
+  return { old, resource, object: object as T, left, needs }; // the API validates the object
 }

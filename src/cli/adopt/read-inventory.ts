@@ -99,7 +99,7 @@ function readProxy(config: Readonly<Record<string, unknown>>): ProxyChange | und
   try {
     return translateProxyKeys(new Map(Object.entries(config).map(([key, value]) => [key, String(value)])));
   } catch (error) {
-    // The plan then lists the keys as not taken over.
+    // Ignore proxy settings that cannot be translated. The plan then lists their keys as not adopted.
     if (error instanceof UsageError) return undefined;
     throw error;
   }
@@ -146,7 +146,7 @@ async function readProject(
   pools: readonly LxdPool[],
 ): Promise<OldProject> {
   const { name, config } = project;
-  // A project without the feature would list the default project's objects.
+  // Skip a project that lacks the feature, because LXD would list the default project's objects for it.
   const listOwn = async <T>(feature: string, path: string): Promise<readonly T[]> =>
     name === defaultProject || config?.[`features.${feature}`] === 'true' ? reader.list<T>(path, name) : [];
   const volumes = await Promise.all(

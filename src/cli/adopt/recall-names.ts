@@ -32,8 +32,8 @@ const madeKinds = [
 ] as readonly (readonly [NamedKind, Resource<KubernetesObject>])[]; // only their metadata is read
 
 /**
- * Recovers the names of adopted objects, so that `--map` is needed only once. Any tenant can forge the marks on its own
- * objects.
+ * Recovers the names of adopted objects from their annotations, so that `--map` is needed only once. Tenants can forge those
+ * annotations, so an object counts only in its own project's namespace.
  */
 export async function recallNames(
   { clusterApi, signal }: Pick<ClusterConnection, 'clusterApi' | 'signal'>,

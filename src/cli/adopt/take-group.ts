@@ -59,7 +59,7 @@ export async function takeGroup(adoption: Adoption, group: Group, flags: TakeFla
   } catch (error) {
     console.error(`${describeGroup(group)}: ${describeError(error)}; rolling back`);
     const lasting = { ...adoption, signal: adoption.lasting };
-    // The cluster may be the cause of the failure, and the rollback does not need it while all adopted objects are held.
+    // While the adopted objects are still on hold, roll back without the cluster, which may be the cause of the failure.
     if (isReleased) await giveBack(lasting, group);
     else for (const instance of group.instances) await unpark(lasting, instance);
     throw new Error(`${describeGroup(group)}: not adopted; the source is unchanged`);
@@ -138,7 +138,7 @@ async function release(adoption: Adoption, group: Group, ran: ReadonlySet<Planne
   for (const object of started) await waitUntilRunning(adoption, object, true);
 }
 
-/** Returns a fingerprint that stays the same as long as no original is started. */
+/** Returns the originals' last start times, so that a start in between can be detected. Throws if one is running. */
 async function describeRest(adoption: Adoption, { instances }: Group): Promise<string> {
   const originals = await Promise.all(instances.map((instance) => readOriginal(adoption, instance)));
   const awake = originals.find((original) => !isStopped(original) || readKept(original) === undefined);

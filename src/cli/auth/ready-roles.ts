@@ -51,7 +51,7 @@ export function buildInstanceRules(word: string, instance: string): (PolicyRule 
     apiGroups: [musterGroup],
     resources: [resource],
     verbs,
-    // Operations have generated names. Admission checks the permission for the instance that an Operation targets.
+    // Operations have generated names, so the rule cannot name them. Admission checks the instance that each one targets.
     ...(resource === 'operations' ? {} : { resourceNames: [instance] }),
   }));
 }

@@ -57,7 +57,7 @@ async function write(
       { apiVersion, kind, metadata: { name }, spec } as KubernetesObject,
       options,
       signal,
-    ); // spec is of that kind
+    ); // the spec belongs to this kind
     return;
   }
   // A merge patch replaces whole lists, so a concurrent addition would be lost.

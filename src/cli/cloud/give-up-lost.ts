@@ -41,7 +41,7 @@ function findSurvivor({ members, hosts, cephDisks: osds, ceph }: Survey): string
   return holder && `${holder.name} has one of its disks`;
 }
 
-/** The controller marks the pools of a CephCluster that is deleted by force, so that the next one creates them again. */
+/** Force-deletes the lost Ceph cluster and disks. The controller marks its pools, so that the next one recreates them. */
 async function forget(connection: ClusterConnection, { ceph, cephDisks: disks }: Survey): Promise<void> {
   const { clusterApi, signal } = connection;
   await requireFeatureLevel(connection, 4, 'cloud init --anew');

@@ -66,7 +66,7 @@ async function growCloud(flags: CloudFlags, isInit: boolean): Promise<void> {
   const desired = preseed === undefined ? await ask(survey, isInit) : setupFromPreseed(preseed, survey);
   if (!(await applySetup(desired, survey, given)) || flags.wait === false) return;
   const present = new Set(survey.hosts.map(({ name }) => name));
-  // A disk that failed earlier does not fail this run.
+  // Wait only for new disks, so that one that failed earlier does not fail this run.
   const isAwaited = ({ metadata, spec }: CephDisk): boolean =>
     present.has(spec.member) &&
     metadata.deletionTimestamp === undefined &&

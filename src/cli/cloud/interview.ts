@@ -36,7 +36,7 @@ interface Talk {
 
 const none = 'none';
 
-/** Asks only about what is missing: a part of the cloud, or a member's share of one. */
+/** Asks only about what is missing: storage or networks that the cloud lacks, or that a member has not set up yet. */
 export async function interview(asker: Asker, survey: Survey, offersParts: boolean): Promise<CloudSetup> {
   const talk: Talk = { asker, survey, taken: [], offersParts };
   const { hosts } = survey;

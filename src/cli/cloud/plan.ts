@@ -37,7 +37,7 @@ export interface TakenDisk {
 
 export interface CloudPlan {
   readonly disks: readonly TakenDisk[];
-  /** Each object waits for its own dependencies, so the cluster continues if this program exits. */
+  /** The objects to write. Controllers order them by their dependencies, so the setup continues if this program exits. */
   readonly changes: readonly Change[];
 }
 

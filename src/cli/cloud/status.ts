@@ -8,7 +8,7 @@ import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { bad, exitCodeOf, formatFindings, good, type Finding } from '../doctor/finding.ts';
 import { evaluateCeph } from '../doctor/evaluate-ceph.ts';
 
-/** The exit code is that of `muster doctor`. */
+/** Prints the state of the cloud, and sets the exit code as `muster doctor` does. */
 export async function printCloud(connection: ClusterConnection): Promise<void> {
   const objects = await readObjects(connection);
   const { members, ceph, cephDisks, pools, networks } = objects;

@@ -43,7 +43,7 @@ export async function bringUp(
     report(describeError(error));
     const lines = await deps.source.explain(host).catch((cause: unknown) => [describeError(cause)]);
     for (const line of lines) report(`| ${line}`);
-    // Release only a host that this run started. One from an earlier run may have been fixed and used since.
+    // Release a failed host only if this run started it. One from an earlier run may have been fixed and used since.
     const isWaste = error instanceof HostRefused && run.isStartedHere && !deps.keepsFailed;
     const isGone = isWaste && (await giveBack(host, goal, { ...deps, report }));
     report(

@@ -3,7 +3,7 @@ import { isArmored, type Download, type Installation } from './read-installation
 
 export type HostRole =
   | { readonly token: string }
-  /** The first member of a cluster hands its kubeconfig to the client that knows the key. */
+  /** For a cluster's first host: its member name, and the key with which the client fetches the new kubeconfig. */
   | { readonly name: string; readonly handOverKey: string };
 
 // A freshly booted host often runs its own updates, and its network may not be up yet.

@@ -78,7 +78,7 @@ async function abandonFounding(
 ): Promise<void> {
   const { host } = (await readFounding(kubeconfig)) ?? {};
   if (host === undefined) throw new UsageError(`no cluster is being bootstrapped for ${kubeconfig}`);
-  // The other hosts are created only after the cluster exists.
+  // An unfinished bootstrap has only its first host, because the others are created once the cluster exists.
   if (!names.includes(host.name))
     throw new UsageError(`so far the cluster of ${kubeconfig} has only the host ${host.name}`);
   await requireConsent([host.name], flags);

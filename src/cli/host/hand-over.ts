@@ -25,7 +25,7 @@ export async function offerKubeconfig(
 ): Promise<void> {
   const options = { ...byKeyAlone, pskCallback: () => Buffer.from(key, 'hex'), handshakeTimeout: exchangeMs };
   const server = createServer(options, (socket) => {
-    socket.on('error', () => undefined); // the next client can still fetch it
+    socket.on('error', () => undefined); // the next client can still fetch the kubeconfig
     socket.once('data', () => server.emit('kept'));
     socket.setTimeout(exchangeMs, () => socket.destroy());
     socket.write(kubeconfig + end);

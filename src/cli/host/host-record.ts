@@ -9,9 +9,9 @@ export type SourceKind = (typeof sourceKinds)[number];
 export interface HostRecord {
   readonly name: string;
   readonly source: SourceKind;
-  /** A random value that marks everything created for the host. Nothing without it is deleted. */
+  /** A random tag on every resource created for the host. Resources without it are never deleted. */
   readonly claim: string;
-  /** Identifies the `HostSource`, because the host's absence from another source would prove nothing. */
+  /** Identifies the provider (`HostSource`), so that a host is not taken for deleted because another provider lacks it. */
   readonly placeId: string;
   readonly place: string;
   /** Set for a VM. */

@@ -15,7 +15,7 @@ export interface HostSource {
 }
 
 export interface HostState {
-  /** `unstarted` means that no host has the user data yet. */
+  /** `unstarted` means that no machine has been given the cloud-init user data yet. */
   readonly kind: 'failed' | 'started' | 'unstarted';
   readonly message: string;
   readonly addresses?: readonly string[];

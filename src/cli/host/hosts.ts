@@ -62,7 +62,7 @@ export async function connectMaas(url: string, { kubeconfig }: GlobalFlags): Pro
     console.error('Without https, anyone on the network path can read the key and the join tokens.');
 }
 
-/** On the first host of a new cluster, run by its cloud-init. */
+/** Serves the admin kubeconfig to the client that created this host. Run by cloud-init on a new cluster's first host. */
 export async function handOver({ dataDir }: { readonly dataDir: string }): Promise<void> {
   const key = await readSecret('Key');
   if (!/^[0-9a-f]{64}$/.test(key)) throw new UsageError('give a key of 64 hex digits on standard input');

@@ -119,7 +119,7 @@ async function readKeyFile(file: string): Promise<string> {
   try {
     return (await readFile(file, 'utf8')).trim();
   } catch {
-    // The message omits the file's name, which may be the key itself.
+    // The message omits the file's name, because the user may have passed the key itself by mistake.
     throw new UsageError('cannot read the file that --maas-key-file names');
   }
 }

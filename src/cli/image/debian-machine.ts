@@ -15,10 +15,10 @@ export const diskTools = {
   'qemu-img': 'qemu-utils',
 };
 
-// The kernel's check of its timer can fail on an emulated CPU.
+// `no_timer_check`, because the kernel's timer check can fail on an emulated CPU.
 const kernelOptions = 'console=tty0 console=ttyS0,115200 no_timer_check';
 
-/** Runs inside the new system. update-grub needs the real disk: it replaces this first grub.cfg when a kernel is installed. */
+/** Runs inside the new system. Writes an initial grub.cfg by hand, because update-grub needs the real disk. */
 export const finishingMachine = `
 mkdir -p /boot/efi /boot/grub /etc/default/grub.d
 cat > /etc/fstab <<END

@@ -125,7 +125,7 @@ async function awaitMember(plan: InitPlan, { dataDir, report }: CarryOutDeps): P
   );
 }
 
-/** The pool "local" and a joining member's answers are part of the data directory; everything else needs the API. */
+/** Says which answers were applied: those stored in the data directory are, but all others need a running API. */
 function describeAnswers(plan: InitPlan): string {
   const pending = plan.kind === 'bootstrap' ? listPending(plan) : [];
   return pending.length === 0

@@ -56,7 +56,7 @@ export async function interview(deps: InterviewDeps): Promise<Preseed> {
   const maas = await askForMaas(asker, serverName);
   const { networks, nic } = await askForNetwork(asker, survey, host);
   const updates = await asker.yesNo('Would you like stale cached images to be updated automatically?', true);
-  // The first pool holds the root disks, if it can.
+  // Root disks go to the first pool only if that is Ceph. Otherwise the profile keeps its default.
   const [first] = storagePools;
   const root = first?.driver === 'ceph' ? { type: 'disk', path: '/', pool: first.name } : undefined;
   return {

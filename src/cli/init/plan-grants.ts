@@ -11,8 +11,8 @@ import {
 import type { KubernetesObject } from '../../api/meta.ts';
 
 /**
- * Returns the `hostAccess` grants that a preseed's object needs. Only the host's root can apply a preseed, which is consent
- * enough.
+ * Returns the `hostAccess` grants that a preseed's object needs. They need no confirmation, because only the host's root can
+ * apply a preseed.
  */
 export function planGrants(object: KubernetesObject): readonly HostGrant[] {
   if (object.kind === networks.kind) return listNetworkGrants(object as Network); // the kind was checked
@@ -27,6 +27,6 @@ export function planGrants(object: KubernetesObject): readonly HostGrant[] {
     const entries = denials.flatMap(({ entry }) => entry ?? []);
     return [field, entries.length === 0 ? true : [...new Set(entries)]] as const;
   });
-  // Every instance of the namespace can use the profile.
+  // Grant to the whole namespace, because any of its instances can use the profile.
   return granted.length === 0 ? [] : [{ instances: [`${namespace}/*`], ...Object.fromEntries(granted) }];
 }

@@ -55,7 +55,7 @@ export interface PlanOptions {
   readonly validate?: (objects: readonly KubernetesObject[]) => readonly (readonly StatusCause[])[];
   /** Receives each difference from what LXD would do. */
   readonly note?: (text: string) => void;
-  /** Undefined if the host is already a member, because its cluster may have objects that the preseed does not name. */
+  /** The host to check references against. Undefined for a member, whose cluster may have objects beyond the preseed's. */
   readonly newHost?: NewHost | undefined;
 }
 
@@ -189,7 +189,7 @@ function isJoin({ clusterToken, clusterAddress, clusterPassword }: PreseedCluste
   return [clusterToken, clusterAddress, clusterPassword].some((given) => given !== undefined);
 }
 
-/** As in LXD, the other sections are ignored. Only the addresses on which this host serves clients apply. */
+/** Plans a join. As in LXD, the preseed's other sections are ignored, except for this host's client addresses. */
 function planJoin(cluster: PreseedCluster, host: HostDefaults, clientAddresses: readonly string[]): JoinPlan {
   const { enabled, clusterToken, clusterPassword, serverAddress } = cluster;
   // LXD writes an empty value for a key that keeps its default.

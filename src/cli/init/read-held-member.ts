@@ -10,5 +10,5 @@ export interface HeldMember {
 /** Returns the member that this host already is, or undefined if there is none. */
 export function readHeldMember(dataDir: string): HeldMember | undefined {
   const file = path.join(dataDir, 'config.json');
-  return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as HeldMember) : undefined; // as musterd has written it
+  return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as HeldMember) : undefined; // musterd wrote this file
 }

@@ -5,7 +5,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { KeyError } from '../../lxd/key-error.ts';
 import type { Translated } from './translate.ts';
 
-/** A host that is not yet a member, so the preseed names everything that its cluster will have. */
+/** The resources of a host that is not yet a member. Its cluster will have only what the preseed names. */
 export interface NewHost {
   readonly interfaces: readonly string[];
   readonly hasPath: (path: string) => boolean;
@@ -64,7 +64,7 @@ function describeMissing(
   return `the ${what} "${name}" does not exist; available: ${[...new Set(known)].join(', ')}`;
 }
 
-/** Throws if there is a problem. */
+/** Throws a `KeyError` at the preseed key behind `field`, unless `problem` is undefined. */
 function refuse({ object, locate }: Translated, field: string, problem: string | undefined): void {
   if (problem !== undefined)
     throw new KeyError(locate(field), `${object.kind} "${object.metadata.name}": ${problem}`);

@@ -49,7 +49,7 @@ async function listInterfaces(): Promise<HostSurvey['interfaces']> {
     timeout: askMs,
     maxBuffer: 2 ** 26,
   });
-  const links = JSON.parse(stdout) as { ifname: string; linkinfo?: { info_kind?: string } }[]; // as iproute2 writes it
+  const links = JSON.parse(stdout) as { ifname: string; linkinfo?: { info_kind?: string } }[]; // iproute2's JSON format
   return new Map(
     links
       .filter(({ ifname }) => ifname !== 'lo')

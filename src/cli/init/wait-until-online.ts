@@ -23,7 +23,7 @@ const reportEveryMs = 30_000;
 /** Waits as long as the member makes progress. Returns undefined once it is online, and otherwise why the wait ended. */
 export async function waitUntilOnline({ probe, clock, report }: StartupWait): Promise<string | undefined> {
   const startMs = clock.monotonicMs();
-  // Alternating between two known states is not progress.
+  // Only a state that was not seen before counts as progress, so that alternating between two does not.
   const seen = new Set<string>();
   let progressMs = startMs;
   let reportedMs = startMs;

@@ -30,7 +30,7 @@ export async function setUpHost({ minimal }: { readonly minimal?: true }): Promi
   }
   const args = [path.join(release, 'setup', 'setup-host'), process.execPath];
   const child = spawn('/bin/sh', minimal === true ? [...args, '--minimal'] : args, { stdio: 'inherit' });
-  const [code] = (await once(child, 'exit')) as [number | null]; // as Node documents it
+  const [code] = (await once(child, 'exit')) as [number | null]; // the arguments of the 'exit' event
   // The script has printed the cause.
   if (code !== 0) process.exitCode = 1;
 }

@@ -36,7 +36,7 @@ export async function openMaasSource(
   server: MaasServer,
   requests: MaasOptions = { constraints: [] },
 ): Promise<HostSource> {
-  // A server that ignores the filter would offer other users' machines for release.
+  // Check that the server applies the agent_name filter. Otherwise other users' machines could be released.
   if ((await listMachines(server, randomUUID())).length > 0)
     throw new Error(`MAAS at ${server.url} ignores the agent_name filter, so it is not safe to use`);
   const change = (machine: Machine, op: string, form: Form) =>
