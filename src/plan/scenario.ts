@@ -4,6 +4,7 @@ import type { KubernetesObject } from '../api/meta.ts';
 import { clusterName } from '../api/names.ts';
 import type { Effect, PlannedObject } from '../api/plan.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
+import { snapshotSources } from '../api/storage/snapshot-source.ts';
 import { readRetentionHours } from '../api/storage/trash.ts';
 import { viewStore, type StoreView } from '../apiserver/admission/store-view.ts';
 import { prefixOf, storageKey } from '../apiserver/registry/storage-key.ts';
@@ -87,11 +88,15 @@ export class Scenario {
 
   /** Records the erasure of a disk, and the deadline for restoring it from the trash. */
   noteErasure(object: KubernetesObject, message: string, cause?: KubernetesObject): void {
-    const hours = readRetentionHours(this.viewAfter().get(clusters, { name: clusterName }));
-    const skips = [
-      ['spec', 'ephemeral'],
-      ['status', 'deletion', 'purge'],
-    ].some((path) => valueAt(object, path) === true);
+    const view = this.viewAfter();
+    const hours = readRetentionHours(view.get(clusters, { name: clusterName }));
+    // The deletion itself records `purge`, so the object as it was before lacks that.
+    const marked = Object.values<Resource<KubernetesObject>>(snapshotSources)
+      .filter(({ kind }) => kind === object.kind)
+      .map((resource) => view.get(resource, object.metadata))[0];
+    const skips =
+      valueAt(object, ['spec', 'ephemeral']) === true ||
+      valueAt(marked, ['status', 'deletion', 'purge']) === true;
     const until = formatTimestamp(this.#nowMs + hours * 3_600_000);
     const undo =
       hours === 0 || skips

@@ -23,7 +23,8 @@ export function openMachineDisk(
       const range = await spoolAll(spool, readSome(content.reader));
       return { open: () => spool.read([range]) };
     }
-    return packRawDisk(reading, content.reader, content.sizeBytes ?? (await measure({ ...source, report })));
+    const sizeBytes = content.sizeBytes ?? (await measure({ ...source, report }));
+    return await packRawDisk(reading, content.reader, sizeBytes);
   }
   return {
     what: `a disk in the format ${format}`,

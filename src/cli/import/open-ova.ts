@@ -70,8 +70,11 @@ async function readDisks(
     if (found === undefined) throw new Error(`it lacks its disk ${showText(name)}`);
     const { digests, hasSignature, range, sizeBytes } = found;
     // A raw data disk may have no partition table, so only its size identifies it.
-    if (!hasSignature && !dataDisks.some((one) => one.key === key && one.bytes === sizeBytes))
-      throw new Error(`its disk ${showText(name)} is neither vmdk, qcow2, vhdx, vdi nor raw`);
+    const declared = dataDisks.find((one) => one.key === key)?.bytes;
+    if (!hasSignature && declared !== sizeBytes) {
+      const asRaw = declared === undefined ? '' : `, which would have ${declared} bytes and not ${sizeBytes}`;
+      throw new Error(`its disk ${showText(name)} is neither vmdk, qcow2, vhdx, vdi nor raw${asRaw}`);
+    }
     verifyDisk(manifest, name, digests);
     const open = () => spool.read([range]);
     disks.set(key, hasSignature ? { open } : await packRawDisk(reading, createByteReader(open()), sizeBytes));
