@@ -33,8 +33,8 @@ interface HasConditions {
 }
 
 /**
- * Sets one condition in a draft's status. `lastTransitionTime` changes only with `status`, so that a new message does not
- * look like a transition. Returns the change, or undefined if the condition is unchanged.
+ * Sets one condition in the status of a draft, which is a mutable copy of an object. `lastTransitionTime` changes only with
+ * `status`, so that a new message does not look like a transition. Returns the change, or undefined if there is none.
  */
 export function setCondition(
   status: HasConditions,

@@ -18,7 +18,7 @@ export function isClosedTo(
   return metadata.deletionTimestamp !== undefined && status?.imageDigest === undefined;
 }
 
-/** Whether the object's controller has checked since the deletion, and found nothing that refers to it. */
+/** Whether a deleted object may be torn down: its controller has checked since the deletion that nothing refers to it. */
 export function mayTearDown({ metadata, status }: Conditioned): boolean {
   const inUse = findCondition(status, 'InUse');
   if (metadata.deletionTimestamp === undefined || inUse === undefined) return false;

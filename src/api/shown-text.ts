@@ -4,7 +4,7 @@ import { blankControls } from '../base/plain-line.ts';
 export interface HiddenPlace {
   readonly path: string;
   readonly name: string;
-  /** Returns the part of a path below the place that is still shown. By default, none is. */
+  /** Takes the path below the hidden directory, and returns the part that may still be shown. By default, nothing is. */
   readonly keep?: (below: string) => string;
 }
 
@@ -18,7 +18,7 @@ export function hasPath(text: string): boolean {
   return /(?<![\w.>-])\/./.test(text);
 }
 
-/** Replaces each path in one of the places. A path that occurs in `own`, the reader's own input, stays. */
+/** Masks each path below a hidden directory or destination. A path that occurs in `own`, the reader's own input, stays. */
 export function hidePaths(text: string, places: readonly HiddenPlace[], own = ''): string {
   const innermostFirst = places
     .filter(({ path }) => path.length > 1)

@@ -21,22 +21,22 @@ const names: Readonly<Record<MarkGuard, readonly string[]>> = {
   deleter: ['adopted-from', 'adoption', 'host-claim', 'instance-set', 'old-id', 'old-name'],
   keeper: ['prune', 'template-hash'],
   writer: [
-    // Another admission rule checks these, or they are not stored.
+    // These marks are checked by another admission rule, or are never stored.
     ...['backup', 'hwaddrs', 'replica-heir', 'restore', 'standby'],
     ...['copy-of', 'shares-images', 'shares-profiles'],
     ...['changed-field-count', 'changed-fields', 'deleted-with', 'dry-run'],
-    // These count only on cluster-scoped objects, or in the namespace muster-system.
+    // These marks have an effect only on cluster-scoped objects, or in the namespace muster-system.
     ...['acme-directory', 'aggregate-to', 'assume-no-strays', 'compromised', 'definition-hash'],
     ...['discard-strays', 'feature-level', 'fenced', 'force-removal', 'inherit-backups', 'join-token'],
     ...['lxd-pending', 'maas-machine', 'made-host', 'manifest-directory', 'rename-to', 'replica-cluster'],
     ...['replica-mode', 'scheduling-before-cordon', 'deleted-by', 'settings-restored-by'],
-    // A sync prunes only what its inventory lists, which is in muster-system.
+    // These marks cannot get an object pruned: a sync prunes only what its inventory in muster-system lists.
     ...['git-repository', 'manifest', 'manifest-sha256'],
     // These marks have no more effect than a change of the same object's spec.
     ...['carried', 'cloud-init-id', 'compose-network', 'exported', 'force-stop', 'ignore-autostart'],
     ...['ignore-exit', 'lxd-client', 'paused-for-network', 'restarted-at', 'restored-from', 'retry-rollout'],
     ...['awaits-grant', 'rollout', 'surge', 'sync-request', 'taken-at'],
-    // These are only displayed.
+    // These marks are only displayed.
     ...['contact', 'description', 'lxd-image', 'lxd-spellings', 'schedule-before-restore'],
   ],
 };

@@ -4,7 +4,7 @@ import { assumeNoStraysAnnotation, discardAnnotation } from '../names.ts';
 
 export type Stray = MemberStatusStray | (MemberStatusStrayVolume & { readonly manifest?: undefined });
 
-/** Returns the member's stray instances, followed by its stray volumes. */
+/** Returns the member's strays: the instances, and then the volumes, on its host that the cluster has not placed there. */
 export function straysOf({ status }: Pick<Member, 'status'>): readonly Stray[] {
   return [...(status?.strays ?? []), ...(status?.strayVolumes ?? [])];
 }

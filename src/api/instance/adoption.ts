@@ -37,5 +37,5 @@ export function beginsEmpty({ from }: Pick<(Instance | StorageVolume)['spec'], '
   return from?.kind === 'Adoption' || from?.kind === 'Transfer' || from?.kind === 'Empty';
 }
 
-/** On an instance that is stopped only while its network is handed over. */
+/** An annotation on an instance that an adoption has stopped only while its network is handed over. */
 export const pausedAnnotation = 'muster.dev/paused-for-network';

@@ -10,7 +10,7 @@ import { keyOf } from '../resource.ts';
 
 // The entries of the Cluster's `spec.hostAccess` that an administrator's request to LXD's API has added for one instance.
 
-/** Returns undefined if nothing is left. */
+/** Returns the grant without the `unused` entries, or undefined if it then grants nothing. */
 export function withoutEntries(
   { instances: named, automaticSince, instanceUID, ...rights }: HostGrant,
   unused: readonly Denial[],
@@ -42,7 +42,7 @@ export function isAutomaticFor({ automaticSince, instances: named }: HostGrant, 
   return automaticSince !== undefined && isDeepStrictEqual(named, [key]);
 }
 
-/** Returns the grants with the instance's automatic one extended. One of an earlier instance of that name is dropped. */
+/** Adds entries to the instance's automatic grant. The grant of an earlier instance with the same name is dropped. */
 export function withEntries(
   grants: readonly HostGrant[],
   instance: Instance,

@@ -1,12 +1,12 @@
 import type { Conditioned } from '../conditions.ts';
 import type { KubernetesObject } from '../meta.ts';
 
-/** On an Operation or a Transfer: its requester grants host access to the copy once that exists and has a UID. */
+/** An annotation on an Operation or a Transfer: its requester will grant host access to the copy once the copy has a UID. */
 export const awaitsGrantAnnotation = 'muster.dev/awaits-grant';
 
 const grantWaitMs = 60_000;
 
-/** Whether the job must not fail yet, although its copy lacks a grant. */
+/** Whether the Operation or Transfer must keep waiting for the copy's grant, instead of failing. */
 export function isGrantAwaited(
   job: KubernetesObject,
   { metadata, status }: Conditioned,

@@ -32,7 +32,7 @@ export function buildRenamed(former: Instance, name: string): Instance {
 export function findRenameLoss(former: Instance): string | undefined {
   const { name, ownerReferences: [owner] = [] } = former.metadata;
   if (owner !== undefined) return `${name} belongs to ${owner.kind} ${owner.name}, which tracks it by name`;
-  // During an overwrite, the new instance would get the spec from before the restore. It would also lose a hold.
+  // A rename during a restore would give the new instance the spec from before the restore. It would also lose `spec.hold`.
   const claim = findOverwrite(former) ?? (former.spec.hold === undefined ? undefined : findClaim(former));
   if (claim !== undefined) return `${name} is claimed by ${claim.holder}`;
   const [due] = former.status?.imageDigest === undefined ? [] : Object.keys(findDueRequests(former));

@@ -1,5 +1,5 @@
-// An instance has at most one disruption at a time. Each disruption begins with a conditional write to the Instance,
-// after `findClaim` has shown that this version has no claim. The API server publishes the result in `status.claim`.
+// A claim is a lock that allows an instance one disruption, such as a move, at a time. A disruption begins with a conditional
+// write to a version of the Instance for which `findClaim` finds none. The API server publishes the result in `status.claim`.
 import { findCondition, isTrue } from '../conditions.ts';
 import type { Instance, InstanceStatusClaim } from '../generated/instance.ts';
 import { isHeld } from '../placement/evacuation.ts';
@@ -68,7 +68,7 @@ export function describeClaim(claim: Claim): string {
 
 /** Returns the claim that keeps the member from replacing the disk for a request in the spec. */
 export function findDiskRival(instance: Claimable): Claim | undefined {
-  // After the handover the disk belongs to the target, and replacing it may be what lets the instance start there.
+  // A move blocks this only until its handover. Replacing the disk afterwards may be what lets the instance start.
   return findOverwrite(instance) ?? findMove(instance, (move) => !isQueued(move) && !isHandedOver(move));
 }
 

@@ -13,7 +13,7 @@ type Settings = Pick<InstanceSpec, Part>;
 
 const parts = Object.keys(containerFields) as Part[]; // the keys of the literal above
 
-/** Returns the paths of those that are set and not false, such as `security.nesting`. */
+/** Returns the paths of the container-only settings that are set and not false, such as `security.nesting`. */
 export function listContainerSettings(settings: Settings): readonly string[] {
   return parts.flatMap((part) =>
     containerFields[part]

@@ -69,7 +69,7 @@ export function expandPresent(
   const inherited = instanceProfiles(spec).flatMap((name) => getProfile(name)?.spec ?? []);
   const layers = [...(isMachine ? inherited.map(withoutContainerSettings) : inherited), spec];
   const devices = new Map(layers.flatMap((layer) => Object.entries(layer.devices ?? {})));
-  // The addresses count as reserved, so that the annotation cannot take those of another instance.
+  // MAC addresses kept from a replaced instance count as reserved, so that the annotation cannot take another instance's.
   for (const [name, hwaddr] of readKeptHwaddrs(metadata) ?? []) {
     const device = devices.get(name);
     if (device?.nic !== undefined) devices.set(name, { ...device, nic: { hwaddr, ...device.nic } });

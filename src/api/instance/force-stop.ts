@@ -2,7 +2,7 @@ import type { Instance, InstanceStatus } from '../generated/instance.ts';
 import { readStay } from '../placement/evacuation.ts';
 
 /**
- * Names the run of an Instance that is killed without a graceful shutdown. Later runs ignore it, so it need not be removed.
+ * An annotation that names one run of an Instance to kill without a graceful shutdown. Later runs ignore it, so it can stay.
  */
 export const forceStopAnnotation = 'muster.dev/force-stop';
 

@@ -67,7 +67,7 @@ export function findHostAccess(cluster: Cluster | undefined, instance: Grantee):
   };
 }
 
-/** Whether any instance of the namespace may be privileged. Its users then gain nothing from privileged files. */
+/** Whether the namespace may have privileged instances. If so, files from a privileged disk give its users no new rights. */
 export function allowsPrivileged(cluster: Cluster | undefined, namespace = 'default'): boolean {
   return (cluster?.spec?.hostAccess ?? []).some(
     ({ instances = [], privileged }) =>
@@ -263,7 +263,7 @@ export function listNetworkGrants({ metadata, spec }: Network): readonly HostGra
     : [{ networks: [metadata.name], rawDnsmasq: true }];
 }
 
-/** The command is in quotes, because callers append to the message. */
+/** Describes a missing grant. The suggested command is quoted, because callers append more text to the message. */
 function describeRefusal(who: string, denied: readonly string[], words: readonly string[]): string {
   const quoted = words.map((word) => (/^[\w=/:.,@+-]+$/.test(word) ? word : quoteForShell(word)));
   return `the cluster does not allow ${who} ${denied.join(', ')}; an administrator can grant it in spec.hostAccess of the Cluster with "muster cluster grant ${quoted.join(' ')}"`;

@@ -4,7 +4,7 @@ import type { Snapshot } from '../generated/snapshot.ts';
 /** The `spec.hold` of an instance whose disk a client is writing with `files?rsync=receive`. */
 export const incomingHold = 'incoming';
 
-/** On a Snapshot that is recreated from one of another server: the time at which that was taken. */
+/** An annotation on a Snapshot that was copied from another server: the time at which the original was taken. */
 export const takenAtAnnotation = 'muster.dev/taken-at';
 
 /** Returns the time of a snapshot that has just been taken. An annotation that is not a past time is ignored. */

@@ -122,7 +122,7 @@ function isUp(instance: Instance): boolean {
 
 function hasStopped(instance: Instance): boolean {
   const { metadata, status } = instance;
-  // Once the controller has observed this generation, the instance can only be placed as stopped.
+  // An unplaced instance counts as stopped once the controller has observed this generation: placement will not start it.
   if (status?.member === undefined) return status?.observedGeneration === metadata.generation;
   const said = findCurrent(instance, 'Running');
   return said?.status === 'False' && ['Stopped', heldReason].includes(said.reason);

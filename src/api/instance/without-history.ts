@@ -20,7 +20,7 @@ export function withoutIdentity(spec: InstanceSpec): InstanceSpec {
   return withoutAddresses(withoutHistory(spec), () => true);
 }
 
-/** Drops the addresses of an imported NIC if one of `others` has any of them, as the original instance does. */
+/** Drops the addresses of an imported NIC if one of `others`, such as the original instance, already has any of them. */
 export function withoutTakenAddresses(spec: InstanceSpec, others: readonly InstanceSpec[]): InstanceSpec {
   const taken = new Set(others.flatMap(listNics).flatMap(listClaims));
   return withoutAddresses(spec, (nic) => listClaims(nic).some((claim) => taken.has(claim)));

@@ -11,7 +11,7 @@ import { isOnLink } from './nic-grants.ts';
 /** What a Network grants to the instance (`routes`) or the forward (`listenAddresses`) with this `NAMESPACE/NAME`. */
 export interface NetworkNeed {
   readonly key: string;
-  /** Of the instance. A forward's grant has none. */
+  /** The UID of the instance. Absent for a forward. */
   readonly uid?: string | undefined;
   readonly field: 'listenAddresses' | 'routes';
   readonly network: string;
@@ -32,7 +32,7 @@ export function listRouteNeeds(instance: Instance, profiles: readonly Profile[])
     );
 }
 
-/** A route to an address in the bridge's own subnet is met only by a grant of exactly that address. */
+/** Whether the Network grants what is needed. A route into the bridge's own subnet needs a grant of exactly that address. */
 export function isMet({ key, uid, field, subnet }: NetworkNeed, network: Network): boolean {
   const needsExact = field === 'routes' && isOnLink(subnet, network);
   return (network.spec.grants ?? []).some(
@@ -50,7 +50,7 @@ export function withAutomaticGrant(network: Network, need: NetworkNeed): Network
     automatic: true,
     instanceUID: need.uid,
   };
-  // Drop what an earlier instance of this name has left.
+  // Drop the grants that an earlier instance with this name has left behind.
   const kept = network.spec.grants?.filter(
     (one) =>
       !(

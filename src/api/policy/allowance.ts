@@ -5,7 +5,7 @@ export const allowed = { pairs: 10_000, addresses: 50_000 } as const;
 
 /**
  * Tracks the size of each namespace's ACLs. A network's rules are compiled and loaded as a whole, so without a limit one
- * tenant could stall the rules of all others, and the member itself.
+ * tenant could stall the rules of all other tenants, and the member that loads them.
  */
 export class Allowance {
   readonly #spent = new Map<string, Record<keyof typeof allowed, number>>();

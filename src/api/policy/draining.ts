@@ -1,6 +1,6 @@
 import type { NetworkForward } from '../generated/network-forward.ts';
 
-/** The feature level from which members acknowledge that they have removed a target. */
+/** The feature level from which members acknowledge that they have removed a target from a NetworkForward. */
 export const drainingLevel = 4;
 
 /** Whether the forward has a draining target whose removal the member has not acknowledged. */

@@ -4,8 +4,8 @@ import type { StorageVolume } from '../generated/storage-volume.ts';
 import { nameInPool } from './name-in-pool.ts';
 
 /**
- * Returns the object for a new volume, or why its name is taken. If only another member or pool has a volume of
- * that name, the object gets a name of its own.
+ * Returns the object for a new volume, or why its name is taken. If only another member or pool has a volume of that name,
+ * the volume keeps the name in its pool, and its object gets a different one.
  */
 export function buildNewVolume(
   { name, namespace }: { readonly name: string; readonly namespace: string },

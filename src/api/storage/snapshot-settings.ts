@@ -3,7 +3,7 @@ import type { Instance, InstanceSpec } from '../generated/instance.ts';
 import type { Snapshot } from '../generated/snapshot.ts';
 import { spellingsAnnotation } from '../names.ts';
 
-/** The spec fields that a snapshot keeps. The others describe the disk, the placement, the power state or a one-shot request. */
+/** The spec fields that a snapshot keeps: all but those for the disk, placement, power state and one-shot requests. */
 const fields = [
   'application',
   'backup',

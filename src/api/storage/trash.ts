@@ -26,7 +26,7 @@ export function sortTrashOldestFirst(items: readonly TrashItem[]): readonly Tras
   return items.toSorted((a, b) => Date.parse(a.spec.erasedAt) - Date.parse(b.spec.erasedAt));
 }
 
-/** Returns the name that the item of a deleted namespace gets in the namespace that only administrators can read. */
+/** Returns a TrashItem's name once its namespace is deleted, when it moves to one that only administrators can read. */
 export function nameOrphanedItem(namespace: string, name: string): string {
   return `${namespace}.${name}`;
 }

@@ -18,7 +18,7 @@ export const admitAttachments: AdmissionRule = (
   if (kind.prefix !== prefix || operation !== 'update' || subresource !== undefined) return undefined;
   const [before, after] = [stored, object] as unknown as [Instance, Instance]; // validated before admission
   const { member, move } = before.status ?? {};
-  // A change of the placement may be meant to bring the two together.
+  // Allow a write that changes the placement, because it may be meant to bring the instance to the volume.
   const isSettled = move === undefined && isDeepStrictEqual(before.spec.placement, after.spec.placement);
   if (member === undefined || !isSettled || (after.spec.placement?.member ?? member) !== member)
     return undefined;

@@ -27,7 +27,7 @@ export const admitBackupRestore: AdmissionRule = (request, { authorizer }) => {
   const finalizers = [...new Set([...(metadata.finalizers ?? []), restoreFinalizer])];
   if (spec.of === undefined) return { object: { ...after, metadata: { ...metadata, finalizers } } };
   if (!user.groups.includes(controllersGroup)) {
-    // A backup has the data of all namespaces. These Secrets hold its key, or receive the objects that a client uploads.
+    // Require read access to the system Secrets: they hold the key to the cluster's backups, or a client's uploaded objects.
     checkRight(authorizer, user, { verb: 'get', group: '', resource: 'secrets', namespace: systemNamespace });
     if (spec.user !== undefined) checkMayActAs(user, spec.user, authorizer);
   }

@@ -57,7 +57,7 @@ const settingOf = { cpus: 'cpuPercent', memoryBytes: 'memoryPercent', diskBytes:
 export const admitCapacity: AdmissionRule = ({ kind, place, object, stored, subresource }, { store }) => {
   const { group, plural } = kind.served;
   if (group !== musterGroup || subresource !== undefined || object === undefined) return undefined;
-  // An instance may have named a profile before it existed.
+  // Check a new profile too: an existing instance may have named it before it existed, and now gets its limits.
   if (stored === undefined && plural !== profiles.plural) return undefined;
   if (isDeepStrictEqual(pickDemanding(stored), pickDemanding(object))) return undefined;
   const [before, after] = [viewStore(store), viewStore(store, { prefix: kind.prefix, place, object })];

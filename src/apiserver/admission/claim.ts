@@ -25,7 +25,7 @@ export const admitClaim: AdmissionRule = ({ kind, place, object, stored, user },
   const field = held && findRefusedField(before, after, held);
   if (held !== undefined && field !== undefined)
     throw conflict(kind, place.name, `spec.${field} cannot be set while it is claimed by ${held.holder}`);
-  // A rollout reports and reverts such a change by itself.
+  // Controllers skip this check, because a rollout reports and reverts a placement that strands a replica's volumes.
   const isRollout = user.groups.includes(controllersGroup);
   const problem = isRollout ? undefined : findStrandingMove(before, after, viewStore(store));
   if (problem !== undefined) throw conflict(kind, place.name, problem);
@@ -34,7 +34,7 @@ export const admitClaim: AdmissionRule = ({ kind, place, object, stored, user },
   const isShown = claim?.action === shown?.action && claim?.holder === shown?.holder;
   if (isShown || findOverwrite(after) !== undefined) return undefined;
   const view = viewStore(store);
-  // A member of an earlier release would not remove the field when the disruption ends.
+  // Omit `status.claim` below its feature level, because an older member would not remove it when the disruption ends.
   if ((view.get(clusters, { name: clusterName })?.status?.featureLevel ?? 0) < claimsLevel) return undefined;
   const { claim: _shown, ...rest } = after.status ?? {};
   const status = claim === undefined ? rest : { ...rest, claim: publish(claim, after, view, clock.now()) };
@@ -49,13 +49,13 @@ function findRefusedField(before: Instance, after: Instance, held: Claim): strin
   if (hold === adoptionHold || (hold !== undefined && after.spec.hold === undefined)) return undefined;
   const { rebuild, restore } = findDueRequests(after);
   if (rebuild !== undefined && rebuild !== before.spec.rebuild) return 'rebuild';
-  // A Transfer gives its copy each new disk through `spec.restore`.
+  // Allow the restores of the Transfer that holds the copy, which delivers each new disk through `spec.restore`.
   const isOfHolder = hold !== undefined && restore?.snapshot.includes('.transfer-') === true;
   const isNew = restore !== undefined && !isDeepStrictEqual(restore, before.spec.restore);
   return isNew && !isOfHolder ? 'restore' : undefined;
 }
 
-/** A replica that has just been replaced has no member, so no move would take its volumes along, and it would stay down. */
+/** Finds a placement that would strand a replaced replica's volumes: it has no member yet, so no move takes them along. */
 function findStrandingMove(before: Instance, after: Instance, view: StoreView): string | undefined {
   const target = after.spec.placement?.member;
   if (target === undefined || target === before.spec.placement?.member) return undefined;

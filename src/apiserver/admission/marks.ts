@@ -36,7 +36,7 @@ export const admitMarks: AdmissionRule = (request, deps) => {
   const changes = listChanges(request, object);
   const field = stored && findDeletingField(request, stored, object);
   if (changes.length === 0 && field === undefined) return undefined;
-  // The verb `restore` allows forging a whole object anyway. A BackupRestore writes as its requester.
+  // Exempt users with the verb `restore`, who can forge a whole object anyway, and BackupRestores, which act as a user.
   if (may(request, deps, 'restore', undefined) || user.extra?.[restoreExtra] !== undefined) return undefined;
   const problem =
     changes.map((change) => findProblem(request, deps, change)).find((one) => one !== undefined) ??

@@ -35,7 +35,7 @@ export const admitMemberChange: AdmissionRule = (
     for (const right of removalRights(place.name))
       checkRight(authorizer, user, { ...right, group: musterGroup });
   const used = before && findDiscardInUse(before, after);
-  // The request would wait, and erase the volume whenever its instance stops.
+  // Refuse to discard a stray volume in use: the request would wait, and erase the volume whenever its instance stops.
   if (used !== undefined)
     throw forbiddenWrite(
       kind,

@@ -81,7 +81,7 @@ export const admitSharedAcl: AdmissionRule = (
   return undefined;
 };
 
-/** The garbage collector asks no admission rule, so a tenant could delete such an ACL through its owner. */
+/** Refuses to list a tenant's ACL that has an owner: deleting the owner would delete the ACL, and bypass admission. */
 export const admitListedAcls: AdmissionRule = ({ kind, object, place, stored }, { store }) => {
   if (kind.served.group !== musterGroup || kind.served.plural !== networks.plural) return undefined;
   const [now = [], before = []] = [object, stored].map((one) => (one as Network | undefined)?.spec.acls); // validated before admission

@@ -35,7 +35,7 @@ export const admitProfileLimits: AdmissionRule = (request, deps) => {
   const { profileLimits: recorded = [], ...status } = object.status ?? {};
   const isOfSet =
     !isSet(object) && user.groups.includes(controllersGroup) && findOwningSet(object) !== undefined;
-  // A set goes back to former templates without a user's write.
+  // Include the profiles of former templates, because an InstanceSet can roll back to one without a user's write.
   const revisions = isSet(object) ? (object.status?.revisions ?? []) : [];
   const needed = new Set([
     ...after,
@@ -66,7 +66,7 @@ function listOwn(spec: unknown): readonly string[] {
   return instanceProfiles(asObject(spec)); // validated, a template by admitInstanceSet
 }
 
-/** The controller may read everything, so a replica gets the limits of its set. A rollback gives it back its own. */
+/** A replica gets its set's profile limits, as the controller may read everything. In a rollback it keeps its former ones. */
 function inheritLimit(replica: Instance, { store }: WriteDeps, name: string): Limit | undefined {
   const { namespace = '' } = replica.metadata;
   const set = viewStore(store).get(instanceSets, { namespace, name: findOwningSet(replica)?.name ?? '' });

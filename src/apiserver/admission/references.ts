@@ -39,7 +39,7 @@ export const admitReferences: AdmissionRule = (request, deps) => {
   const list = (of: JsonObject): readonly Reference[] => {
     const spec = asObject(valueAt(of, path)) as InstanceSpec; // validated before admission, or by admitInstanceSet for a template
     if (plural === profiles.plural) return listReferences(spec);
-    // The object does not get the references of a withheld profile, so they must not count as known.
+    // Skip a profile that is withheld from the object: its references have not been checked, and must not count as allowed.
     return listReferencesWithProfiles(spec, (name) => {
       const profile = view.get(profiles, { namespace, name });
       return profile && findWithheld(of, profile) === undefined ? profile : undefined;

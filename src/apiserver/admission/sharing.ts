@@ -39,7 +39,7 @@ export const admitSharing: AdmissionRule = (request, deps) => {
     if (isDeepStrictEqual(request.stored?.['spec'], object['spec'])) return undefined;
     throw forbiddenWrite(kind, place.name, 'it is a shared copy; change its original in namespace default');
   }
-  // A saved manifest or a backup of a copy gives an ordinary object. A profile that is still shared would then hide its original.
+  // Drop the copy annotation from a reapplied or restored copy. A shared profile keeps it, or it would hide its original.
   const isNewProfile = kind.prefix === profilePrefix && before === undefined;
   if (
     isNewProfile &&
@@ -57,7 +57,7 @@ function checkSwitch(
   after: KubernetesObject,
 ): void {
   const { kind, operation, place, user } = request;
-  // With this key, LXD's API sends every user's requests for the project's volumes to the namespace default.
+  // Guard `features.storage.volumes`: it makes LXD's API send every user's volume requests to the namespace default.
   const [was, is] = [before, after].map((one) =>
     valueAt(parseJson(one?.metadata.annotations?.[spellingsAnnotation] ?? ''), [
       'config',
@@ -72,7 +72,7 @@ function checkSwitch(
     if (value === before?.metadata.annotations?.[key]) continue;
     if (value !== undefined && (value !== 'true' || immortalNamespaces.includes(place.name)))
       throw forbiddenWrite(kind, place.name, `${key} can only be "true", and not on a built-in namespace`);
-    // As for its limits, a tenant's "*" in the namespace is not enough.
+    // Require cluster-wide permission, as for the namespace's limits. A tenant's "*" in the namespace is not enough.
     checkRight(deps.authorizer, user, { verb: operation, group: '', resource: namespaces.plural });
     if (value === undefined) continue;
     const originals = { group: musterGroup, resource, namespace: defaultNamespace };

@@ -47,7 +47,7 @@ export const admitSnapshotSettings: AdmissionRule = (request, deps) => {
       throw invalidObject(kind.served, place.name, [
         fieldCause.forbidden('spec.settings', 'must be those of another snapshot'),
       ]);
-    // A restore applies them with the permissions of its own user.
+    // Supplied settings need permission to create the source, because a restore applies them as the user who restores.
     checkRight(deps.authorizer, user, {
       verb: 'create',
       group: musterGroup,
@@ -82,7 +82,7 @@ function readSettings(
     resource: snapshotSources[spec.of.kind].plural,
   }).isAllowed;
   const view = viewStore(store);
-  // An older leader could not restore them.
+  // Record no settings below their feature level, because a leader of an older release could not restore them.
   const isKnown =
     (view.get(clusters, { name: clusterName })?.status?.featureLevel ?? settingsLevel) >= settingsLevel;
   if (!mayRead || !isKnown) return undefined;
@@ -103,7 +103,7 @@ export const admitSnapshotRename: AdmissionRule = (
   if (kind.prefix !== prefix || operation !== 'create') return undefined;
   const wanted = object as unknown as Snapshot; // validated before admission
   const { replaces: name, of, renamedFrom, from, image, group } = wanted.spec;
-  // A saved manifest of a renamed snapshot has both fields, and replaces nothing again.
+  // A manifest that was saved after a rename already has `renamedFrom`. Applying it must not repeat the rename.
   if (name === undefined || renamedFrom !== undefined) return undefined;
   const named = { namespace: place.namespace ?? '', name };
   for (const verb of ['get', 'delete'])

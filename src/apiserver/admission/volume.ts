@@ -36,7 +36,7 @@ export const admitVolumeSize: ObjectRule = ({ kind: { served }, object, stored, 
 
 function evaluateSize(size: string, before: StorageVolume | undefined): string | undefined {
   if (/^[1-9]\d{0,3}$/.test(size)) return `a size without a unit is in bytes; write ${size}MiB or ${size}GiB`;
-  // A size that the volume never reached may be reduced again.
+  // Only a Ready block volume is known to have its size. A size that the volume never reached may be reduced again.
   const isFixed = before?.spec.contentType === 'block' && isTrue(before.status, 'Ready');
   const least = isFixed ? (before.spec.size ?? '0') : '0';
   try {
