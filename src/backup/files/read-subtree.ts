@@ -36,7 +36,7 @@ export async function* readSubtree(disk: Disk, name: string): AsyncGenerator<Ent
   throw new Error(`/${showName(name)} leads through more than ${maxLinks} links`);
 }
 
-/** An archive may have its root twice, or not at all. */
+/** Yields exactly one root entry first, because an archive may have its root twice, or not at all. */
 async function* withRoot(entries: AsyncIterable<Entry>): AsyncGenerator<Entry, undefined> {
   yield { ...describeFile('', 0, []), type: 'directory', mode: 0o755 };
   for await (const entry of entries) if (entry.name !== '') yield entry;

@@ -64,7 +64,7 @@ export async function followRestore(
     if (seen === undefined) throw new Error(`the restore was cancelled: ${metadata.name} was deleted`);
     for (const [index, item] of (spec.items ?? []).entries()) {
       const { state = '', message, image, since = '' } = seen.status?.items?.[index] ?? {};
-      // An absent item has a message if another object has taken its place.
+      // An Absent item with a message was skipped, because another object has taken its place.
       const result = state === 'Absent' && message ? 'is skipped' : results[state];
       if (state in results || systemClock.now() - Date.parse(since) > quietMs)
         print([nameSubject(item), result].join(' ').trim() + (message ? `: ${message}` : ''));

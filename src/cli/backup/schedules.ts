@@ -200,7 +200,7 @@ export function resumeSchedule(connection: ClusterConnection, name: string): Pro
 export async function deleteSchedule(connection: ClusterConnection, name: string): Promise<void> {
   const { spec } = await getSchedule(connection, name);
   const { clusterApi, signal } = connection;
-  // The Secret that `create` generated would be garbage-collected with its owner.
+  // Look for other schedules that use the Secret from `create`, because it would be garbage-collected with this one.
   const secret = { namespace: systemNamespace, name: `backup-${name}` };
   const isShared = (await clusterApi.list(backupSchedules, {}, signal)).items.some(
     (other) =>

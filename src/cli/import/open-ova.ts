@@ -19,7 +19,7 @@ const algorithms = ['sha1', 'sha256', 'sha512'];
 /** The disks are sent unchanged: qemu-img reads them only in a member's sandbox, never on this host. */
 export async function openOva(source: Source, name: string): Promise<Backup> {
   const { instance, disk, dataDisks: others, left } = parseOvf(await readDescriptor(source), name);
-  // No snapshot's name has a slash.
+  // The slash keeps a disk's key from colliding with a snapshot's name, which cannot contain one.
   const keyOf = (file: DiskFile): string => `/${file.name}`;
   const files = new Map([
     ['', disk],

@@ -134,7 +134,7 @@ function describeDisk(envelope: XmlElement | undefined, item: XmlElement) {
     attributeOf(disk, 'parentRef') !== undefined && 'has only the changes to another disk',
     !['gzip', 'identity', ''].includes(compression) && 'is compressed with something other than gzip',
   ];
-  // A capacity may refer to a property. The disk's own header then decides.
+  // The capacity may be a reference to an OVF property instead of a number. The size in the disk's header is used then.
   const capacity = Number(attributeOf(disk, 'capacity')) || 0;
   return {
     name: attributeOf(file, 'href'),

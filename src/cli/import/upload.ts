@@ -99,7 +99,7 @@ async function send(
   for await (const line of createInterface({ input })) report(JSON.parse(line) as ImportStatus); // the route's format
 }
 
-/** Packs an export with its index first, so that a refusal comes before the disks are sent. */
+/** Packs an export with its index first, so that the server can reject it before the disks are sent. */
 async function* pack(
   subject: Subject,
   { disk, snapshots }: LocalDisks,

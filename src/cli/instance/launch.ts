@@ -26,7 +26,7 @@ import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
 import { launchForm } from '../../lxd/forms/instance-forms.ts';
 import { hasEnded, hasExited } from '../../api/instance/should-run.ts';
 
-/** If no name was given, `first` is the first word of the command. */
+/** Launches with positional arguments. If no instance name was given, `first` is the first word of the container's command. */
 export async function launchWithWords(
   connection: ClusterConnection,
   image: string,

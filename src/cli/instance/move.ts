@@ -59,7 +59,7 @@ async function moveToMember(
         : `${name} is already on member ${target}`,
     );
   const { placement, ...rest } = await choosePlace(connection, instance, flags);
-  // `placement.member` is cleared, because it would take precedence over a group.
+  // Clear `placement.member`, because it would take precedence over a group.
   const spec = { ...rest, moveToPool: null, placement: { member: null, ...placement } };
   await clusterApi.mergePatch(instances, { namespace, name }, { spec }, {}, signal);
   if (flags.wait === false) return;

@@ -35,7 +35,7 @@ function describeRefusal({
     return known && `${known.kind} "${name}" already exists${state}`;
   }
   if (reason !== 'Invalid' || causes.length === 0) return undefined;
-  // The user typed the name of the copy or image, not that of the Operation.
+  // Report an invalid `spec.to.name` as "the new name", because the user named the copy or image, not the Operation.
   if (causes.some(({ field }) => field === 'spec.to.name'))
     return `the new name must consist of lower-case letters, ${nameRules[2][1]}`;
   const ruleOf = ({ field, message }: StatusCause) =>

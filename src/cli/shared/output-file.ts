@@ -3,8 +3,8 @@ import { dirname } from 'node:path';
 import { UsageError } from '../../base/usage-error.ts';
 
 /**
- * Returns the path to which a finished draft may be renamed: `target`, or the file that it links to. Refuses anything else,
- * because the rename would replace a device or a pipe with a regular file. Call it before the work starts.
+ * Returns the path to which the finished temporary file may be renamed: `target`, or the file that it links to. Refuses
+ * anything else, because the rename would replace a device or a pipe with a regular file. Call it before the work starts.
  */
 export async function resolveOutputFile(target: string): Promise<string> {
   if (target === '-') throw new UsageError('cannot write to standard output; specify a file name');

@@ -21,7 +21,7 @@ const localStepMs = 100;
 /** How long the command follows an operation that reports no progress. A copy or the restore of a backup reports none while a disk is written. */
 const patienceMs = 120_000;
 
-/** Returns undefined below feature level 4, and for a user whose role was written before Operations existed. */
+/** Creates an Operation. Returns undefined below feature level 4, or if the user's role predates Operations. */
 export async function createOperation(
   { clusterApi, signal }: Connection,
   target: Target,
@@ -36,7 +36,7 @@ export async function createOperation(
     });
 }
 
-/** Creates an Operation and follows it. Without one, the same steps run in this process. */
+/** Creates an Operation and follows it. If none can be created, this process runs the operation's steps itself. */
 export async function runOperation(
   connection: Connection,
   target: Target,
@@ -57,7 +57,7 @@ export async function followOperation(
   const isCopy = createsResult(created);
   // A copy is followed even with --no-wait, because the next commands may use it.
   if (wait === false && !isCopy) return '';
-  // A copy that runs in this process cannot outlive it, so every signal cancels that.
+  // A copy that runs in this process cannot outlive the process, so every signal cancels such a copy.
   const isLocal = created.metadata.resourceVersion === undefined;
   using interrupt = deferSignals(!isCopy ? [] : isLocal ? endingSignals : ['SIGINT']);
   using line = openProgressLine();
@@ -90,7 +90,7 @@ function isStuck(operation: Operation, stoodMs: number): boolean {
   const { spec, status } = operation;
   const isSilent = createsResult(operation) || bringsBack(spec);
   const { reason = 'Running' } = findCondition(status, 'Ready') ?? {};
-  // The reason is `Changed` from a cancellation until the controller has processed it.
+  // `Changed` does not mean blocked: it is the reason only between a cancellation and the controller's next pass.
   const isBlocked = reason !== 'Running' && reason !== 'Changed';
   return status?.outcome === undefined && (isBlocked || (!isSilent && stoodMs > patienceMs));
 }

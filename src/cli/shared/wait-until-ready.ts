@@ -56,7 +56,7 @@ export async function waitUntil<T extends Conditioned>(
     if (isDone(seen)) return seen;
     if (isHopeless(seen)) throw new Error(`${what}: ${explainUnready(seen)}`);
     const { status, message = '' } = findCondition(seen.status, 'Ready') ?? {};
-    // A message from before the request would be mistaken for its result.
+    // Delay a message that the object already had before the request, because users would mistake it for the result.
     const isNews = message !== findCondition(before, 'Ready')?.message;
     const waitedMs = performance.now() - startMs;
     if (status === 'False' && message !== '' && ((isNews && waitedMs >= quietMs) || isWorthShowing(waitedMs)))

@@ -13,7 +13,7 @@ import { passRequest, withMember, type Asked } from './pass-request.ts';
 export interface ForwarderDeps {
   readonly ways: MemberWays;
   readonly port: number;
-  /** The link uses 127.0.0.1, whose cookies every other local port receives too. */
+  /** Whether the sign-in link uses 127.0.0.1. The browser then sends the cookie to every other local port too. */
   readonly isByIp: boolean;
   /** Whether the connection belongs to the user who runs this command. */
   readonly isOwnUser: (socket: Socket) => Promise<boolean>;
@@ -94,7 +94,7 @@ export class Forwarder {
       this.#deps.reportLink(this.link);
     }
     const code = request.method === 'POST' ? await readCode(request) : undefined;
-    // Contact the member before spending the code, so that the code stays valid if no member answers.
+    // Contact the member before using up the one-time sign-in code, so that the code stays valid if no member answers.
     const { user, ...state } = await askState(this.#deps.ways);
     const cookie = code === undefined ? undefined : this.#login.spend(code);
     const isIn = cookie !== undefined || this.#login.isOf(request);

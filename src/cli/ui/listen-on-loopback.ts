@@ -12,8 +12,8 @@ export interface Loopback extends Disposable {
 }
 
 /**
- * Listens on both addresses: browsers try ::1 first for a localhost subdomain, and another user listening there would get
- * the code.
+ * Listens on 127.0.0.1 and ::1. Browsers try ::1 first for a localhost subdomain, and another user who listens there would
+ * get the sign-in code.
  */
 export async function listenOnLoopback(wanted: number): Promise<Loopback> {
   const first = await listen('127.0.0.1', wanted);

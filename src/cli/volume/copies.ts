@@ -35,7 +35,7 @@ async function copyBeside(
   const taken = snapshot.length === 0 ? undefined : await getSnapshot(connection, volume, snapshot.join('/'));
   const { contentType } = volume.spec;
   const size = flags.size === false ? undefined : volume.spec.size;
-  // The copy is placed with its snapshot automatically, and a Restriction may forbid naming a member.
+  // Do not name a member by default: the copy is placed with its snapshot anyway, and a Restriction may forbid naming one.
   const copy = await nameVolume(
     connection,
     name,

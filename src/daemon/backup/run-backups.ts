@@ -53,7 +53,7 @@ export async function runBackups(deps: RunBackupsDeps, signal: AbortSignal): Pro
     logger: context.logger.child({ part: 'backups' }),
     packStore: async (until) =>
       (await packStore({ ...own, authority: context.identity.authority }, until)).chunks,
-    // Trials run one at a time in the same directory, so the next trial removes the leftovers of a crash.
+    // Test loads of backups run one at a time in the same directory, so the next one removes the leftovers of a crash.
     tryStore: (archive) => inTurn(() => context.platform.tryStore(context, trialDirectory, archive)),
   };
   const restoreDeps: RestoreDeps = {

@@ -93,7 +93,7 @@ export function createOwnDiskSender(deps: SendingDeps): StreamedSubresource {
   };
 }
 
-/** The label has a random name, so finding it proves that this host sees the same storage as the schedule's member. */
+/** Finds the running backup. Its label has a random name, so finding it proves that this host sees the schedule's storage. */
 async function reachBackup(
   deps: PlaceDeps,
   name: string,

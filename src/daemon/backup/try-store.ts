@@ -24,7 +24,7 @@ export async function tryStore(
   try {
     await withOfflineStore(offline, async ({ load, beginNewHistory }) => {
       await load(entries);
-      // A restore writes its new epoch at this point, so the trial has to write something too.
+      // A real restore writes its new cluster epoch at this point, so this test has to write something too.
       await beginNewHistory(entries.slice(0, 1).map(({ key, value }) => ({ kind: 'put', key, value })));
     });
     const lost = await withOfflineStore(offline, ({ state }) =>

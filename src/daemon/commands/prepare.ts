@@ -28,7 +28,7 @@ export function describeListening({
   };
 }
 
-/** For a new cluster, leftover state on the host can only conflict. */
+/** Whether the host may still have instances. False for a new cluster, where leftover state can only conflict. */
 export interface PrepareOptions {
   readonly mayHoldInstances: boolean;
 }

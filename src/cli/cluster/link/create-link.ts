@@ -49,7 +49,7 @@ export async function createLink(
     else if (flags.public === true) await confirmSite(connection, name);
     else await printToken(connection, name, flags);
   } catch (error) {
-    // Its Secrets are deleted with it.
+    // The link's Secrets are deleted with the link.
     await clusterApi.delete(clusterLinks, { name }, { uid: link.metadata.uid ?? '' }, signal);
     throw error;
   }

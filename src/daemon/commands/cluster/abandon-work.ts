@@ -62,7 +62,7 @@ function withdrawRequests<T extends Instance | StorageVolume>(target: T): T {
   const { imageDigest, path }: { imageDigest?: string | undefined; path?: string | undefined } =
     target.status ?? {};
   const hasDisk = (imageDigest ?? path) !== undefined;
-  // The requests of a held object are kept, because its Transfer waits for them.
+  // Keep the requests of an object with `spec.hold`, because the Transfer that holds it waits for them.
   const { rebuild, restore } = hasDisk && target.spec.hold === undefined ? findDueRequests(target) : {};
   if ((rebuild ?? restore ?? target.status?.operation) === undefined) return target;
   const done = { ...(rebuild !== undefined && { rebuilt: rebuild }), ...(restore && { restored: restore }) };

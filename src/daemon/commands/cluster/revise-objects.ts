@@ -66,7 +66,7 @@ function holdBack({ metadata, spec: { schedule, ...spec }, status, ...rest }: Re
   };
 }
 
-/** Marks Ceph as not answering. If Ceph has survived, its keeper clears the problem with its first report. */
+/** Marks Ceph as not answering. If Ceph has survived, the member that polls it clears the problem with its first report. */
 function doubtReport({ status, ...rest }: CephCluster): CephCluster {
   const problem =
     'it has not answered since the cluster was restored; if it is lost, "muster cloud init --anew" creates a new one';
