@@ -36,7 +36,7 @@ const busyMs = 4_000;
 const scrubAgainMs = 3_600_000;
 
 /**
- * Runs on the one member that the controller chose as the keeper: reads Ceph's state, sends commands and reports the result.
+ * Runs only on the keeper, the member chosen to administer Ceph: reads Ceph's state, sends commands and reports the result.
  */
 export function createKeeperAgent(deps: KeeperDeps): Reconcile {
   const { cephClusters, cephDisks, memberName, tools } = deps;

@@ -45,7 +45,7 @@ export async function listDisks(host: Looker, signal: AbortSignal): Promise<read
     if (owner !== undefined) return { inUse: owner };
     if (ro) return { inUse: 'it is read-only' };
     if (await isBusy(path)) return { inUse: 'it is mounted, or used by another device' };
-    // The disk may belong to a local OSD that is down and knew it by another path.
+    // Check the OSD label too: the disk may belong to a local OSD that is down, and that was created under another path.
     const osd = await readOsdLabel(host.commands, path, signal);
     if (osds.includes(osd ?? '')) return { inUse: ofCeph };
     return { osd, content: await findContent(createPoolFiles(host.commands), path, signal) };

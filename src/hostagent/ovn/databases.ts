@@ -138,7 +138,7 @@ export async function removeDatabases(tools: OvnTools, signal: AbortSignal): Pro
       await leave(tools, database, signal).catch(() => signal.throwIfAborted());
     await stopDaemon(tools, database, signal);
   }
-  // The `seat` file is removed first, so that the remains of an interrupted removal are never mistaken for a complete database.
+  // Remove the file that marks the database as complete first, so that an interrupted removal cannot look like a database.
   await rm(join(directoryOf(tools), 'seat'), { force: true });
   await rm(directoryOf(tools), { recursive: true, force: true });
 }

@@ -92,7 +92,7 @@ export class OvnHost {
     }
     const guard = buildTunnelGuard(desired.tunnelAddresses);
     if (tables.get(guard.name) !== guard.digest) await loadRules(commands, guard.text, signal);
-    // If the guard table is gone, the host's ruleset was flushed, and the ports' rules with it.
+    // A missing guard table means that the host's nftables ruleset was flushed, so the ports' rules must be reloaded too.
     if (!tables.has(guard.name)) this.#guardsLoaded += 1;
     const isUserspace = vswitch.datapathType === 'netdev';
     if (isUserspace && tables.get(detourTable) !== buildDetour({ address, underlay }, links, vswitch).digest)

@@ -13,7 +13,7 @@ export interface SimHost {
 
 export interface SimNetwork {
   readonly uid: string;
-  /** The digest of each piece. */
+  /** The digest of each applied part of the network. */
   readonly pieces: Readonly<Record<string, string>>;
   /** In CIDR form; absent without a subnet. */
   readonly gateway?: string | undefined;

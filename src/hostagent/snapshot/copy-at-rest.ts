@@ -16,7 +16,7 @@ interface CopyAtRestDeps extends Pick<AgentTools, 'clock' | 'events'>, HeldVolum
 
 interface Taking {
   readonly stored: Snapshot;
-  /** The disk's name in `StartGate`. Undefined if the snapshot's content comes from elsewhere. */
+  /** The name by which `StartGate` blocks starts on the disk. Undefined if the snapshot's content comes from elsewhere. */
   readonly disk: string | undefined;
   readonly doing: string;
 }

@@ -224,7 +224,7 @@ async function remove(
     await deps.disks.giveUp(place.volume);
   }
   if (await isLeaving(deps, stored, place)) return { recheckMs: progressRecheckMs };
-  // Without a record, the disk is gone, and so are its snapshots.
+  // If this host has no record of the source disk, the disk is gone, and so are its snapshots.
   const pool = await findPool(deps, stored, place);
   if (pool === undefined && isBeingTakenUp(deps, stored)) return { recheckMs: progressRecheckMs };
   if (pool !== undefined && (await deps.disks.hasSnapshot(pool, place, signal))) {

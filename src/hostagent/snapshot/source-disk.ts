@@ -44,7 +44,7 @@ export function isHeld(
   return instance !== undefined && instance.metadata.deletionTimestamp === undefined && isHeldStill(instance);
 }
 
-/** Returns the disk's name in `StartGate`. */
+/** Returns the name by which `StartGate` blocks the start of instances that use the disk. */
 export async function nameDisk(
   { disks }: SourceDiskDeps,
   { spec }: Snapshot,

@@ -25,7 +25,7 @@ export interface GroupPart {
   readonly stored: Snapshot;
   readonly place: SnapshotRef;
   readonly pool: string;
-  /** The disk's name in `StartGate`. For a root disk, that is the instance's name on this host. */
+  /** The name by which `StartGate` blocks starts on the disk. For a root disk, that is the instance's name on this host. */
   readonly disk: string;
   /** Set for the root disk of an instance that has backup commands. */
   readonly withCommands: Instance | undefined;
@@ -83,7 +83,7 @@ async function takeAtRest(
     const { of } = part.stored.spec;
     const source = (of.kind === 'Instance' ? placed : volumes).get(keyBeside(part.stored, of.name));
     const users = of.kind === 'Instance' ? [part.disk] : await listVolumeUsers(instances, part.disk, signal);
-    // If an instance's "before" command has failed, its volumes are not prepared either, so their snapshots fail too.
+    // If an instance's "before" command has failed, its volumes may be inconsistent too, so their snapshots also fail.
     const [failure] = users.flatMap((user) => failures.get(user) ?? []);
     if (failure === undefined)
       copies.push({ part, closure, source, users, stillMs: findStillLimitMs(source) });

@@ -12,7 +12,7 @@ export interface HostLink {
   readonly addresses: readonly { readonly address: string; readonly prefixLength: number }[];
 }
 
-/** Takes part in holding the virtual address while this member is ready. */
+/** Lets this host take part in the election for the virtual address while this member is ready. */
 export interface VirtualAddressDriver {
   /** Whether keepalived is installed on the host. */
   isInstalled(): Promise<boolean>;

@@ -64,10 +64,10 @@ export function createInstanceDisks({
   /** The description of the job that is replacing each volume. */
   const replacements = new Map<string, string>();
 
-  /** The pool from which a volume's spare copy was removed. The entry stays until `removeSpare` has reported the removal. */
+  /** The pool from which a volume's leftover copy was removed after a move, until `removeSpare` has reported the removal. */
   const removedSpares = new Map<string, string>();
 
-  /** A raw disk stays raw, whether or not the receiving member knows what the volume is for. */
+  /** Receives a raw disk as a raw disk, even if this member does not know what the volume is for. */
   function withLayout({ disk, ...reception }: Reception): Reception {
     const { rawBytes: diskBytes } = reception.offer;
     const space = disk ?? (diskBytes === undefined ? undefined : { diskBytes });
@@ -336,7 +336,7 @@ export function createInstanceDisks({
 
     async remove(volume, poolName, signal, { isForAll, isForsaken, isPurge } = { isForAll: false }) {
       const removal = { on: volume, doing: removing, wake: () => onEnd?.(volume) };
-      // The volume's name may already be gone while its data is still being removed.
+      // Check for a removal job first, because a volume disappears from its pool before all of its data is removed.
       if (jobs.find(removal) !== undefined) return 'UnderWay';
       await jobs.cancel(volume);
       await jobs.cancel(spareOf(volume));

@@ -75,8 +75,8 @@ export async function prepareDisk(
 
   const moving = known && (await moveToPool(deps, { ...subject, known }, signal));
   if (moving !== undefined) return { kind: 'preparing', progress: moving };
-  // Another holder's claim delays the replacement of the disk, unless an Operation has already waited for the claim.
-  // The instance keeps running meanwhile, but does not start on its old disk.
+  // Do not replace the disk while another disruption has claimed the instance, unless an Operation has already waited for
+  // that claim. The instance keeps running meanwhile, but does not start on its old disk.
   const rival = findErasing(stored) === undefined ? findDiskRival(stored) : undefined;
   if (
     rival !== undefined &&
@@ -184,7 +184,7 @@ async function choosePool(
 ): Promise<string> {
   if (known === undefined || known.pool === named) return named;
   if (known.isMade || stored.spec.renamedFrom !== undefined || disks.isBusy(volume)) return known.pool;
-  // Errors are ignored, because the first pool being broken may be the reason why another one is named.
+  // Errors are ignored, because the user may have named another pool precisely because the first one is broken.
   const found = await disks.find(known.pool, volume, signal).catch(() => undefined);
   return found === undefined ? named : known.pool;
 }

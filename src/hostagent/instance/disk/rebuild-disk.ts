@@ -21,7 +21,7 @@ interface RebuildOrder {
   readonly remember: (disk: DiskRecord) => Promise<void>;
 }
 
-/** A rebuild counts as done if either the record or the status has it, because the database may come from an older backup. */
+/** Whether a rebuild is due. Checks the host's disk record too, because the status may come from an older backup. */
 export function isRebuildDue(stored: Instance, disk: Pick<DiskRecord, 'isMade' | 'rebuilt'>): boolean {
   const { rebuild } = readDiskRequests(stored);
   return (

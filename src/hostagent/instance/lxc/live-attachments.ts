@@ -18,7 +18,7 @@ export interface LiveContainer {
   readonly deviceIds: readonly string[];
 }
 
-/** Attaches a device, and keeps what is below its path. Returns the IDs of the devices that must be attached again. */
+/** Attaches a device, and keeps the mounts below its path. Returns the IDs of the devices that must be attached again. */
 export async function attachLive(
   container: LiveContainer,
   id: string,
@@ -63,7 +63,7 @@ export async function detachLive(
   return repairNested({ ...container, attachments: others }, gone, lost, signal);
 }
 
-/** Returns the mount points below the attachment that are missing afterwards. */
+/** Runs an attach or detach command, and returns the mount points below the attachment that were lost. */
 async function runKeeping(
   { attachments, commands }: LiveContainer,
   id: string,

@@ -85,7 +85,7 @@ export function plugCommand(
   }
 }
 
-/** Adds the record of granted directories, for the helper's verbs that open a host path. */
+/** Passes the helper the file that records the granted directories. Its commands that open a host path need that file. */
 function withLedger(own: string, args: readonly string[]): Command {
   return { program: plugProgram, args: ['ledger', findLedger(own), ...args] };
 }

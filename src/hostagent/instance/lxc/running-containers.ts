@@ -162,7 +162,7 @@ export class RunningContainers {
     if (state?.start === undefined) return;
     const devices = allDevices.filter(({ id }) => !displaced.includes(id));
     const own = Object.fromEntries(Object.entries(allAttachments).filter(([id]) => !displaced.includes(id)));
-    // A container that an early release started has no default devices.
+    // Add the default devices only if the container was started with them, which early releases did not do.
     const attachments = 'defaults' in own ? { ...own, ...listDefaultDevices(own) } : own;
     await this.writeBootScript(name, attachments);
     const start = { ...state.start, spec: { ...state.start.spec, devices }, attachments };

@@ -18,8 +18,7 @@ export class StillMoments {
   readonly #clock: Clock;
   readonly #moments = new Map<string, Moment>();
   /**
-   * Serializes access. An observation during a freeze or thaw would mistake it for a requested freeze, and thaw
-   * the container.
+   * Serializes access. A concurrent observation would mistake a temporary freeze for a requested one, and thaw the container.
    */
   readonly #turns = new Turns();
 

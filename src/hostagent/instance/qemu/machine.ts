@@ -131,7 +131,7 @@ export class Machine {
       start.stopRequestedAtMs === undefined
         ? this.#saving?.atMs
         : start.stopRequestedAtMs + this.pauses.stillMs - this.#stillAtStopMs;
-    // A device that was changed during the move must stay in the observation, so that it gets unplugged.
+    // Hide only unchanged NICs that await their network. One that changed during the move stays, so that it gets unplugged.
     const awaitsPlug = (device: DeviceSpec): boolean =>
       unconnected.includes(device.id) && spec.devices.some((wanted) => isDeepStrictEqual(wanted, device));
     const runsWith = { ...start.spec, devices: start.spec.devices.filter((device) => !awaitsPlug(device)) };

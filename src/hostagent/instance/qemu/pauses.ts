@@ -57,7 +57,7 @@ export class Pauses {
     return { isFrozen: this.#isFrozen, ...(deadEnds.has(status) ? { hasCrashed: true } : {}) };
   }
 
-  /** During a copy, the request is only recorded, and applied afterwards. */
+  /** Freezes or thaws the VM. While a disk copy has paused it, the request is only recorded, and applied afterwards. */
   setFrozen(isWanted: boolean, signal: AbortSignal): Promise<void> {
     return this.#inTurn(async () => {
       if (this.#copyCount === 0)

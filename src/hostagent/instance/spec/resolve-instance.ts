@@ -187,7 +187,7 @@ function resolveSeed(
   const hasOwnId =
     Object.keys(cloudInit).length > 0 || metadata.annotations?.[cloudInitIdAnnotation] !== undefined;
   if (!hasOwnId && older.length === 0) return {};
-  // A VM has the same instance ID with and without these settings.
+  // Only a container needs a separate seed for LXD's older keys. A VM's cloud-init instance ID is the same either way.
   if (!hasOwnId && !isMachine)
     return { olderSeed: Object.fromEntries(older.map(({ file, text }) => [file, text])) };
   const fields = Object.fromEntries(older.map(({ field, text }) => [field, text]));

@@ -23,7 +23,7 @@ export async function commitReport(
   signal: AbortSignal,
 ): Promise<Instance> {
   if (isUnheard(deps.informers.members.get(deps.memberName))) return stored;
-  // A disk replacement waits until its "Started" phase is in the cache, so that report must trigger another pass.
+  // A disk replacement waits until its "Started" phase is in the cache, so a phase change must trigger another reconcile.
   if (draft.status?.operation?.phase === stored.status?.operation?.phase) deps.ownReports.expect(draft);
   const written = await commitDraft(deps, resource, stored, draft, signal);
   if (written === stored) deps.ownReports.forget(keyOf(stored));

@@ -54,7 +54,7 @@ export async function reportStatus(
   const { clock } = deps;
   const { stored } = pass;
   const verdict = findCondition(stored.status, 'Resolved');
-  // The controllers validate each spec change first, and their write triggers another reconcile.
+  // Wait until the controllers have validated this generation of the spec. Their write triggers another reconcile.
   if (verdict !== undefined && verdict.observedGeneration !== stored.metadata.generation)
     return blockedRecheckMs;
   // Progress is not reported yet, because a clone finishes faster than the status write would.

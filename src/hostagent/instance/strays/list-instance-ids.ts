@@ -17,7 +17,7 @@ export async function listInstanceIds(
 ): Promise<readonly string[]> {
   const ids = new Set([...(await records.listOf(hostName)), ...(await disks.listOf(hostName, signal))]);
   const observed = await driver.observe(hostName, signal);
-  // A container without a UID is assumed to be one of the known IDs, if there are any.
+  // A container whose UID is unknown adds no ID if others were found, because it is assumed to be one of those.
   if (observed !== undefined && (observed.uid !== '' || ids.size === 0)) {
     ids.add(volumeName(hostName, observed.uid));
   }

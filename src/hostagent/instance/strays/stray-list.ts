@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Instance } from '../../../api/generated/instance.ts';
 import type { MemberStatusStray } from '../../../api/generated/member.ts';
 
-/** The instances on this host that the cluster has not placed here. The member agent reports them. */
+/** The strays: the instances on this host that the cluster has not placed here. The member agent reports them. */
 export interface StrayList {
   /** Replaces the strays recorded under a name. */
   set(hostName: string, strays: readonly MemberStatusStray[]): void;

@@ -27,7 +27,7 @@ export interface ParentDriverDeps {
 
 const pieceIds = {
   owner: 'owner',
-  /** The prefix of a parent's piece ID. The parent's name follows it. */
+  /** The prefix of the ID under which a parent interface is observed. The parent's name follows the prefix. */
   parent: `${hostPiece}parent/`,
 } as const;
 const isThere = 'there';

@@ -30,7 +30,7 @@ interface Deps {
   readonly portsDirectory: string;
 }
 
-/** Manages the NICs of one network type: their rules, their scripts, and whatever those leave on the host. */
+/** Manages the NICs of one network type: their rules, their scripts, and the host state that the scripts create. */
 export class ParentNics {
   readonly #type: ParentType;
   readonly #deps: Deps;

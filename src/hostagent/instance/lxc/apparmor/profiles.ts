@@ -61,7 +61,7 @@ function listContainerRules(hasVersion4: boolean): readonly string[] {
     ...[...allowed, ...mounts, ...(hasVersion4 ? ['userns'] : [])].map((rule) => `${rule},`),
     ...readOnly.map((path) => `deny ${path} wklx,`),
     ...hidden.map((path) => `deny ${path} rwklx,`),
-    // These mounts exist only so that the kernel permits further ones; see `uncovered` in lxc-config.ts.
+    // Denies access to the extra proc and sysfs mounts, which only enable nested ones: see `uncovered` in lxc-config.ts.
     'deny /dev/.lxc/{proc,sys}/** rw,',
     'deny mount options=(ro,remount) -> /,',
     'deny mount options=(ro,remount,silent) -> /,',

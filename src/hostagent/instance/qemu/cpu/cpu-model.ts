@@ -41,7 +41,7 @@ function describeModel({ accelerator, baseline, isNesting = false, own, resumed 
     (flag) => `${flag}=${isNesting && own?.flags.includes(flag) ? 'on' : 'off'}`,
   );
   if (baseline !== undefined) return [baseline, ...nesting, 'enforce'].join(',');
-  // An earlier release booted this VM, with all of the host's features.
+  // No CPU is recorded if an earlier release booted the VM, which gave it all of the host's features.
   if (resumed !== undefined && resumed.cpu === undefined) return 'host';
   return ['host', ...nesting, ...(resumed?.cpu && own ? reduceTo(resumed.cpu, own) : [])].join(',');
 }

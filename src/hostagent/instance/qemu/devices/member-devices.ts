@@ -50,7 +50,7 @@ export async function readDriveBays(tools: MachineTools, { spec }: MachineStart)
   return (await createRecordStore<Bays>(tools.home).get('bays'))?.drives;
 }
 
-/** `start` must already include the device. */
+/** Plugs a host device into the VM. The recorded `start` must already include the device. */
 export async function plugMemberDevice(
   tools: MachineTools,
   start: MachineStart,

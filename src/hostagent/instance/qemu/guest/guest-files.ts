@@ -75,7 +75,7 @@ export class GuestFiles {
         delivered.set(due.path, nameGeneration(due.files));
         this.#failure = undefined;
       } catch (error) {
-        // An agent that has started meanwhile gets its own attempt.
+        // If the guest agent has restarted during the failed delivery, try again with the new agent.
         if (delivered !== this.#delivered) continue;
         this.#failure = `${due.path}: ${describeError(error)}`;
         break;

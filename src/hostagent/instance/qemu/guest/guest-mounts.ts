@@ -112,7 +112,7 @@ export class GuestMounts {
     });
   }
 
-  /** The directory must be recorded as cut off. The unmount takes the nested mounts along, so they are mounted again. */
+  /** Unmounts a directory that is already recorded as detached, and remounts the directories that were nested in it. */
   unmount({ path }: DirectorySpec): Promise<void> {
     const unmount = `! grep -qF "${tagOf(path)} /" /proc/mounts || umount -l ${quoteForShell(path)}`;
     return this.#inTurn(() => `${unmount}\n${this.#describeMounts(1)}`);

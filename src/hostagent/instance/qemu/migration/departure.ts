@@ -24,7 +24,7 @@ export class Departure {
     target: LiveTarget,
     signal: AbortSignal,
   ): AsyncGenerator<Buffer> {
-    // A move that was cancelled must not pause the VM later.
+    // Resuming the VM aborts this signal, so that a cancelled move cannot pause the VM later.
     const { signal: resumed } = (this.#sending = new AbortController());
     const run = await findRun();
     const { devices } = run.start.spec;

@@ -60,7 +60,7 @@ export async function readLayout(
     cpu: platform?.cpu,
     hotplugMib: platform?.hotplugMib,
     addressBits: platform?.addressBits,
-    // After a reboot of the guest on this host, its firmware has seen this host's width.
+    // Include this host's address width, because the firmware sees it if the guest reboots here.
     hostAddressBits: isUnlimited
       ? Math.max(platform?.hostAddressBits ?? 0, await readAddressBits(accelerator))
       : undefined,

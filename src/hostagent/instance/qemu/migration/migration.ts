@@ -17,8 +17,8 @@ const pauseMs = 100;
 const lastLookMs = 3;
 
 /**
- * Returns a stream to which QEMU writes its memory and device state. A running guest is throttled until the copy
- * converges, and then waits, paused.
+ * Returns a stream to which QEMU writes its memory and device state. A running guest is throttled until the copy converges,
+ * and is then paused.
  */
 export async function beginSending(
   { monitor }: MachineTools,

@@ -78,7 +78,7 @@ async function checkLayout(
   signal: AbortSignal,
 ): Promise<Layout> {
   const layout = parseLayout(first?.bytes.toString() ?? '');
-  // Device IDs can be translated, because the guest sees only a NIC's slot.
+  // The source's device IDs may differ from ours. Translating them is safe, because the guest sees only a NIC's slot.
   const devices = spec.devices.map((one) => ({ ...one, id: foreignIds?.get(one.id) ?? one.id }));
   const ownIds = new Map([...(foreignIds ?? [])].map(([own, foreign]) => [foreign, own]));
   const misfit = layout && (await findMisfitHere(tools, layout, { ...spec, devices }, signal));

@@ -55,7 +55,7 @@ export async function removeStandIn(tools: MachineTools): Promise<void> {
     await rm(directory, { recursive: true, force: true });
 }
 
-/** Moves the state into the volume, which must be attached, without pausing the guest. Can be repeated after any interruption. */
+/** Moves the UEFI and TPM state into the attached volume without pausing the guest. Can be repeated after any interruption. */
 export async function settleStandIn(
   tools: MachineTools,
   { start }: MachineState,
@@ -69,7 +69,7 @@ export async function settleStandIn(
   const jail = await findVolumeJail(tools, start.spec.rootfs, signal);
   const copy = (from: string, ...how: readonly string[]): Promise<string> =>
     tools.commands.run(inJail(jail, ['sh', '-c', copyScript, 'copy', ...how], [`--etc=${from}`]), signal);
-  // The first copy is unconditional, because the volume's timestamps come from another host's clock.
+  // Copy all files regardless of their age the first time, because the volume's timestamps come from another host's clock.
   if (existsSync(standInOf(tools))) {
     await copy(standInOf(tools), 'always', 'all');
     await rename(standInOf(tools), copiedOf(tools));

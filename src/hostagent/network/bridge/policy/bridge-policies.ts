@@ -139,9 +139,9 @@ export class BridgePolicies {
       cards: Object.fromEntries([...this.#nics].filter(([id]) => seated.has(id))),
       flows,
     } satisfies Memory);
-    // The file must exist before any rule does. Later it is written afterwards, so that a full disk cannot block a rule.
+    // Write the file before the first rules. Later updates write it after the rules, so that a full disk cannot block them.
     if (this.#written === '') await this.#write(text);
-    // The rules are loaded even if this fails. They then drop all traffic, which is safer than allowing it.
+    // Load the rules even if br_netfilter cannot be enabled. They then drop all traffic, which is safer than allowing it.
     const [shown] = await Promise.allSettled(
       acls.groups.length === 0 ? [] : [showBridged(this.#commands, network.interface, signal)],
     );

@@ -44,7 +44,7 @@ export function renderTiers(
       // because a reset would end that connection.
       'tcp flags & (syn | ack) != syn ct state new drop',
       'ct state invalid drop',
-      // Within a bridge the kernel sends a reset straight back, without undoing a translation.
+      // Reject DNAT traffic within the bridge by ICMP, because the kernel would send a TCP reset without undoing the NAT.
       `ct status dnat iifname "${bridge}" oifname "${bridge}" reject`,
       'meta l4proto tcp reject with tcp reset',
       'reject',
