@@ -61,7 +61,7 @@ export class Body {
     return this.#take(name, 'a list of objects', isObjects)?.map((one) => new Body(one));
   }
 
-  /** Refuses each field that was not asked for, unless it is empty or `readOnly`: clients send back what they have read. */
+  /** Rejects each field that no getter has read, unless it is empty or `readOnly`: clients send back what a GET returned. */
   finish(readOnly: readonly string[] = []): void {
     for (const [name, value] of Object.entries(this.json)) {
       const isEmpty = !value || (typeof value === 'object' && Object.keys(value).length === 0);
@@ -86,7 +86,7 @@ function isValues(value: unknown): value is Values {
   );
 }
 
-/** `readBytes` replaces the limits here with the listener's. */
+/** Reads a JSON body. A listener can pass `readBytes` to apply its own limits instead of the default ones. */
 export async function readBody(
   request: IncomingMessage,
   clock: Clock,

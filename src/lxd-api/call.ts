@@ -39,7 +39,7 @@ export interface ServerFacts {
   readonly version: string;
   /** A tenant may download from any ImageRemote by its name without being allowed to list them, but clients send the URL. */
   readonly listImageRemotes: () => readonly ImageRemote[];
-  /** A tenant may use networks and pools without being allowed to read them. See `own-projects.ts`. */
+  /** All networks and pools, regardless of RBAC, because a tenant may use them without being allowed to read them. */
   readonly listNetworks: () => readonly Network[];
   readonly listPools: () => readonly StoragePool[];
   readonly findRestriction: (namespace: string) => RestrictionSpec | undefined;
@@ -82,7 +82,7 @@ export interface Call extends Client {
   /** A member, or a cluster group with a leading `@`. */
   readonly target: string | undefined;
   readonly recursion: number;
-  /** With an empty `namespace`: the projects to list one by one if the caller may not list them all. */
+  /** For a request across all projects: the projects to list one by one if the caller may not list cluster-wide. */
   readonly listProjects?: () => readonly string[];
   /** `instances`, or one of its older names, which select one type. */
   readonly collection: 'containers' | 'instances' | 'virtual-machines';
@@ -144,7 +144,7 @@ export interface OperationOrder {
   readonly connect?: (call: Call, secret: string) => Promise<void>;
   /** Another server may use its secrets over HTTPS, even if it was started on the Unix socket. */
   readonly isForServers?: true;
-  /** Returns the owner's call for a request that the secret allows, and gives the operation the class `token`. */
+  /** Maps a request with a valid secret to a call as the operation's owner. Gives the operation the class `token`. */
   readonly lend?: (asking: Call, secret: string) => Call | undefined;
   /** The result, and each value passed to `report`, is merged into the operation's metadata. */
   readonly run: (

@@ -39,7 +39,7 @@ export function createLxdApi(deps: LxdApiDeps): LxdApi {
         const reply = await answer(deps, operations, { request, response, caller });
         if (reply !== undefined) sendReply(response, reply);
       } catch (error) {
-        // A body that has missed its deadline is not waited for again.
+        // After a 408, do not drain the rest of the body, because it has already missed its deadline.
         const isLate = toLxdError(error)?.code === 408;
         if (isTrusted({ caller }) && !response.headersSent && !isLate)
           await discardUpload(request, deps.clock);

@@ -1,12 +1,12 @@
 import { listValues } from '../base/json-object.ts';
 import { LxdError } from './reply.ts';
 
-/** No object can have more fields and items. */
+/** An upper bound on the number of fields and list items in any object. */
 const maxEntries = 50_000;
-/** These fields are translated key by key. No Instance can have more fields. */
+/** The request fields that are translated key by key, and an upper bound on the number of such keys in an Instance. */
 const settingsFields = ['config', 'devices'];
 const maxSettings = 10_000;
-/** The values of other keys may be lists, whose words become items. */
+/** The keys whose values are free text. Any other value may be a list, and each of its words counts as an item. */
 const freeText = /^(description$|(cloud-init|environment|image|raw|user|volatile)\.)/;
 
 /** Refuses a field of a request before it is translated, if no object could hold the result. */

@@ -15,7 +15,7 @@ const fieldManager = 'lxd-api';
 /** A name that does not match is reported as not found, and must not reach a path or a selector. */
 const possibleName = /^[a-z0-9][a-z0-9.:@-]{0,252}$/;
 
-/** The namespace that the client has asked for. A call for what that project shares has another. */
+/** Returns the namespace of `?project=`. A request for shared images or profiles is served from another namespace. */
 export function readProjectName(query: URLSearchParams): string {
   return toObjectName(query.get('project') || defaultNamespace, 'project');
 }
@@ -100,7 +100,7 @@ export async function changeObject<T extends KubernetesObject>(
 /** These are also the names of interfaces and hosts, so they are not mapped. */
 const unmapped = ['network', 'cluster group'];
 
-/** Returns the object name for a new name, or rejects that. `what` is a noun for the message, such as `instance`. */
+/** Validates a new name and returns its object name. `what` is a noun for the error message, such as `instance`. */
 export function checkName(what: string, name: string | undefined): string {
   if (name === undefined) throw new LxdError(400, 'No name provided');
   const own = toObjectName(name, what === 'project' || what === 'volume' ? what : 'any');

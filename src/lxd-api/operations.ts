@@ -45,7 +45,7 @@ export class Operations implements OperationRegistry {
   readonly #clock: Clock;
   readonly #location: string;
   readonly #all = new Map<string, Tracked>();
-  /** When each finished one is forgotten, oldest first. */
+  /** When each finished operation is dropped, oldest first. */
   readonly #expiries = new Map<string, Expiry>();
   /** By project. */
   readonly #finishedUnits = new Counts();
@@ -163,7 +163,7 @@ export class Operations implements OperationRegistry {
     for (const listener of this.#listeners) listener(tracked);
   }
 
-  /** Beyond the limit, the project that keeps the most loses its oldest, so that it cannot displace the results of others. */
+  /** Over the limit, evict the oldest operation of the project with the most, so that it cannot displace others' results. */
   #forgetOld(): void {
     for (const [id, expiry] of this.#expiries) {
       const isOver = expiry.atMs <= this.#clock.monotonicMs();
@@ -180,7 +180,7 @@ function countUnits(shown: LxdOperation): number {
   return Math.ceil(JSON.stringify(shown).length / charsPerUnit);
 }
 
-/** Only the owner and administrators: an operation holds its websockets' secrets, and runs with its owner's permissions. */
+/** Only the owner and administrators may see an operation: it holds its websockets' secrets, and runs as its owner. */
 function maySee(caller: Caller, { owner }: Tracked): boolean {
   return keyOfCaller(caller) === owner || caller.groups.includes(mastersGroup);
 }

@@ -18,7 +18,7 @@ export async function findOwnNamespaces(call: Call): Promise<readonly Namespace[
   return found.filter((one) => one !== undefined);
 }
 
-/** For a caller who may not read Networks. The objects are whole, so only their public fields may be shown. */
+/** Lists networks for a caller who may not read them. The objects are complete, so only their public fields may be shown. */
 export async function listUsableNetworks(call: Call): Promise<readonly Network[]> {
   const projects = await readAskedProjects(call);
   return call.server
@@ -28,7 +28,7 @@ export async function listUsableNetworks(call: Call): Promise<readonly Network[]
     );
 }
 
-/** As in LXD, a project does not show the networks that it may not use, even to an administrator, nor any for p2p NICs. */
+/** As in LXD, hide the networks that the project may not use, even from an administrator, and the networks for p2p NICs. */
 export function allowsNetwork(allowed: RestrictionSpec | undefined, { metadata, spec }: Network): boolean {
   return (
     spec.type !== 'p2p' &&
@@ -37,7 +37,7 @@ export function allowsNetwork(allowed: RestrictionSpec | undefined, { metadata, 
   );
 }
 
-/** For a caller who may not read StoragePools. The objects are whole, so only their public fields may be shown. */
+/** Lists pools for a caller who may not read them. The objects are complete, so only their public fields may be shown. */
 export async function listUsablePools(call: Call): Promise<readonly StoragePool[]> {
   const projects = await readAskedProjects(call);
   return call.server
@@ -47,7 +47,7 @@ export async function listUsablePools(call: Call): Promise<readonly StoragePool[
     );
 }
 
-/** A request that names no project is for the default one. If that is not the caller's, it is for all that are. */
+/** Returns the projects that a tenant's request covers. For the default project, if it is not the tenant's: all that are. */
 async function readAskedProjects(call: Call) {
   const own = (await findOwnNamespaces(call)).map(({ metadata }) => metadata.name);
   const isOwn = own.includes(call.namespace);

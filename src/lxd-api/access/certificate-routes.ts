@@ -153,7 +153,7 @@ async function removeCertificate(call: Call): Promise<Reply> {
   return sync();
 }
 
-/** `kept` supplies the fields that a PATCH leaves out. */
+/** Parses a trusted client from a request. `kept` is the existing entry, which supplies the fields that a PATCH leaves out. */
 function readClient(body: Body, kept?: CertificateView): TrustedClient {
   const type = body.text('type') ?? 'client';
   if (type !== 'client') throw notSupported(`A certificate of the type "${briefLine(type, 40)}"`);

@@ -79,14 +79,14 @@ async function applyBody(call: Call, stored: Instance, body: Body, isPatch: bool
   refuseVolatile(call, wanted.config, showInstance(stored, around).config);
   const changed = await writeInstance(call, stored, wanted, { around, shown });
   if (around === nothingAround) return changed;
-  // Muster's own API allows such NICs, so admission cannot refuse them.
+  // Check here for two NICs with one DNS name on a network. LXD rejects them, but Muster's own admission allows them.
   const known = (await listIfAllowed(call, profiles)) ?? [];
   const twins = findNewTwinNics([stored, changed], known, call.server.listNetworks());
   if (twins === undefined) return changed;
   throw new LxdError(409, `Instance DNS name already used on network, by the NICs ${twins.join(' and ')}`);
 }
 
-/** A patch of an instance's own keys depends on no profile, image or volume, and reading those would double its requests. */
+/** Whether a PATCH sets only config keys or the description. Reading profiles, images and volumes can then be skipped. */
 function isSelfContained({ request }: Call, body: Body): boolean {
   return (
     !request.headers['if-match'] &&
@@ -159,7 +159,7 @@ async function restoreInstance(call: Call, instance: Instance, name: string): Pr
   );
 }
 
-/** Cancels the Operation, which would erase the disk at some later time. The disk that stays gets its settings back. */
+/** Cancels a failed restore, which would otherwise erase the disk later. If the disk is unchanged, reverts the settings. */
 async function takeBackRestore(call: Call, before: Instance, operation: Operation): Promise<void> {
   await removeAndWait(call, operations, operation);
   await changeObject(call, instances, await getObject(call, instances, before.metadata.name), (stored) =>

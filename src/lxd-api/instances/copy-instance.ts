@@ -38,7 +38,7 @@ export async function copyInstance(call: Call, body: Body, empty: Instance): Pro
   if (isElsewhere && snapshot !== undefined) throw notSupported('A copy of a snapshot to another project');
   const model = (snapshot && withSettingsOf(original, snapshot)) ?? original;
   const draft = await describeCopy(call, body, { empty, original: model });
-  // An Operation copies one disk, at once where the pool can clone it. A Transfer also takes snapshots, and leaves the project.
+  // An Operation copies one disk, instantly if the pool can clone. Snapshots, or another project, need a Transfer.
   const needsTransfer = isElsewhere || (!isBare && (await listSnapshots(there, original)).length > 0);
   const to = buildCopyTarget(original, empty.metadata.name, draft.spec);
   return call.startOperation({

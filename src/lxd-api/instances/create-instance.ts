@@ -73,7 +73,7 @@ async function requireProject(call: Call): Promise<void> {
   await getObject(call, namespaces, call.namespace, 'Project').catch(ignoreReasons('Forbidden'));
 }
 
-/** Without an image, which takes time to resolve. A move from another server has its MAC addresses, which are dropped. */
+/** Builds the Instance without its image, which is slow to resolve. Drops the MAC addresses of a move from another server. */
 async function draftInstance(call: Call, body: Body, empty: Instance, isCopy: boolean): Promise<Instance> {
   const origin =
     readType(call, body) === 'virtual-machine'
@@ -118,7 +118,7 @@ function readType({ collection }: Call, body: Body): InstanceSpec['type'] {
   throw new LxdError(400, `Invalid instance type "${type}"`);
 }
 
-/** As in LXD, the field applies only to an empty instance. Beside an image, clients send values such as "2". */
+/** Reads `architecture` only for an instance without an image, as LXD does. With an image, clients send values such as "2". */
 function readArchitecture(body: Body): InstanceSpec['architecture'] {
   const name = body.text('architecture');
   if (name === undefined || body.object('source').text('type') !== 'none') return undefined;

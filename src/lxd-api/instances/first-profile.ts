@@ -1,5 +1,5 @@
-// A new namespace's profile `default` has devices, so that it can run instances at once. In LXD it has none, and scripts add
-// `root`, which lxc refuses if it exists. So these devices are hidden from LXD's clients, and stay until a client adds a root disk.
+// Hides the initial devices of a namespace's profile `default` from LXD's clients until one adds a root disk. Muster adds
+// them so that instances can run at once. In LXD that profile is empty, so scripts add `root`, and lxc fails if it exists.
 import { toLxdName } from '../../api/formats/lxd-name.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { profiles } from '../../api/generated/resources.ts';
@@ -27,7 +27,7 @@ export function hideDevices(profile: Profile, names: readonly string[]): Profile
   return withSpellings(profile, section, new Map(marks));
 }
 
-/** A device that has been changed in another way is shown again. */
+/** Splits a profile's devices into hidden and shown ones. An initial device is shown once it has been changed. */
 export function splitDevices<T>(
   profile: Profile,
   all: Readonly<Record<string, T>>,

@@ -43,7 +43,7 @@ export function followInstance(
   evaluate: (current: Instance) => Progress,
   patienceMs?: number,
 ): Promise<Instance | undefined> {
-  // A refusal is not final while the controller may not have seen the grant that the instance has.
+  // `NotAllowed` is not final if the Cluster already has the grant, because the controller may not have seen it yet.
   const isAwaitingGrant = (current: Instance): boolean =>
     hasReason(current, 'NotAllowed', 'Resolved') && call.server.isGranted(current);
   const check = (current: Instance): string | true => {

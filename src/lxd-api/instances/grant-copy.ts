@@ -15,8 +15,8 @@ export interface CopyJob {
 }
 
 /**
- * Runs a job that creates a copy, and grants the copy what `draft` asks for once it has a UID. A grant by name alone would
- * pass to a later instance of that name if this member failed meanwhile.
+ * Runs an Operation or Transfer that creates a copy, and grants the copy the host access that `draft` requests once it has a
+ * UID. A grant by name alone would pass to a later instance of that name if this member failed meanwhile.
  */
 export async function copyWithGrant(
   call: Call,
@@ -40,14 +40,14 @@ export async function copyWithGrant(
     });
     if (copy !== undefined) await grantLike(call, original, { ...draft, metadata: copy.metadata });
   };
-  // The job decides the result: one that needs no grant may move the original although this step has failed.
+  // A failed grant is reported only if the job fails too, because a job that needs no grant may still move the original.
   const [granted] = await Promise.allSettled([grant()]);
   await following.catch((error: unknown) => {
     throw granted.status === 'rejected' ? granted.reason : error;
   });
 }
 
-/** Whether the copy asks for something that the original was refused. Its job then fails at once. */
+/** Whether the copy requests host access that the original was refused. The job that creates the copy then fails at once. */
 async function repeatsRefusal(call: Call, original: Instance, draft: Instance): Promise<boolean> {
   const cluster = await getObject(call, clusters, clusterName);
   const [refused = [], asked = []] = await Promise.all(

@@ -1,5 +1,5 @@
-// With `spec.lxdAPI.grantIn` of the Cluster, an administrator's request grants the host access that it adds. What an instance
-// asked for before stays ungranted, because a tenant may have written it.
+// With `spec.lxdAPI.grantIn` of the Cluster, the host access that an administrator's request adds to an instance is granted
+// automatically. Access that the instance requested before stays ungranted, because a tenant may have written that request.
 import { isDeepStrictEqual } from 'node:util';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { instanceProfiles } from '../../api/defaults.ts';
@@ -36,7 +36,7 @@ type Change = readonly [before: Instance | undefined, after: Instance];
 /** A grant is kept this long after its instance was last seen, because a list may lag behind a creation. */
 const orphanMs = 3_600_000;
 
-/** Whether the caller's request is to grant what it asks for. The API still checks each write of a grant. */
+/** Whether this request gets host access granted automatically. The API still authorizes each write of a grant. */
 export function isGranting({ caller, server }: Call, namespace: string): boolean {
   return (
     caller.groups.includes(mastersGroup) &&
@@ -44,7 +44,7 @@ export function isGranting({ caller, server }: Call, namespace: string): boolean
   );
 }
 
-/** Call this before a change is written, so that no member sees it without its grant. `profile` is the one that changes. */
+/** Call this before writing a change, so that no member sees the change without its grant. `profile` is the changed one. */
 export async function grantNew(
   call: Call,
   changes: readonly Change[],
@@ -84,7 +84,7 @@ export async function grantForProfile(call: Call, before: Profile, after: Profil
   }
 }
 
-/** Grants a copy, or the instance under a new name, what it asks for, except what the original was refused. */
+/** Grants a copy or a renamed instance the host access that it requests, except what the original was refused. */
 export async function grantLike(call: Call, original: Instance, copy: Instance): Promise<void> {
   const { namespace = call.namespace } = copy.metadata;
   if (!isGranting(call, namespace)) return;
@@ -134,7 +134,7 @@ async function grantRoute(
   });
 }
 
-/** Returns the instance as it is now, unless it is being deleted or another has its name, and the profiles beside it. */
+/** Rereads the instance and its project's profiles. The instance is undefined if it is being deleted or was recreated. */
 async function readUser(
   call: Call,
   { metadata }: Instance,
@@ -145,7 +145,7 @@ async function readUser(
   return [isSame ? found : undefined, await listObjects(inside, profiles)];
 }
 
-/** Takes back what a failed request has granted, unless its change has stayed. */
+/** Revokes the grants that a failed request added, except those that the stored instance still needs. */
 async function withdraw(call: Call, owner: Instance, granted: readonly Denial[]): Promise<void> {
   const [key, [instance, known]] = [keyOf(owner), await readUser(call, owner)];
   await changeGrants(call, (cluster) => {

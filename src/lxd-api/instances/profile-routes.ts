@@ -131,7 +131,7 @@ async function moveProfile(call: Call): Promise<Reply> {
     throw new LxdError(403, 'The "default" profile cannot be renamed');
   if ((await findObject(call, profiles, name)) !== undefined)
     throw new LxdError(409, `Name "${name}" already in use`);
-  // The rename changes only the instances of its own namespace.
+  // Refuse if other projects use the profile, because a rename updates only the instances of the profile's namespace.
   if (
     call.namespace === defaultNamespace &&
     (await readUsers(call))(profile).some((one) => one.includes('?'))

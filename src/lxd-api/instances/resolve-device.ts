@@ -35,7 +35,7 @@ export async function readDeviceResolver(
   };
 }
 
-/** The address would not reach the instance. Muster's own API allows that, for a guest that configures it itself. */
+/** Rejects an `ipv6.address` without stateful DHCP, because the guest would not get it. Muster's own API allows that. */
 function requireStatefulDhcp(device: Values, site: Site): void {
   const name = device['network'] ?? device['parent'] ?? '';
   const { type, ipv6 } = site.networks?.get(name) ?? {};

@@ -150,7 +150,7 @@ export async function renameSnapshot(
   return call.startOperation({
     description: 'Renaming snapshot',
     resources,
-    // Not `followSnapshot`, which would delete it after a failure.
+    // Avoids `followSnapshot`, which would delete the renamed snapshot after a failure.
     async run(lasting) {
       await waitUntilReady(lasting, snapshots, renamed);
     },

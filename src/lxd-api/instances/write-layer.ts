@@ -32,7 +32,7 @@ export const readOnlyFields = [
   ...['created_at', 'last_used_at', 'expanded_config', 'expanded_devices', 'state', 'snapshots', 'backups'],
 ];
 
-/** With `shown`, as for a PATCH, the body changes only the keys and devices that it has. An empty device is removed then. */
+/** Reads settings and devices from a body. A PATCH merges them into `shown`, and removes a device that it sends empty. */
 export function readLayer(body: Body, shown?: Layer): Layer {
   const devices = Object.entries({ ...shown?.devices, ...body.devices('devices') });
   return {
@@ -103,7 +103,7 @@ async function checkAddresses(call: Call, nic: InstanceDeviceNic): Promise<void>
   }
 }
 
-/** LXD's p2p NIC names no network. Muster's needs one, which the first such NIC creates for the projects with automatic grants. */
+/** Creates the Network that Muster needs for a p2p NIC, as LXD's names none. It serves the projects with automatic grants. */
 async function providePointToPoint(call: Call, devices: Layer['devices']): Promise<void> {
   if (!Object.values(devices).some(({ nictype }) => nictype === 'p2p') || !isGranting(call, call.namespace))
     return;
@@ -134,9 +134,9 @@ export async function writeInstance(
   return { ...rest, spec: { ...spec, ephemeral, ...(hasNewProfiles && { profiles: [...wanted.profiles] }) } };
 }
 
-/** Other `volatile.*` keys are dropped. A client that sets a MAC address expects an effect, and a restricted project a refusal. */
+/** Rejects `volatile.*` keys that set a MAC address, or that a restricted project forbids. Other such keys are dropped. */
 export function refuseVolatile(call: Call, given: Layer['config'], shown: Layer['config']): void {
-  // After a refresh, lxc sends all keys of the source, and adds this one, which Muster never shows.
+  // Skip the check for lxc's request after a refresh, which repeats the source's keys. Only that request has this key.
   if ('volatile.idmap.next' in given) return;
   const changed = Object.keys(given).filter((one) => ![shown[one], ''].includes(given[one]));
   const key = changed.find((one) => /^volatile\..*\.hwaddr$/.test(one));

@@ -16,7 +16,7 @@ import { header, verdict, type Header } from './messages.ts';
 
 /** The other server of a migration. */
 export interface Peer {
-  /** Its offer, or its response to ours. */
+  /** The peer's migration offer, or its response to ours. */
   readonly header: () => Promise<Header>;
   readonly send: (own: Header) => void;
   /** Connects an rsync subresource to the peer, for one disk or snapshot. */

@@ -13,7 +13,7 @@ import { checkName } from '../objects.ts';
 import type { Header, OfferedSnapshot } from './messages.ts';
 
 export interface PlannedSnapshot extends IncomingSnapshot {
-  /** Its name on the other server. */
+  /** The snapshot's name on the other server. */
   readonly offered: string;
   readonly idmap: unknown;
 }
@@ -41,7 +41,7 @@ export async function planSnapshots(
       const settings = formatSettings(await writeInstance(call, blank, wanted, { around, shown: wanted }));
       const takenAt = formatTimestamp(createdSeconds * 1_000);
       const expiresAt = expirySeconds > 0 ? formatTimestamp(expirySeconds * 1_000) : undefined;
-      // A snapshot is stored with the IDs of its time, which may differ from those of the disk.
+      // A snapshot's files are stored with the ID map from when it was taken, which may differ from the disk's current one.
       const idmap = parseJson(wanted.config['volatile.last_state.idmap'] ?? '');
       planned.push({ offered, name, takenAt, expiresAt, settings, idmap });
     } catch (cause) {
@@ -53,7 +53,7 @@ export async function planSnapshots(
   return planned;
 }
 
-/** Without the root disk, whose pool is the other server's. A restore keeps the instance's own. */
+/** Returns a snapshot's settings without its root disk, whose pool is the other server's. A restore ignores that device. */
 function toBody({ config, devices = [], profiles = [] }: OfferedSnapshot): Body {
   const toValues = (pairs: typeof config = []) =>
     Object.fromEntries(pairs.map(({ key = '', value = '' }) => [key, value]));

@@ -65,7 +65,7 @@ export const aclRoutes: RouteGroup = {
     ...updateRoutes(path, async (call, merge) => {
       await changeObject(call, networkACLs, await getAcl(call), (stored) => {
         const view = viewAcl(stored, { layers: [], networks: [] });
-        // LXD's PATCH of an ACL keeps only the keys of `config`.
+        // As in LXD, a PATCH of an ACL keeps only the keys of `config`. Other fields that it omits are cleared.
         return writeAcl(stored, merge(view, { config: view.config }));
       });
       return sync();
@@ -138,7 +138,7 @@ function viewAcl(acl: NetworkACL, users: Users) {
   };
 }
 
-/** Rules are reordered in the spec, so they are shown as written until the spec changes. */
+/** The spec stores rules in another order, so the client's original list is returned until the spec's rules change. */
 function showRules(acl: NetworkACL, direction: Direction): readonly Values[] {
   const rules = acl.spec[direction]?.rules ?? [];
   const [guard, written] = readSpellings(acl, 'rules').get(direction) ?? [];

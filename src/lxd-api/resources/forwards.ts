@@ -30,7 +30,7 @@ import { build, changeOrRevert, discard, removeAndWait } from './writes.ts';
 type Group = readonly [NetworkForward, ...NetworkForward[]];
 
 const path = '/networks/:name/forwards/:address';
-/** The API refuses more, so they need not be compared. */
+/** The API's limit of ports for a forward. A longer list is left to the API to reject, and is not checked for overlaps. */
 const maxPorts = 20;
 const blankPort = { description: '', protocol: '', listen_port: '', target_port: '', target_address: '' };
 
@@ -133,7 +133,7 @@ async function createForward(call: Call): Promise<Reply> {
   return created(locate(call, spec.listenAddress));
 }
 
-/** The controller may see a forward before its new grant. */
+/** Waits until the forward is accepted. `NotAllowed` is not final just after a grant, which the controller may see late. */
 function waitUntilAccepted(call: Call, forward: NetworkForward, isJustGranted = false): Promise<unknown> {
   return waitForVerdict(call, networkForwards, forward, acceptedCondition, ({ message, reason, status }) => {
     if (status === 'True' || (isJustGranted && reason === 'NotAllowed')) return status === 'True' || message;

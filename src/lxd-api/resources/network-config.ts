@@ -68,7 +68,7 @@ export function showNetworkConfig(network: Network, member: string | undefined):
   return { ...written, ...showChosen(network), ...showOwn(network, member), ...(acls && { [aclKey]: acls }) };
 }
 
-/** Turns the names in `security.acls` into entries of `spec.acls`. An entry that the network has keeps its meaning. */
+/** Turns the names in `security.acls` into entries of `spec.acls`. An already listed name keeps referring to the same ACL. */
 export async function resolveAcls(call: Call, config: Values, { spec }: Network): Promise<Values> {
   let text = '';
   for (const part of (config[aclKey] ?? '').split(/([\s,]+)/)) {
@@ -109,11 +109,11 @@ export function writeNetworkConfig(stored: Network, config: Values, member: stri
     ([key, value]) => [key, chosen[key] === value ? (written[key] ?? '') : value] as const,
   );
   const wanted = { ...splitConfig(written, musterKeys).own, ...Object.fromEntries(given) };
-  // In LXD, a subnet without the key has no NAT.
+  // In LXD, a subnet has no NAT unless `ipv4.nat` or `ipv6.nat` is set.
   const withoutNat = families.filter(
     (family) => shared[`${family}.address`]?.includes('/') === true && !(`${family}.nat` in shared),
   );
-  // In LXD, only a new network gets a subnet for a missing key.
+  // Omitting `ipv4.address` or `ipv6.address` removes the subnet, because LXD chooses one only for a new network.
   const shown = stored.spec.bridge?.mode === 'fan' ? {} : { ...written, ...chosen };
   const unset = families.filter((family) => `${family}.address` in shown && !(`${family}.address` in shared));
   const patches = [

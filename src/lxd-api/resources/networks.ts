@@ -47,7 +47,7 @@ const definable = {
   ownKeys: ownNetworkKeys,
   listUsable: listUsableNetworks,
 } as const;
-/** The condition Stalled would report these only after a delay. */
+/** The reasons that fail a request at once. The condition Stalled would report them only after a delay. */
 const finalReasons = ['NoFreeSubnet', 'NotAllowed', 'NotInSubnet', 'SubnetOfMembers', 'SubnetTaken'];
 const answerMs = 10_000;
 
@@ -204,7 +204,7 @@ async function requireUnused(call: Call, network: Network): Promise<void> {
     throw new LxdError(400, 'The network is currently in use');
 }
 
-/** Replaces an unused network. The old one goes first, because two cannot have the same subnet. */
+/** Renames an unused network by recreating it. The old one is deleted first, because two cannot have the same subnet. */
 async function renameNetwork(given: Call): Promise<Reply> {
   const call = { ...given, signal: given.lasting };
   const [network, body] = await Promise.all([getNetwork(call), call.readBody()]);

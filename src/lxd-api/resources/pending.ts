@@ -38,7 +38,7 @@ export interface Definition {
 export interface Pending extends Omit<Definition, 'config'> {
   /** By member. */
   readonly configs: ReadonlyMap<string, Values>;
-  /** The shared keys of a creation that has failed on a member. The next attempt uses them again. */
+  /** The cluster-wide config keys of a creation that has failed on a member. The next attempt uses them again. */
   readonly failed: Values | undefined;
 }
 
@@ -71,7 +71,7 @@ export async function findPending(call: Call, kind: Kind, name: string): Promise
   return (await listPending(call, kind)).find((one) => one.name === name);
 }
 
-/** Returns the views of the existing and pending ones. */
+/** Returns LXD's view of all pools or networks, including pending ones: those defined for a member, but not created yet. */
 export async function listViews<T extends KubernetesObject>(
   call: Call,
   { kind, resource, listUsable }: Definable<T>,
@@ -88,7 +88,7 @@ export async function listViews<T extends KubernetesObject>(
   return [...all.filter(isListed).map(view), ...pending.map((one) => viewPending(call, kind, one))];
 }
 
-/** Records the definition for `?target=`. */
+/** Records a pending pool or network with the config keys of the member in `?target=`. */
 export async function definePending<T extends KubernetesObject>(
   call: Call,
   { kind, ownKeys }: Definable<T>,
@@ -106,7 +106,7 @@ export async function definePending<T extends KubernetesObject>(
   await writeDefinition(call, member, `${kind}/${name}`, { type, config });
 }
 
-/** Changes the keys of the member in `?target=`, and returns false unless the object is pending. Its creation validates them. */
+/** Changes a pending object's keys for the member in `?target=`, without validation. Returns false if it is not pending. */
 export async function changePending<T extends KubernetesObject>(
   call: Call,
   { kind, resource, ownKeys }: Definable<T>,
@@ -126,7 +126,7 @@ export async function changePending<T extends KubernetesObject>(
   return true;
 }
 
-/** Calls `create` with the shared keys and each member's own. If a member fails, the definitions stay for another attempt. */
+/** Calls `create` with the cluster-wide and per-member keys. If a member fails, the pending definitions stay for a retry. */
 export async function completePending<T extends KubernetesObject>(
   call: Call,
   { kind, ownKeys }: Definable<T>,
@@ -189,7 +189,7 @@ function viewPending({ target }: Call, kind: Kind, { name, type, configs, failed
   };
 }
 
-/** The fields that a pool and a network have in common. `member` is the one whose own keys are shown. */
+/** Returns the fields that a pool and a network have in common, with the member-specific config keys of `member`. */
 export function describeParts(
   { target }: Call,
   parts: readonly { readonly name: string; readonly state: string }[] = [],

@@ -10,9 +10,9 @@ import { LxdError } from '../reply.ts';
 /** LXD's member-specific keys. Only `source` can differ between the members of a StoragePool. */
 export const ownPoolKeys = /^(source|size|zfs\.pool_name|lvm\.(thinpool|vg)_name|lvm\.vg\.force_reuse)$/;
 
-/** Three keys set `takeOver`, so each is shown only if it was written. */
+/** Three LXD keys map to the field `takeOver`, so each is shown only if the client has written it. */
 const rules: ConfigRules = { keys: selectPoolKeys((key) => !/\.(force_reuse|take_over)$/.test(key)) };
-/** The keys that the pool's form clears when they are absent. */
+/** The config keys that an update unsets by omitting them. */
 const unsettable = /^(user|volume\.size$|rsync\.bwlimit$)/;
 const note = (): undefined => undefined;
 
@@ -57,7 +57,7 @@ export function writePoolConfig(
   const { source = before, ...given } = config;
   if (source !== before) throw new LxdError(400, 'The key "source" of a pool cannot be changed');
   const fixed = Object.keys(shown).find((key) => !given[key] && !unsettable.test(key));
-  // A key that LXD shows only for one member may be absent.
+  // An update may omit a member-specific key, because LXD shows such a key only with `?target=`.
   if (fixed !== undefined && !ownPoolKeys.test(fixed))
     throw new LxdError(400, `The key "${fixed}" of a pool cannot be unset`);
   const kept = Object.entries(shown).filter(([key]) => ownPoolKeys.test(key) && !given[key]);

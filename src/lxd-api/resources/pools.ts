@@ -121,7 +121,7 @@ async function createPool(call: Call): Promise<Reply> {
     await completePending(call, pools, definition, async (shared, configs) => {
       const pool = await call.clusterApi.create(storagePools, buildPool(blank, shared, configs), call.signal);
       await waitUntilReady(call, storagePools, pool).catch(async (error: unknown) => {
-        // A pool that a member is still creating, or whose client has left, stays.
+        // Delete the pool only if it has stalled, not if a member is still creating it or the client has disconnected.
         if (isTrue((await findObject(call, storagePools, name))?.status, 'Stalled'))
           await removeAndWait({ ...call, signal: call.lasting }, storagePools, pool);
         throw error;

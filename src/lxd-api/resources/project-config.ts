@@ -73,7 +73,7 @@ const rules: ConfigRules = {
   keys: {
     'features.images': flag('features', 'images'),
     'features.profiles': flag('features', 'profiles'),
-    // These have no field: only LXD's API routes volumes, and networks belong to the cluster.
+    // These features have no field in Muster: only LXD's API shares volumes between projects, and networks are cluster-wide.
     ...Object.fromEntries(
       ['networks', 'networks.zones', 'storage.buckets', 'storage.volumes'].map((name) => [
         `features.${name}`,
@@ -204,7 +204,7 @@ function amountOf(value: unknown): number | undefined {
   return /^[\d.]+([kKMGTPE]i?)?B?$/.test(asText(value)) ? parseBytes(asText(value)) : undefined;
 }
 
-/** Returns for each limit the name and the amount of all that it counts. An amount is undefined if it is not set. */
+/** Returns, for each limit, the objects that it counts with their amounts. An amount is undefined if the object sets none. */
 function listAmounts({ instances, profiles, volumes }: Contents) {
   const all = instances.map((one) => ({
     name: one.metadata.name,

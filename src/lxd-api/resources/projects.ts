@@ -134,7 +134,7 @@ function listShared({ namespace }: Project): readonly boolean[] {
   return [...sharedKinds.map((kind) => isSharing(namespace, kind)), sharesVolumes(namespace)];
 }
 
-/** Waits for the copies to come or go. `isNew` means that a default profile of the project's own would be a new one. */
+/** Waits until shared images and profiles are copied or removed. With `isNew`, hides the new default profile's devices. */
 async function settleProfiles(call: Call, { namespace }: Project, isNew: boolean): Promise<void> {
   for (const kind of sharedKinds) await waitForCopies(call, kind, isSharing(namespace, kind));
   if (isNew && !isSharing(namespace, 'profiles'))
@@ -186,7 +186,7 @@ async function viewProject(call: Call, project: Project) {
 async function listContents(call: Call, namespace: Namespace): Promise<readonly string[]> {
   const list = async <T extends KubernetesObject>(resource: Resource<T>): Promise<readonly T[]> =>
     ((await listIfAllowed(call, resource)) ?? []).filter((one) => originalOf(one) === undefined);
-  // A project that shares images shows no cache of its own, so a client could not empty it.
+  // Skip cached images if the project shares images: a client cannot see them, and so could never empty the project.
   const own = (await list(images)).filter(
     ({ spec }) => spec.cached !== true || !isSharing(namespace, 'images'),
   );
@@ -233,7 +233,7 @@ async function establish(call: Call, wanted: Project): Promise<void> {
   await settleProfiles(within(call, namespace), wanted, true);
 }
 
-/** Replaces an empty project. Rights are bound to a namespace's name, so one in which users have roles is refused. */
+/** Renames an empty project by recreating it. Refused if users have roles in it, because those are bound to its name. */
 async function renameProject(call: Call): Promise<Reply> {
   const [project, body] = await Promise.all([getProject(call), call.readBody()]);
   const name = checkName('project', body.text('name'));
@@ -261,7 +261,7 @@ async function renameProject(call: Call): Promise<Reply> {
   });
 }
 
-/** These are up to three writes, so a dry run first keeps a refusal from leaving some of them. */
+/** The update takes up to three writes, so dry-run them first: a rejection must not leave it half applied. */
 async function writeProject(call: Call, before: Project, wanted: Project, isDryRun: boolean): Promise<void> {
   const inside = { ...within(call, before.namespace), isDryRun };
   const specOf = ({ hard }: Project): object | undefined => hard && { hard };

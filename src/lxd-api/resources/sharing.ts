@@ -12,12 +12,12 @@ import type { Call, Route } from '../call.ts';
 import { findObject, listIfAllowed } from '../objects.ts';
 import { sharesVolumes } from './project-config.ts';
 
-/** A copy that a quota or a Restriction refuses never arrives. */
+/** The wait for shared copies is limited, because a copy that a quota or a Restriction rejects never arrives. */
 const catchUpMs = 3_000;
 const pollMs = 50;
 const resources: Readonly<Record<SharedKind, Resource<Image | Profile>>> = { images, profiles };
 
-/** Returns the call that serves the route: one in the default project, as the same caller, for what the project shares. */
+/** Redirects a call for shared images or profiles to the default project, as the same caller. Other calls are unchanged. */
 export async function followSharing(call: Call, { method, path }: Route): Promise<Call> {
   const kind = sharedKinds.find((one) => path.startsWith(`/${one}`));
   const isOfVolume = path.startsWith('/storage-pools/:pool/volumes');
@@ -29,7 +29,7 @@ export async function followSharing(call: Call, { method, path }: Route): Promis
     for (const one of sharedKinds) if (isSharing(namespace, one)) await waitForCopies(call, one, true);
   if (isOfVolume) return sharesVolumes(namespace) ? inDefault(call) : call;
   if (kind === undefined || !isSharing(namespace, kind)) return call;
-  // A tenant may read only the copies.
+  // A tenant may not read the originals in the default project, so its reads use the copies in its own project.
   const isTenantRead =
     method === 'GET' && (await listIfAllowed(inDefault(call), resources[kind])) === undefined;
   return isTenantRead ? call : inDefault(call);

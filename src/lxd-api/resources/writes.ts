@@ -85,7 +85,7 @@ export async function runOperation(
   await followOperation(call, await createOperation(call, target, request));
 }
 
-/** Changes an object and waits with `settle`. If that fails, takes the change back, because LXD does not store a failed one. */
+/** Changes an object and waits with `settle`. If that fails, reverts the change, because LXD does not store a failed one. */
 export async function changeOrRevert<T extends Conditioned & { readonly spec?: object | undefined }>(
   call: Call,
   resource: Resource<T>,

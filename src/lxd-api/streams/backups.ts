@@ -24,8 +24,8 @@ import {
 } from '../../api/storage/snapshot-names.ts';
 import { readExpiry } from '../resources/requests.ts';
 
-// No archive is stored: it is written while it is downloaded. A named backup is a hidden snapshot, which keeps the state of
-// its time. A backup without a name, as `lxc export` creates it, is only a name that holds its options.
+// LXD's backups are not stored as archives: the archive is generated during the download. A named backup is a hidden
+// snapshot. An unnamed one, as `lxc export` creates it, stores nothing: its generated name encodes its options.
 const optionsPattern = /^export-(all|instance)-(gzip|none)$/;
 const prefix = 'backup-';
 

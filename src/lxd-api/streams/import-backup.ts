@@ -82,7 +82,7 @@ export async function* decompress(upload: Readable): AsyncGenerator<Buffer> {
   }
 }
 
-/** Not `compose()`: it stops listening when the input has ended, and the error of a truncated file would end the process. */
+/** Avoids `compose()`, which stops listening when the input ends, so a truncated file's error would crash the process. */
 async function* gunzip(content: Readable): AsyncGenerator<Buffer> {
   const output = createGunzip().on('error', () => undefined);
   try {

@@ -23,9 +23,9 @@ interface Recording {
 }
 
 const maxFileBytes = 16 * 1024 ** 2;
-/** One namespace gets half of this: see `Counts.hasShareFor`. */
+/** The memory limit for all recordings. One namespace may use half of it: see `Counts.hasShareFor`. */
 const maxTotalBytes = 128 * 1024 ** 2;
-/** What even an empty recording counts as, which limits their number. */
+/** The minimum size that a recording is charged, so that the memory limit also bounds the number of empty ones. */
 const minFileBytes = 16 * 1024;
 const keptMs = 10 * 60_000;
 
@@ -99,7 +99,7 @@ class Recordings {
     return undefined;
   }
 
-  /** Evicts finished output, oldest first: the namespace's own, and then that of namespaces which would still have more. */
+  /** Evicts finished output, oldest first: from this namespace, and then from those that would still use more memory. */
   #makeRoom(namespace: string, bytes: number): boolean {
     const fits = (): boolean => this.#bytes.hasShareFor(namespace, maxTotalBytes, bytes);
     const isOwn = (one: Recording): boolean => one.namespace === namespace;

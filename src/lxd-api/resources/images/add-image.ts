@@ -31,7 +31,7 @@ import { readHeader } from '../../streams/subresource.ts';
 
 interface Details extends Pick<ImageNotes, 'expiresAt' | 'filename' | 'public'> {
   readonly aliases: readonly Alias[];
-  /** The catalog before the request. Two identical images that arrive together are both kept, and listed as one. */
+  /** The images before the request. If two identical images arrive at once, both are kept, and listed as one. */
   readonly catalog: readonly CatalogEntry[];
   readonly properties: Values;
   /** Downloading an image again is no error. */
@@ -62,7 +62,7 @@ export async function addImage(call: Call): Promise<Reply> {
   };
   const compression = readCompression(body);
   source.finish([...sourceFields, 'image_type', 'name', 'url']);
-  // A push has no type, and would have the other server connect here with a token.
+  // A push request, in which the other server would connect here with a token, has no `type`.
   const type = source.text('type') ?? (source.text('mode') === 'push' ? 'image' : '');
   if (['container', 'instance', 'snapshot', 'virtual-machine'].includes(type))
     return publish(call, source.text('name') ?? '', details, compression);
@@ -120,7 +120,7 @@ export function markPublic(isPublic: boolean | undefined): Pick<ImageNotes, 'pub
 }
 
 function readCompression(body: Body): Compression {
-  // Muster's gzip is always rsyncable when it is chosen.
+  // Accept `gzip --rsyncable` as `gzip`, because Muster's gzip output is always rsyncable when gzip is requested.
   const given = body.text('compression_algorithm')?.replace(/^gzip --rsyncable$/, 'gzip');
   const found = compressions.find((one) => one === given);
   if (found === given) return found;

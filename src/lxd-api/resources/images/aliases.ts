@@ -140,7 +140,7 @@ export async function addAlias(call: Call, entry: CatalogEntry, alias: Alias): P
   }
 }
 
-/** The Image stays without an alias if it is the only one with its content, or in use. */
+/** Removes an alias by deleting its Image. An Image that is in use, or the only one with its content, just loses the alias. */
 async function removeAlias(call: Call, entry: CatalogEntry, image: Image): Promise<void> {
   const hasReadyTwin = entry.images.some(
     (one) => one !== image && one.spec.cached !== true && isTrue(one.status, 'Ready'),

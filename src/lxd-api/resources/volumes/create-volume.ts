@@ -67,7 +67,7 @@ export async function createVolume(call: Call): Promise<Reply> {
   return created(locateVolume(volume));
 }
 
-/** The volume would wait for the pool, and its deletion too. */
+/** Throws if the pool is unavailable on the member, where both the volume's creation and its deletion would hang. */
 function requireUsable({ server, target = server.memberName }: Call, pool: string): void {
   const { status } = server.listPools().find(({ metadata }) => metadata.name === toObjectName(pool)) ?? {};
   if (['Errored', 'Unavailable'].includes(status?.members?.find(({ name }) => name === target)?.state ?? ''))
