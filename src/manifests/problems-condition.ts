@@ -12,7 +12,7 @@ export interface Findings {
 
 export const problemsCondition = 'ManifestProblems';
 
-/** Sets the condition in a draft's status, or removes it if there is nothing to report. */
+/** Sets the condition in the object's status, or removes the condition if there is nothing to report. */
 export function reportFindings(
   status: { conditions?: Condition[] | undefined },
   { problems, warnings }: Findings,

@@ -45,8 +45,8 @@ export async function advanceOperation(
   for (let writes = 1; ; writes += 1) {
     const step = planOperation(await readFacts(clients.own, operation, nowMs, signal));
     if (step === undefined || !('object' in step)) return report(operation, step, nowMs);
-    // The operation's result is deleted with the requester's permissions, because it is identified only by an
-    // annotation.
+    // Delete the copy or Image that the operation created with the requester's permissions, because only an annotation
+    // identifies it as the operation's result.
     const deletesResult = step.kind === 'delete' && step.object.kind !== snapshots.kind;
     const isOwn = step.kind === 'handOver' || (isCleanup && !deletesResult);
     try {

@@ -29,7 +29,7 @@ export function planOperation(facts: AnyFacts): Step | undefined {
   const { operation, target, nowMs } = facts;
   const { spec, status } = operation;
   if (status?.outcome !== undefined) return planCleanup(facts);
-  // The member's part is over, so the next operation need not wait until the instance is ready.
+  // Once the member has done its part, clear `status.operation`, so that the next operation need not wait for readiness.
   const isOver = status?.applied === true && findHandedOver(facts) !== undefined;
   if (target !== undefined && (isOver || facts.isOrphaned === true))
     return { kind: 'handOver', object: target, request: undefined };
@@ -50,7 +50,7 @@ function planAction({ target, ...rest }: AnyFacts): Step {
   if (target === undefined && status?.applied === true) {
     // A stop deletes an ephemeral instance.
     if (spec.action === 'ForceStop') return succeed();
-    // After a rename the disk still exists, and reporting a failure would suggest that it has its former contents.
+    // Report success: after a rename the replaced disk still exists, and a failure would suggest that it is unchanged.
     if (spec.action === 'Restore' || spec.action === 'Rebuild')
       return succeed(`the disk was replaced, and ${nameSource(spec.of)} was then renamed or deleted`);
   }
@@ -97,7 +97,7 @@ function planCleanup(facts: AnyFacts): Step | undefined {
     if (status?.outcome?.phase === 'Cancelled' && hasBegun(facts)) return { kind: 'resume' };
     const image = readImage(target);
     const { formerImage = image, phase } = request;
-    // The image may also have been set for a rebuild in the spec, or by another client.
+    // Revert `spec.image` only if this operation set it, and not another client or a pending `spec.rebuild`.
     const isOwn = image === request.image && findDueRequests(target).rebuild === undefined;
     if (isOwn && formerImage !== image && phase !== 'Done' && !isLate)
       return { kind: 'patch', object: target, patch: { spec: { image: formerImage } } };

@@ -75,7 +75,7 @@ function buildCopy(
   };
 }
 
-/** A member that holds the original takes the content from its own store. */
+/** Builds the spec of a shared Image's copy. Its source is a member that holds the original, and so has the content. */
 function buildImageSpec(original: Image, { spec: before, status }: Partial<Image>): Image['spec'] {
   const { type, description } = original.spec;
   const [former, holders] = [before?.source.member, holdersOf(original)];

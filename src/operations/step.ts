@@ -27,7 +27,7 @@ export type Write =
   | { readonly kind: 'create'; readonly object: KubernetesObject; readonly dryRunFirst?: KubernetesObject }
   | { readonly kind: 'patch'; readonly object: KubernetesObject; readonly patch: object }
   | { readonly kind: 'delete'; readonly object: KubernetesObject }
-  /** Sets or clears `status.operation` of the target. */
+  /** Hands the request to the member by setting the target's `status.operation`, or clears that field. */
   | {
       readonly kind: 'handOver';
       readonly object: Target;
@@ -39,7 +39,7 @@ export type Step =
   | { readonly kind: 'wait'; readonly message: string; readonly reason?: 'Blocked' | 'MemberOffline' }
   /** Records `status.applied`, so that the action is never repeated. */
   | { readonly kind: 'applied' }
-  /** Discards the outcome: the member began the work before the cancellation reached it. */
+  /** Discards the cancelled outcome and continues, because the member began the work before the cancellation reached it. */
   | { readonly kind: 'resume' }
   | End;
 

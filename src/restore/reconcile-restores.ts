@@ -99,10 +99,10 @@ async function reconcile(
   // The leader ends the restores of a member that is gone.
   const isOrphan = reader !== undefined && (found === undefined || isUnheard(found));
   if ((isOrphan ? undefined : reader) !== deps.member) return { recheckMs };
-  // Wait until the cache has this restore. `watch` would otherwise mistake a deleted restore of the same name for it.
+  // Wait until the cache has this restore, or `watch` would mistake a deleted restore of the same name for this one.
   if (deps.informer.get(name)?.metadata.uid !== stored.metadata.uid) return { recheckMs };
   const attempts = (stored.status?.attempts ?? 0) + 1;
-  // A refill sets its own phase, once it is accepted.
+  // A refill, which restores the disks of existing objects, sets its own phase once it is accepted.
   const phase = of === undefined ? stored.status?.phase : 'Running';
   const draft = { ...stored, status: { ...stored.status, phase, member: memberName, attempts } };
   const claimed = await commit(clusterApi, { resource, stored, draft, fieldManager }, signal);

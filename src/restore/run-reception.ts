@@ -34,7 +34,7 @@ export interface IncomingSnapshot extends Pick<Snapshot['spec'], 'expiresAt' | '
 export interface Sender<S extends IncomingSnapshot> {
   /** Oldest first. */
   readonly snapshots: readonly S[];
-  /** Asks for these snapshots, once the disk is ready for them. */
+  /** Asks the sender for these snapshots, once the disk is ready for them. */
   readonly begin: (wanted: readonly S[]) => void;
   /** Writes the snapshot, or else the present files, to the root disk. */
   readonly write: (snapshot?: S) => Promise<void>;
@@ -141,7 +141,7 @@ function requireIdle(instance: Instance): void {
     throw apiError('Conflict', `cannot refresh ${metadata.name}: another copy has it on hold (spec.hold)`);
 }
 
-/** `names` has the snapshots to receive, and the name of each here. */
+/** `names` maps each snapshot to receive to its name in this cluster. */
 async function fill<S extends IncomingSnapshot>(
   job: Job,
   instance: Instance,
@@ -181,7 +181,7 @@ async function revert(job: Job, held: Instance, former: Snapshot | undefined): P
   await removeAll(job, snapshots, await listTouched(job, snapshots));
 }
 
-/** Returns when their names are free again. */
+/** Deletes the objects, and returns when their names are free again. */
 async function removeAll<T extends KubernetesObject>(
   { user }: Job,
   resource: Resource<T>,

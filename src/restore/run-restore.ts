@@ -56,7 +56,7 @@ export async function runRestore(deps: RunDeps, job: Job): Promise<Outcome> {
     const message = await (source && plan ? applyPlan(job, source, plan) : refillDisks(job));
     return { phase: 'Succeeded', reason: 'Succeeded', message };
   } catch (error) {
-    // A refill that the API could not serve continues in its next attempt.
+    // If the API was unavailable, a refill (a restore of existing objects' disks) continues in its next attempt.
     if (of === undefined && isApiError(error) && !isApiError(error, 'Forbidden', 'Invalid')) throw error;
     if (reason === 'ItemsFailed' && isApiError(error, 'Forbidden', 'Invalid')) reason = restoreRefusedReason;
     return { phase: 'Failed', reason, message: describeError(error) };

@@ -76,8 +76,8 @@ async function listMarked<T extends KubernetesObject>(
 }
 
 /**
- * Marks the unfinished items of a refill as failed, and clears their `status.recovery`. The results are stored first,
- * because another attempt would mistake a cleared `status.recovery` for a restored disk.
+ * Marks the unfinished disks of a refill (a restore into existing objects) as failed, and clears their `status.recovery`. The
+ * results are stored first, because another attempt would mistake a cleared `status.recovery` for a restored disk.
  */
 export async function undoRefill(
   job: Job,

@@ -172,7 +172,8 @@ describe('smoke: the trash of a new cluster', function () {
 
   it('leaves nothing in the pool after a purge', async () => {
     const names = (await cluster().list(instances)).map(({ metadata }) => metadata.name);
-    await muster(`delete --force --purge ${names.join(' ')}`);
+    const { code, stderr } = await tryMuster(cluster(), ['delete', '--force', '--purge', ...names]);
+    assert.deepEqual([code, stderr.includes('can undo')], [0, false], stderr);
     await muster('storage volume delete local data --purge');
     for (const namespace of ['default', 'muster-system'])
       await muster(`trash purge --all --yes -n ${namespace}`);

@@ -35,7 +35,7 @@ function ownPieces(pieces: ReadonlyMap<string, string>): readonly string[] {
   return [...pieces.keys()].filter((id) => !id.startsWith(hostPiece));
 }
 
-/** Known hosts are put again, because their addresses may have changed, and an unchanged step is cheap. */
+/** Rewrites the DHCP entry and rules of every NIC, because its addresses may have changed, and an unchanged step is cheap. */
 export function planHosts(
   network: NetworkSpec,
   wanted: readonly NetworkHost[],

@@ -53,7 +53,7 @@ export function describeStatus(state: RepositoryState, pass: Pass): Report {
   const drift = (kept?.plan.objects ?? []).flatMap(({ key }) => findings.get(key)?.drift ?? []);
   const withheld = [...state.withheld.values()];
   const drifted = withheld.length > 0 ? describeErasures(withheld) : describeDrifted(drift);
-  // A sync request is acknowledged only after the fetch that decides on its withheld erasures has ended.
+  // Acknowledge a sync request only after the fetch that decides whether the withheld, data-erasing writes may proceed.
   const isAwaiting = withheld.some(({ cause }) => cause === 'awaitsFetch');
   const ofKept = kept?.isApplied === true && {
     applied: { ...kept.stored.content.commit, path: kept.stored.path },

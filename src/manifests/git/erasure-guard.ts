@@ -16,7 +16,7 @@ import { withholdErasure } from './withhold-erasures.ts';
 interface Forecast {
   /** What the changes would erase. */
   readonly loss: Loss | undefined;
-  /** The plan omits the effects of a rejected change, which may still be accepted once the earlier changes are stored. */
+  /** Set if the plan omits the effects of a rejected change, which may still be accepted once the earlier ones are stored. */
   readonly isIncomplete: boolean;
 }
 

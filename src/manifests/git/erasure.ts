@@ -4,8 +4,8 @@ import type { KubernetesObject } from '../../api/meta.ts';
 export interface Loss {
   readonly text: string;
   /**
-   * The write deletes an unplaced instance, which may get its disk at any moment. Such a write waits only until the
-   * fetch has ended.
+   * Set if the write deletes an unplaced instance. That has no disk yet but may get one at any moment, so the write is
+   * withheld, but only until the fetch has ended.
    */
   readonly hasNoDiskYet?: true;
 }

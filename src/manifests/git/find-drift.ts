@@ -21,7 +21,7 @@ export function findDrift(live: KubernetesObject | undefined, applied: Kubernete
   const fields = listDifferences(requestOf(live), requestOf(applied), '').take(maxNamed).toArray();
   if (fields.length === 0) return undefined;
   const after = new Map(listOwners(applied).map(({ key, owned }) => [key, owned]));
-  // An apply takes ownership of the reverted fields from the managers that changed them, which identifies those.
+  // The field managers that caused the drift are those that lose fields to the apply.
   const losers = listOwners(live).filter(({ key, owned }) => !isDeepStrictEqual(owned, after.get(key)));
   const managers = [...new Set(losers.map(({ manager }) => manager))].slice(0, maxNamed);
   return {

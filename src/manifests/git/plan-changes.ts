@@ -16,8 +16,8 @@ import { gitFieldManager } from './find-drift.ts';
 const maxLines = 50;
 export const longestLine = 400;
 /**
- * Matches the deadline for an undo, which is left out of the status: it would change on every sync, and the retention
- * begins only when the change is applied.
+ * Matches the undo deadline in a plan's message. The status omits the deadline, because it would change on every sync, and
+ * the retention begins only when the change is applied.
  */
 const undoDeadline = /, until [\d:T-]+Z/;
 

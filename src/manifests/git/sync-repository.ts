@@ -85,7 +85,7 @@ async function work(
     findOwner: createOwnerFinder(clusterApi, nameSource(repository)),
   };
   const fetched = state.fetched?.generation === metadata.generation ? state.fetched : undefined;
-  // Manual changes are expected during a suspension, and the commits that match them are unknown until the next fetch.
+  // After a suspension, revert nothing until the next fetch: manual changes may match commits that are not known yet.
   if (fetched === undefined && wasSuspended(repository))
     return { ready: describeFetching(spec), isTroubled: false };
   state.refusal = fetched && (await takeCommit(acting, state, fetched, signal));

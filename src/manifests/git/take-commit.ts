@@ -48,7 +48,7 @@ export async function takeCommit(
   }
   // A commit that changes only other directories must not revert drift that is only to be reported.
   const isSame = kept?.isApplied === true && isDeepStrictEqual(kept.stored.content.files, content.files);
-  // The plan of an approved commit includes the withheld reverts, so they are applied with it.
+  // Apply an approved commit even if its files are the same, because the approval covers the reverts that were withheld.
   next.isApplied =
     isSame && !(state.withheld.size > 0 && repository.spec.approvedCommit === content.commit.id);
   state.kept = next;

@@ -24,7 +24,7 @@ export function withholdErasure(
   if (fetched.error !== undefined) return because('fetchFailed');
   if (fetched.asked !== kept.stored.asked || (fetched.content?.commit.id ?? id) !== id)
     return because('notNewest');
-  // An approval stays in the spec, but covers only the plan that was reviewed, and no later drift.
+  // `approvedCommit` stays in the spec, but covers only the first apply of that commit, and no revert of later drift.
   const { hold, approvedCommit } = repository.spec;
   const isApproved = !kept.isApplied && approvedCommit === id;
   return hold === undefined || isApproved || erasure.action === 'Delete' ? undefined : because('held');

@@ -12,7 +12,7 @@ export interface CephDeps {
   readonly now: () => number;
 }
 
-/** Returns the Ceph report, or undefined unless the current keeper member wrote it and its last query of Ceph succeeded. */
+/** Returns Ceph's status if the keeper, the member that polls Ceph, wrote it and its last query succeeded. Else undefined. */
 export function findReport(cluster: CephCluster | undefined): CephClusterStatusReport | undefined {
   const { keeper, report } = cluster?.status ?? {};
   return report?.by === keeper && report?.problem === undefined ? report : undefined;

@@ -28,7 +28,7 @@ export const finalizer: Step<Instance, FinalizerDeps> = {
 
 const recheckMs = 100;
 
-/** Delays placement until the finalizer is set: a missing reference may have appeared after the finalizer step ran. */
+/** Delays placement until the finalizer is set. The finalizer step may have skipped it for a reference that now exists. */
 export const held: Step<Draft<Instance>, unknown> = {
   run({ metadata, status }) {
     if (status.member !== undefined || metadata.finalizers?.includes(instanceFinalizer) === true)

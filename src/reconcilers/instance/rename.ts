@@ -64,10 +64,10 @@ export function planRename(former: Instance, heir: Instance | undefined): Rename
   const { renamedTo, imageDigest, move } = former.status ?? {};
   if (isDeleting(former.metadata)) return undefined;
   if (heir === undefined) return renamedTo === undefined ? undefined : 'revoke';
-  // The member returns the disk to the former instance before it lets the deletion of the new one finish.
+  // Do nothing while the new instance is being deleted: its member first returns the disk to the former instance.
   if (isDeleting(heir.metadata)) return undefined;
   if (renamedTo === undefined) {
-    // The former instance keeps running until the new one is resolved.
+    // Start the rename only once the new instance is `Resolved`. Until then, the former instance keeps running.
     const isDue =
       isHeirOf(heir, former) &&
       isTrue(heir.status, 'Resolved') &&
@@ -76,7 +76,7 @@ export function planRename(former: Instance, heir: Instance | undefined): Rename
       findClaim(former) === undefined;
     return isDue ? 'promise' : undefined;
   }
-  // Checks the status, because `spec.renamedFrom` may have been removed by now.
+  // Check the new instance's status, because its `spec.renamedFrom` may have been removed by now.
   if (
     renamedTo.uid === heir.metadata.uid &&
     heir.status?.renamedFrom !== undefined &&

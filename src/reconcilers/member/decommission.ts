@@ -26,7 +26,7 @@ export const decommission: Step<Draft<Member>, DecommissionDeps> = {
     if (refusal !== undefined) return refusal;
     await deps.dropCloudEntries(name, signal);
     await deps.deleteCephDisks(name, signal);
-    // The disks of an offline member cannot be wiped, so they stay until its Member is being deleted.
+    // Wait for the CephDisks of an online member only. Those of an offline one cannot be wiped, and go with its Member.
     if (!isForced && isOnline(draft) && deps.cephDisksOn(name).length > 0)
       return blocked('Draining', 'its Ceph data is moving to the other members');
     await deps.deleteMember(draft, signal);

@@ -33,8 +33,8 @@ export function isSelected({ topics: named, match }: Spec, event: Event): boolea
 }
 
 /**
- * Returns the oldest Events within a range of resourceVersions. A repeat of an Event is a new write, with a new version. If all
- * Events of the range have expired or were repeated, the upper bound does not apply.
+ * Returns the oldest matching Events with a resourceVersion between `after` and `upTo`. A repeated Event gets a new version,
+ * so the range can become empty through repeats or expiry. `upTo` is then ignored.
  */
 export function selectEvents(
   spec: Spec,

@@ -35,7 +35,7 @@ export function buildScheduled(source: Scheduled, dueMs: number): Snapshot {
   const { name, namespace = '' } = metadata;
   const of = { kind: isVolume(source) ? 'StorageVolume' : 'Instance', name } as const;
   const endMs = addDuration(dueMs, spec.snapshots?.expiry ?? '');
-  // Only a start is due within a minute.
+  // Include seconds only if the time is not a whole minute, which happens only for `@startup`.
   const stamp = formatTimestamp(dueMs)
     .slice(0, dueMs % minuteMs === 0 ? 16 : 19)
     .replaceAll(/[-:]/g, '')

@@ -14,7 +14,7 @@ export const keeper: Step<Draft<StoragePool>, ReadyDeps> = {
     const online = listOnlineMembers();
     if (status.members?.some(({ state }) => state === 'Created') === true) status.made = true;
     const isEnding = mayTearDown(draft);
-    // The keeper deletes the pool when no other part is left. Offline members release theirs when they return.
+    // The keeper deletes the pool once no other member lists it, so drop offline members. They clean up when they return.
     if (isEnding) status.members = status.members?.filter(({ name }) => online.includes(name));
     const able = online.filter((name) =>
       isEnding ? status.members?.some((part) => part.name === name) : isCreatedOn(draft, name),

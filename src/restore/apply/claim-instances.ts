@@ -91,10 +91,10 @@ export async function keepStopped(job: Job, instance: Instance): Promise<Instanc
   const hasStopped = (seen: Instance): boolean => {
     requireKeptStopped(job, stopping, seen);
     if (!isClaimedBy(job, seen)) return evaluateRunning(seen, false).kind === 'done';
-    // Only this reason proves that the member has seen the claim, and is not starting the instance.
+    // Only this reason of `Running` proves that the member has seen the restore's claim, and is not starting the instance.
     return seen.status?.member === undefined || findCondition(seen.status, 'Running')?.reason === heldReason;
   };
-  // The worker is kept through an ordinary shutdown, because waiting for another would prolong the downtime.
+  // Keep this restore's worker slot during an ordinary shutdown, because queueing for a new one would prolong the downtime.
   const endMs = systemClock.monotonicMs() + usualShutdownMs;
   const isOver = (seen: Instance): boolean => hasStopped(seen) || systemClock.monotonicMs() > endMs;
   const seen = await waitUntil(own, instances, instance, isOver);

@@ -42,8 +42,8 @@ export async function createDisk(job: Job, source: Source, planned: PlannedDisk)
   };
   if (!isInstance(object))
     return createFromImages(job, source, planned, { image: await stage(member), snapshots: [] });
-  // The instance is created as if it had lost its disk, which its member then recovers. So it keeps its own Image, and
-  // needs no copy of the backup afterwards.
+  // Create the instance with `status.recovery`, as if it had lost its disk, so that its member fetches the disk from the
+  // backup. The instance then still refers to its original Image, and the temporary Image of the disk can be deleted.
   const instance = await createUnplaced(job, object);
   await job.report(`placing instance ${object.metadata.name}`);
   await place(job, planned, instance, { recovery: { backup: job.restore.spec.backup, digest: item.digest } });
@@ -83,7 +83,7 @@ async function createFromImages(
     await waitUntil(own, snapshots, snapshot, follow);
     await releaseImage(job, image);
   }
-  // An instance refers to its Image permanently, and needs the templates in it after a copy or a move.
+  // Keep the Image for an instance, which refers to it permanently, and needs its templates after a copy or a move.
   await releaseImage(job, staged.image, isInstance(subject));
 }
 
@@ -112,7 +112,7 @@ export async function createFrom(job: Job, { object, member }: PlannedDisk, imag
  */
 export function createUnplaced(job: Job, object: Instance): Promise<Instance> {
   const profiles = [...instanceProfiles(object.spec), `restore-${job.restore.metadata.uid ?? ''}`];
-  // The API requires an origin of a container that has no image.
+  // The API requires `spec.from` on a container that has no image.
   const isBare = object.spec.image === undefined && instanceType(object.spec) === 'container';
   const spec = { ...object.spec, running: false, profiles, ...(isBare && { from: fromNothing }) };
   return createMarked(job, instances, { ...object, spec });
@@ -127,7 +127,7 @@ export async function place(
 ): Promise<void> {
   const { object, original, pool } = planned as PlannedDisk<Instance>; // the instance was created from it
   const { rebuildOnImageUpdate, image = '', profiles = null } = object.spec;
-  // Such an instance gets its Image's current digest, because an older digest would trigger a rebuild at once.
+  // With `rebuildOnImageUpdate`, record the Image's current digest, because an older one would trigger a rebuild at once.
   const followed = rebuildOnImageUpdate === true ? await read(own, images, image) : undefined;
   const { driver = 'dir' } = (await own.clusterApi.get(storagePools, { name: pool }, own.signal))?.spec ?? {};
   const imageDigest = followed?.status?.digest ?? original.status?.imageDigest ?? 'none';

@@ -173,7 +173,7 @@ export async function takeSnapshot(
   const metadata = { name, namespace: job.user.namespace, annotations };
   const snapshot = await createMarked(job, snapshots, { apiVersion, kind, metadata, spec });
   return waitUntil(job.own, snapshots, snapshot, async (seen) => {
-    // Without its Image the snapshot would wait for hours, and the instance would stay stopped.
+    // Fail if the snapshot's Image is gone, because the snapshot would wait for hours while the instance stays stopped.
     if (image !== undefined && !isReady(seen)) await waitFor(job.own, images, image, () => true);
     return isReady(seen);
   });

@@ -62,7 +62,7 @@ export async function planImport(
     if (note !== undefined) notes.push(note);
     return [snapshotEntry(one.name), buildSnapshot(subject, { ...one, expiresAt })] as const;
   });
-  // Snapshots that a deleted object of the same name has left may be gone by the end of the upload.
+  // Ignore `AlreadyExists`: the snapshots of a deleted object with this name may be gone by the end of the upload.
   for (const [, first] of planned.slice(0, 1))
     await tryCreate(client, snapshots, { ...first, spec: { ...first.spec, image: 'import' } }).catch(
       ignoreReasons('AlreadyExists'),

@@ -18,7 +18,7 @@ export interface RefillFacts extends Pick<Facts, 'members' | 'pools'> {
 
 /** Returns the shared pools to recreate first. Throws if the request does not fit the cluster. */
 export function planRefill({ spec, status }: BackupRestore, facts: RefillFacts): readonly StoragePool[] {
-  // After the first attempt, `planOffer` checks the members for each disk.
+  // Validate the replacements only in the first attempt. Later, `planOffer` checks the members for each disk.
   for (const [lost, target] of Object.entries(status?.phase === undefined ? (spec.replace ?? {}) : {})) {
     if (!isKnown(lost, facts))
       throw new Error(

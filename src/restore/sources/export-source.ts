@@ -61,7 +61,7 @@ export async function receiveExport(job: Job, order: ImportOrder, upload: Upload
  * of a rejection before it uploads the disks.
  */
 async function receiveArchive(job: Job, order: ImportOrder, upload: Upload): Promise<Received> {
-  // The only check that is possible before the index.
+  // Check the name now. Every other check needs the index, which may come after the disks.
   if (order.kind === 'Instance' && order.name !== undefined) await requireFreeName(job.user, order.name);
   const staged = new Map<string, Image>();
   let plan: ImportPlan | undefined;

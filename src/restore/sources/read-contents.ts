@@ -35,7 +35,7 @@ export function describeOf({ kind, namespace, name = '' }: BackupRestoreOf): str
   return kind === 'Namespace' ? `namespace ${namespace}` : nameSubject({ kind, namespace, name });
 }
 
-/** Whether the backup has the disk, or any instance or volume of the namespace. */
+/** Whether the backup has the requested instance or volume, or for a namespace, any instance or volume in it. */
 export function hasSubject({ items }: BackupIndex, of: BackupRestoreOf): boolean {
   return items.some(
     ({ kind, namespace, name }) =>

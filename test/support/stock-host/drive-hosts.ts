@@ -42,12 +42,12 @@ export function driveHosts(cluster: () => TestCluster) {
   return {
     importDisk,
     readLog,
-    async importCounter(): Promise<void> {
+    importCounter: async (): Promise<void> => {
       const raw = path.join(cluster().directory, 'counter.raw');
       await writeFile(raw, buildTestDisk());
       await importDisk(raw, counterGuest.image);
     },
-    async assertCounts(name: string): Promise<void> {
+    assertCounts: async (name: string): Promise<void> => {
       const { length } = await readLog(name);
       const log = await eventually(`${name} counts`, stepMs, async () => {
         const later = (await readLog(name)).slice(length);
@@ -63,7 +63,7 @@ export function driveHosts(cluster: () => TestCluster) {
       eventually(script, stepMs, async () =>
         (await runMuster(cluster(), ['exec', name, '--', 'sh', '-ec', script])).trim(),
       ),
-    async launch(name: string, host: StockHost, pool: string, spec: Partial<InstanceSpec>): Promise<void> {
+    launch: async (name: string, host: StockHost, pool: string, spec: Partial<InstanceSpec>): Promise<void> => {
       const devices = {
         ...spec.devices,
         root: { type: 'disk', disk: { path: '/', pool, size: '128MiB' } },
@@ -72,7 +72,7 @@ export function driveHosts(cluster: () => TestCluster) {
       await until(name, 'is ready', (status) => isTrue(status, 'Ready'));
     },
     /** Returns the outcome as "RESULT: MESSAGE". */
-    async move(name: string, { name: member }: StockHost): Promise<string> {
+    move: async (name: string, { name: member }: StockHost): Promise<string> => {
       await patch(`instance/${name}`, { placement: { member } });
       const { lastMove } = await until(
         name,
