@@ -63,7 +63,12 @@ export function driveHosts(cluster: () => TestCluster) {
       eventually(script, stepMs, async () =>
         (await runMuster(cluster(), ['exec', name, '--', 'sh', '-ec', script])).trim(),
       ),
-    launch: async (name: string, host: StockHost, pool: string, spec: Partial<InstanceSpec>): Promise<void> => {
+    launch: async (
+      name: string,
+      host: StockHost,
+      pool: string,
+      spec: Partial<InstanceSpec>,
+    ): Promise<void> => {
       const devices = {
         ...spec.devices,
         root: { type: 'disk', disk: { path: '/', pool, size: '128MiB' } },
