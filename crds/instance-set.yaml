@@ -94,6 +94,23 @@ spec:
                       type: object
                       maxProperties: 100
                       x-kubernetes-preserve-unknown-fields: true
+                mustSurvive:
+                  description: >-
+                    Declares that enough replicas must keep running, or be healed, whichever member fails. The
+                    condition Survivable reports whether that would be so, and a plan reports a change that ends it. It does
+                    not change placement or healing.
+                  type: object
+                  properties:
+                    loss:
+                      description: What may fail; default Member. FailureDomain means all members of any one failure domain.
+                      type: string
+                      enum: [Member, FailureDomain]
+                    minReplicas:
+                      description: The number of replicas that must be left; default 1.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 1000
                 updateStrategy:
                   description: How a change of the template reaches the instances.
                   type: object

@@ -901,6 +901,17 @@ spec:
                     reports any obstacle.
                   type: string
                   enum: [auto, never, recreate]
+                mustSurvive:
+                  description: >-
+                    Declares that the instance must keep running, or be healed, whichever member fails. The
+                    condition Survivable reports whether that would be so, and a plan reports a change that ends it. It does
+                    not change placement or healing.
+                  type: object
+                  properties:
+                    loss:
+                      description: What may fail; default Member. FailureDomain means all members of any one failure domain.
+                      type: string
+                      enum: [Member, FailureDomain]
                 standby:
                   description: >-
                     Keeps a standby copy of the root disk, and of the volumes that only this instance uses, on another member for
@@ -1549,6 +1560,18 @@ spec:
                   description: The start order of a namespace's instances on a member, the shutdown timeout, and a VM's firmware.
                   type: object
                   properties:
+                    after:
+                      description: >-
+                        The instances and InstanceSets in this namespace that must serve, or have exited with 0, before this
+                        instance starts. Of a set, one replica is enough. A later failure of theirs stops nothing. A cycle is refused.
+                      type: array
+                      maxItems: 16
+                      x-kubernetes-list-type: set
+                      items:
+                        description: The name of an Instance or an InstanceSet.
+                        type: string
+                        maxLength: 63
+                        pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                     autostart:
                       description: >-
                         What happens when the instance's host boots. true: the instance starts, even if it was stopped. false: it stays

@@ -56,8 +56,10 @@ spec:
               type: object
               required: [action]
               x-kubernetes-validations:
-                - rule: has(self.member) == (self.action != 'Rebalance')
-                  message: Rebalance takes no member, and every other action needs one
+                - rule: has(self.member) == (self.action != 'Rebalance' && !has(self.failureDomain))
+                  message: Rebalance takes no member, and every other action needs one, or a failureDomain for Fail
+                - rule: "!has(self.failureDomain) || self.action == 'Fail'"
+                  message: only Fail takes a failureDomain
                 - rule: "!has(self.mode) || self.action == 'Evacuate'"
                   message: only Evacuate takes a mode
               properties:
@@ -67,6 +69,10 @@ spec:
                   enum: [Evacuate, Restore, Rebalance, Fail, Remove]
                 member:
                   description: The name of the Member.
+                  type: string
+                  maxLength: 253
+                failureDomain:
+                  description: For Fail, in place of member. All members of this failure domain fail at once.
                   type: string
                   maxLength: 253
                 mode:
@@ -110,12 +116,58 @@ spec:
                       message:
                         description: The reason, the progress, or what it is waiting for.
                         type: string
+                      reason:
+                        description: Why it is Down, in CamelCase.
+                        type: string
+                      disk:
+                        description: What it is healed from, as in status.healed.disk of an Instance.
+                        type: string
+                        enum: [Shared, Standby, Image, Source]
+                      copiedAt:
+                        description: The time of the standby copy that it is healed from.
+                        type: string
+                        format: date-time
+                      stopped:
+                        description: For Fail, true if the instance is not meant to run anyway.
+                        type: boolean
                 counts:
                   description: The number of instances for each action, counting all instances.
                   type: object
                   additionalProperties:
                     description: The number of instances.
                     type: integer
+                loss:
+                  description: For Fail, the consequences for the whole cluster.
+                  type: object
+                  required: [members, keepRunning, outages]
+                  properties:
+                    members:
+                      description: The members that fail.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of a Member.
+                        type: string
+                    keepRunning:
+                      description: The number of running instances that are not affected.
+                      type: integer
+                    outages:
+                      description: The number of instances that are meant to run, and would be Down.
+                      type: integer
+                    forwards:
+                      description: The NetworkForwards that would have no target left; the first 1000.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: NAMESPACE/NAME.
+                        type: string
+                    unmet:
+                      description: The instances and sets whose spec.mustSurvive covers this failure and is not met; the first 1000.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: KIND NAMESPACE/NAME.
+                        type: string
                 obstacles:
                   description: >-
                     What blocks a removal, and is lost if the removal is forced. For an evacuation, the instances that it leaves

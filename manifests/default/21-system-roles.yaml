@@ -9,7 +9,7 @@ rules:
     resources: ['*']
     verbs: [get, list, watch]
   - apiGroups: [muster.dev]
-    resources: [images/content]
+    resources: [images/content, instances/state]
     verbs: [get]
   - apiGroups: [muster.dev]
     resources: [instances/transfer, snapshots/transfer, storagevolumes/transfer]

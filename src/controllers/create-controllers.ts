@@ -56,6 +56,7 @@ import { createWorld } from './views/world.ts';
 import { createOperationController, type OperationTools } from './operation.ts';
 import { createSpecRequestController } from './spec-requests.ts';
 import { createEphemeralInstancesController } from './ephemeral-instances.ts';
+import { createSurvivalController } from './healing/survival.ts';
 
 export interface ControllersDeps {
   /** This client's writes must fail once another member leads: see `leaderHeaders`. */
@@ -136,6 +137,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createUnknownInstancesController(world, tools),
     createHealingController(world, fenceAgents, { ...tools, clusterApi }),
     createStandbyController(world, { ...tools, clusterApi }),
+    createSurvivalController(world, tools),
     createFenceDeviceController(world, fenceAgents, tools),
     createFailoverController(world, { ...tools, ...fenceAgents, clusterApi }),
     createImageController(world, tools),

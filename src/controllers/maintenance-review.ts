@@ -1,7 +1,5 @@
-import { healingSettings } from '../api/defaults.ts';
 import type { MaintenanceReview } from '../api/generated/maintenance-review.ts';
 import { maintenanceReviews as resource } from '../api/generated/resources.ts';
-import { clusterName } from '../api/names.ts';
 import { keyOf } from '../api/resource.ts';
 import { answer, expiry, type ReviewDeps } from '../reconcilers/maintenance/review.ts';
 import { periodicKeys } from '../runtime/key-stream.ts';
@@ -9,12 +7,13 @@ import { createController, type Controller, type ControllerTools } from './contr
 import { viewMaintenance } from './views/maintenance-view.ts';
 import { viewRemoval } from './views/removal-view.ts';
 import type { World } from './views/world.ts';
+import { listWorkloads, viewFailure } from './views/failure-view.ts';
 
 const sweepEveryMs = 60_000;
 
 export function createMaintenanceReviewController(world: World, tools: ControllerTools): Controller {
   const { clock, clusterApi } = tools;
-  const { clusters, maintenanceReviews: informer } = world.informers;
+  const { maintenanceReviews: informer } = world.informers;
   const view = viewMaintenance(world, clock);
   const supposing: ReviewDeps['supposing'] = (member, ask) => {
     const { name } = member.metadata;
@@ -31,12 +30,13 @@ export function createMaintenanceReviewController(world: World, tools: Controlle
       informer,
       statusSteps: [expiry, answer],
       depsFor: ({ metadata }) => ({
+        ...viewFailure(world, clock),
         ...view,
         supposing,
         removal: viewRemoval(world),
-        lacksFencing: (member) =>
-          healingSettings(clusters.get(clusterName)).requireFencing &&
-          world.indexes.fenceDevicesByMember.of(member).length === 0,
+        listForwards: () => world.informers.forwards.list(),
+        listWorkloads: () => listWorkloads(world),
+        listInstances: () => world.informers.instances.list(),
         remove: (signal) => clusterApi.delete(resource, metadata, { uid: metadata.uid ?? '' }, signal),
       }),
       alsoOn: [periodicKeys(() => informer.list().map(keyOf), sweepEveryMs, clock)],

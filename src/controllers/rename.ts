@@ -1,10 +1,15 @@
-import { isApiError } from '../api/api-error.ts';
+import { isApiError, ignoreReasons } from '../api/api-error.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances as resource, networkForwards, snapshots } from '../api/generated/resources.ts';
 import { defaultNamespace } from '../api/names.ts';
 import { keyBeside } from '../api/resource.ts';
 import { findSource } from '../api/storage/snapshot-source.ts';
-import { planRename, renameSnapshot, renameTargets } from '../reconcilers/instance/rename.ts';
+import {
+  planRename,
+  renameSnapshot,
+  renameTargets,
+  renameDependency,
+} from '../reconcilers/instance/rename.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createWorkQueue } from '../runtime/work-queue.ts';
@@ -102,6 +107,13 @@ async function finish(
   for (const stored of (await clusterApi.list(networkForwards, { namespace }, signal)).items) {
     const draft = renameTargets(stored, metadata.name, heir.name);
     await commitDraft(clusterApi, { resource: networkForwards, stored, draft }, signal);
+  }
+  for (const stored of (await clusterApi.list(resource, { namespace }, signal)).items) {
+    const draft = renameDependency(stored, metadata.name, heir.name);
+    // A reference that would close a cycle keeps the former name, and must not block the rename.
+    await commitDraft(clusterApi, { resource, stored, draft }, signal).catch(
+      ignoreReasons('Invalid', 'NotFound'),
+    );
   }
   await clusterApi.delete(resource, { namespace, name: metadata.name }, { uid, requestedBy }, signal);
 }

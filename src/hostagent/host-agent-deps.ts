@@ -7,6 +7,7 @@ import type { AgentInformers, InformerFactory } from './informers.ts';
 import type { AskLinked } from './instance/start/heirs.ts';
 import type { DatabaseDisk } from './member/database-disk.ts';
 import type { OpenLinkedSource, OpenRemoteSource } from './transfer/remote-source.ts';
+import type { ConfirmRunning } from './instance/start/await-dependencies.ts';
 
 export interface HostAgentDeps extends AgentTools {
   readonly host: Host;
@@ -19,6 +20,8 @@ export interface HostAgentDeps extends AgentTools {
   readonly openLinkedSource: OpenLinkedSource;
   readonly askLinked: AskLinked;
   readonly uploads: Uploads;
+  /** Absent where the agent runs without other members. */
+  readonly confirmRunning?: ConfirmRunning;
   /** Whether the API of this member answers `/readyz` with 200. */
   readonly isReady: (signal: AbortSignal) => Promise<boolean>;
   /** Absent if there is no database to monitor. */

@@ -45,6 +45,7 @@ export async function forecastAll(
   controllers.checkReferences(listWritten(scenario));
   await controllers.followMoves();
   await controllers.placeWaiting();
+  await controllers.followSurvival();
   followForwards(scenario, outages);
 }
 

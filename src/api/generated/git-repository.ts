@@ -71,7 +71,7 @@ export interface GitRepositorySpec {
    */
   drift?: ('Heal' | 'Report') | undefined;
   /**
-   * Which commits wait for approval. DataLoss: those that would erase data. Disruption: also those that would restart, stop, cut off or move an instance. Default: none. The previous commit stays applied meanwhile. With either value, drift is not reverted if that would erase data.
+   * Which commits wait for approval. DataLoss: those that would erase data. Disruption: also those that would restart, stop, cut off or move an instance. Default: none. The previous commit stays applied meanwhile. With either value, drift is not reverted if that would erase data, and a commit also waits if it would break a spec.mustSurvive.
    */
   hold?: ('DataLoss' | 'Disruption') | undefined;
   /**

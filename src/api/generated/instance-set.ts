@@ -20,6 +20,7 @@ export interface InstanceSetSpec {
    */
   replicas: number;
   template: InstanceSetTemplate;
+  mustSurvive?: InstanceSetMustSurvive | undefined;
   updateStrategy?: InstanceSetUpdateStrategy | undefined;
   /**
    * Holds rollouts and restarts. The set still scales, with the template of its last complete rollout. A rollback that has begun continues. Default false.
@@ -70,6 +71,19 @@ export interface InstanceSetTemplateMetadata {
         [k: string]: string;
       }
     | undefined;
+}
+/**
+ * Declares that enough replicas must keep running, or be healed, whichever member fails. The condition Survivable reports whether that would be so, and a plan reports a change that ends it. It does not change placement or healing.
+ */
+export interface InstanceSetMustSurvive {
+  /**
+   * What may fail; default Member. FailureDomain means all members of any one failure domain.
+   */
+  loss?: ('Member' | 'FailureDomain') | undefined;
+  /**
+   * The number of replicas that must be left; default 1.
+   */
+  minReplicas?: number | undefined;
 }
 /**
  * How a change of the template reaches the instances.

@@ -117,6 +117,7 @@ export interface InstanceSpec {
    * What happens to the instance when its member fails, if the Cluster has a healingThresholdSeconds. auto, the default: it starts on another member if its root disk is in a shared pool or has a standby copy. recreate: without either, it is recreated from its image, and the root disk's data is lost. never: it is not healed. A member kills its healable instances after 30 seconds without contact to the cluster. The Healable condition reports any obstacle.
    */
   healing?: ('auto' | 'never' | 'recreate') | undefined;
+  mustSurvive?: InstanceMustSurvive | undefined;
   standby?: InstanceStandby | undefined;
   resources?: InstanceResources | undefined;
   cloudInit?: InstanceCloudInit | undefined;
@@ -546,6 +547,15 @@ export interface InstancePlacementTopologySpreadConstraint {
   whenUnsatisfiable?: ('DoNotSchedule' | 'ScheduleAnyway') | undefined;
 }
 /**
+ * Declares that the instance must keep running, or be healed, whichever member fails. The condition Survivable reports whether that would be so, and a plan reports a change that ends it. It does not change placement or healing.
+ */
+export interface InstanceMustSurvive {
+  /**
+   * What may fail; default Member. FailureDomain means all members of any one failure domain.
+   */
+  loss?: ('Member' | 'FailureDomain') | undefined;
+}
+/**
  * Keeps a standby copy of the root disk, and of the volumes that only this instance uses, on another member for healing. Not supported for a root disk in a shared pool.
  */
 export interface InstanceStandby {
@@ -860,6 +870,12 @@ export interface InstanceLiveness {
  * The start order of a namespace's instances on a member, the shutdown timeout, and a VM's firmware.
  */
 export interface InstanceBoot {
+  /**
+   * The instances and InstanceSets in this namespace that must serve, or have exited with 0, before this instance starts. Of a set, one replica is enough. A later failure of theirs stops nothing. A cycle is refused.
+   *
+   * @maxItems 16
+   */
+  after?: string[] | undefined;
   /**
    * What happens when the instance's host boots. true: the instance starts, even if it was stopped. false: it stays stopped until it is started. Default: it starts if running is true. LXD: boot.autostart.
    */

@@ -24,6 +24,10 @@ export interface MaintenanceReviewSpec {
    */
   member?: string | undefined;
   /**
+   * For Fail, in place of member. All members of this failure domain fail at once.
+   */
+  failureDomain?: string | undefined;
+  /**
    * Overrides spec.evacuation of every instance. LXD: lxc cluster evacuate --action.
    */
   mode?:
@@ -50,6 +54,7 @@ export interface MaintenanceReviewStatus {
         [k: string]: number;
       }
     | undefined;
+  loss?: MaintenanceReviewStatusLoss | undefined;
   /**
    * What blocks a removal, and is lost if the removal is forced. For an evacuation, the instances that it leaves down or on the member, unless their evacuation mode asks for that.
    */
@@ -83,4 +88,45 @@ export interface MaintenanceReviewStatusInstance {
    * The reason, the progress, or what it is waiting for.
    */
   message?: string | undefined;
+  /**
+   * Why it is Down, in CamelCase.
+   */
+  reason?: string | undefined;
+  /**
+   * What it is healed from, as in status.healed.disk of an Instance.
+   */
+  disk?: ('Shared' | 'Standby' | 'Image' | 'Source') | undefined;
+  /**
+   * The time of the standby copy that it is healed from.
+   */
+  copiedAt?: string | undefined;
+  /**
+   * For Fail, true if the instance is not meant to run anyway.
+   */
+  stopped?: boolean | undefined;
+}
+/**
+ * For Fail, the consequences for the whole cluster.
+ */
+export interface MaintenanceReviewStatusLoss {
+  /**
+   * The members that fail.
+   */
+  members: string[];
+  /**
+   * The number of running instances that are not affected.
+   */
+  keepRunning: number;
+  /**
+   * The number of instances that are meant to run, and would be Down.
+   */
+  outages: number;
+  /**
+   * The NetworkForwards that would have no target left; the first 1000.
+   */
+  forwards?: string[] | undefined;
+  /**
+   * The instances and sets whose spec.mustSurvive covers this failure and is not met; the first 1000.
+   */
+  unmet?: string[] | undefined;
 }

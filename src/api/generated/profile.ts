@@ -10,7 +10,6 @@ import type {
   InstanceReadiness,
   InstanceBackup,
   InstanceLiveness,
-  InstanceBoot,
   InstanceLinux,
   InstanceRaw,
   InstanceMigration,
@@ -88,6 +87,35 @@ export interface ProfileSpec {
     | undefined;
 }
 /**
+ * The start order of a namespace's instances on a member, the shutdown timeout, and a VM's firmware.
+ */
+export interface ProfileBoot {
+  /**
+   * What happens when the instance's host boots. true: the instance starts, even if it was stopped. false: it stays stopped until it is started. Default: it starts if running is true. LXD: boot.autostart.
+   */
+  autostart?: boolean | undefined;
+  /**
+   * What happens when the instance exits or powers off by itself. Always: it is restarted. Never: it stays stopped until it is started. OnFailure, only for containers: it stays stopped after the exit code 0 or a poweroff. Default Always. Incus: boot.autorestart.
+   */
+  restartPolicy?: ('Always' | 'OnFailure' | 'Never') | undefined;
+  /**
+   * When several instances start, move or stop together, those with a higher priority start first and stop last; default 0. Instances with the same priority run in parallel. LXD: boot.autostart.priority.
+   */
+  priority?: number | undefined;
+  /**
+   * How long instances with a lower priority wait after this one has started, 0 to 3600; default 0. LXD: boot.autostart.delay.
+   */
+  delaySeconds?: number | undefined;
+  /**
+   * What a virtual machine boots with, from its next start. Default UEFI. BIOS cannot be combined with security.secureBoot. No effect on containers. LXD: security.csm.
+   */
+  firmware?: ('UEFI' | 'BIOS') | undefined;
+  /**
+   * How long the instance may take to shut down before it is killed, 0 to 3600; default 30. LXD: boot.host_shutdown_timeout.
+   */
+  stopSeconds?: number | undefined;
+}
+/**
  * Privileges and protections.
  */
 export interface ProfileSecurity {
@@ -154,7 +182,6 @@ export type ProfileFile = InstanceFile;
 export type ProfileReadiness = InstanceReadiness;
 export type ProfileBackup = InstanceBackup;
 export type ProfileLiveness = InstanceLiveness;
-export type ProfileBoot = InstanceBoot;
 export type ProfileLinux = InstanceLinux;
 export type ProfileRaw = InstanceRaw;
 export type ProfileMigration = InstanceMigration;

@@ -75,3 +75,21 @@ export function findLackWithout(
 export function isMajority(some: number, all: number): boolean {
   return some > all / 2;
 }
+
+/** Returns why the managed Ceph cluster would stop serving some or all data without these members, or undefined. */
+export function findCephLoss(
+  away: ReadonlySet<string>,
+  cluster: CephCluster | undefined,
+  disks: readonly CephDisk[],
+): string | undefined {
+  const { monitors = [], report: { copies = 0, failureDomain } = {} } = cluster?.status ?? {};
+  if (monitors.length === 0) return undefined;
+  if (!isMajority(monitors.filter(({ member }) => !away.has(member)).length, monitors.length))
+    return "most of Ceph's monitors would be down";
+  const lost = disks.filter(({ spec }) => away.has(spec.member));
+  const places = failureDomain === 'Member' ? new Set(lost.map(({ spec }) => spec.member)).size : lost.length;
+  // Ceph's default `min_size` allows the loss of half of the copies, rounded down.
+  return places > Math.floor(copies / 2)
+    ? `Ceph would have too few of its ${copies} copies of some data`
+    : undefined;
+}

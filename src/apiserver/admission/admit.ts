@@ -50,6 +50,7 @@ import { admitStateChange } from './state-change.ts';
 import { admitTrashItem } from './trash-item.ts';
 import { admitVolumeMove } from './volume-move.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
+import { admitBootAfter } from './boot-cycle.ts';
 
 /** The Cluster object holds all cluster settings, such as the number of voters, so it cannot be deleted. */
 const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
@@ -106,6 +107,7 @@ const rules: readonly AdmissionRule[] = [
   admitMemberChange,
   admitEvacuation,
   admitInstanceSet,
+  admitBootAfter,
   admitDevices,
   admitAcl,
   admitSharedAcl,

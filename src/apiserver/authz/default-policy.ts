@@ -133,7 +133,7 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
     'muster:host-agent',
     buildRole(
       { verbs: readVerbs, apiGroups: ['muster.dev'], resources: ['*'] },
-      { verbs: ['get'], apiGroups: ['muster.dev'], resources: ['images/content'] },
+      { verbs: ['get'], apiGroups: ['muster.dev'], resources: ['images/content', 'instances/state'] },
       {
         verbs: ['update'],
         apiGroups: ['muster.dev'],

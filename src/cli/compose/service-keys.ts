@@ -23,10 +23,13 @@ import {
 import { splitCommand } from './split-command.ts';
 import type { Scope } from './substitute.ts';
 import { readSeconds, readSize } from './units.ts';
+import { nameInstance } from './read-names.ts';
 
 export const noBuilds = 'Muster does not build images: push the image to a registry, and set "image"';
 export const oneNetwork =
   'all services are on the network of the profile "default"; use a NetworkACL to isolate them';
+
+const maxDependencies = 16;
 
 /** The rule for a key that the caller reads itself, because it involves files or other services. */
 const elsewhere: Rule = () => undefined;
@@ -243,19 +246,19 @@ function readDevices(setting: Setting): void {
   }
 }
 
-function readDependencies({ node, path, project, spec, note }: Setting): void {
-  const outcome =
-    spec.boot?.restartPolicy === 'Never' ? 'stays stopped, because of "restart"' : 'is restarted';
-  note(`all services start at once; one that exits because another is not ready ${outcome}`);
-  if (node.kind !== 'mapping') return;
-  const services = new Fields(node, path);
-  for (const name of services.names())
-    if (services.map(name).text('condition') === 'service_completed_successfully')
-      note(
-        project.oneShots.has(name)
-          ? `${name} is expected to run once, and does, but this service does not wait for it`
-          : `${name} is expected to run once, but ${alwaysRestarted}`,
-      );
+function readDependencies(setting: Setting): void {
+  const { node, path, note, project, spec } = setting;
+  const services = node.kind === 'mapping' ? new Fields(node, path) : undefined;
+  const names = (services?.names() ?? listTexts(setting)).filter((name) => {
+    const options = services?.map(name);
+    if (options?.flag('restart') === true) note(`this service is not restarted with ${name}`);
+    if (options?.text('condition') === 'service_completed_successfully' && !project.oneShots.has(name))
+      note(`${name} is expected to run once, but ${alwaysRestarted}`);
+    return options?.flag('required') !== false;
+  });
+  if (names.length > maxDependencies) note(`only the first ${maxDependencies} are waited for`);
+  if (names.length > 0)
+    setByPath(spec, ['boot', 'after'], [...new Set(names.map(nameInstance))].slice(0, maxDependencies));
 }
 
 function readNetworks({ node, path, note }: Setting): void {

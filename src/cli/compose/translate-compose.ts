@@ -264,6 +264,7 @@ async function buildSpec(
 ): Promise<{ readonly spec: InstanceSpec; readonly created: readonly Secret[] }> {
   const { project, scope, options, linkAliases } = translation;
   const spec = translateService(service, project, scope, project.oneShots.has(name));
+  dropSkippedDependencies(service, spec, translation);
   const variables = await readEnvironment(service, scope, options.readEnvFile);
   const created = await addSecrets(name, service, { spec, ofFiles: variables.ofFiles }, translation);
   const config = { ...variables.config, ...spec.config };
@@ -287,6 +288,26 @@ async function buildSpec(
     ...(Object.keys(config).length > 0 && { config }),
   };
   return { spec: { ...spec, ...optional }, created };
+}
+
+/** An instance would wait forever for a service that does not become an object. */
+function dropSkippedDependencies(
+  service: Fields,
+  { boot }: InstanceSpec,
+  { project, scope }: Translation,
+): void {
+  if (boot?.after === undefined) return;
+  const services = project.fields.map('services');
+  const quiet = { ...scope, note: () => undefined };
+  boot.after = boot.after.filter((wanted) => {
+    const name = services.names().find((one) => nameInstance(one) === wanted);
+    if (name !== undefined && explainSkipping(services.map(name), quiet) === undefined) return true;
+    scope.note(
+      service.pathOf('depends_on'),
+      `${wanted} is skipped or missing, so this service does not wait for it`,
+    );
+    return false;
+  });
 }
 
 /** Returns the Secrets for `secrets` and `env_file`, and references them in the spec. */

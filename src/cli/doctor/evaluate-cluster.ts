@@ -18,8 +18,11 @@ import { evaluateCeph } from './evaluate-ceph.ts';
 import { evaluateNetworks } from './evaluate-networks.ts';
 import { evaluateBackups, evaluateUpgrade, evaluateTrash } from './evaluate-upkeep.ts';
 import { evaluateZfs } from './evaluate-zfs.ts';
+import type { InstanceSet } from '../../api/generated/instance-set.ts';
+import { evaluateSurvivable } from './evaluate-survival.ts';
 
 export interface ClusterReading {
+  readonly sets?: readonly InstanceSet[];
   /** The member that responded has no quorum, so all objects may be stale. */
   readonly lacksQuorum?: boolean;
   readonly cluster: Cluster | undefined;
@@ -62,6 +65,7 @@ export function evaluateCluster(reading: ClusterReading): readonly Finding[] {
     ...(reading.backups === undefined
       ? []
       : evaluateBackups(reading.backups.schedules, reading.backups.nowMs)),
+    ...[...reading.instances, ...(reading.sets ?? [])].flatMap(evaluateSurvivable),
     ...evaluateTrash(reading.cluster),
     ...evaluateUpgrade(reading.cluster, reading.members),
     ...reading.others.flatMap(evaluateHealth),

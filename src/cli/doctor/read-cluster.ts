@@ -15,6 +15,7 @@ import {
   replicators,
   storagePools,
   storageVolumes,
+  instanceSets,
 } from '../../api/generated/resources.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { clusterName } from '../../api/names.ts';
@@ -50,6 +51,7 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     clusterApi.list(cephDisks, anyState, signal).catch(() => undefined),
   ]);
   const volumes = await clusterApi.list(storageVolumes, anyState, signal).catch(() => undefined);
+  const sets = await clusterApi.list(instanceSets, anyState, signal).catch(() => undefined);
   // A volume without a member is not a problem: it is only waiting for its first instance.
   const troubled = (volumes?.items ?? []).filter(
     ({ status }) => status?.member !== undefined && !isTrue(status, 'Ready'),
@@ -64,6 +66,7 @@ export async function readCluster(connection: ClusterConnection): Promise<Cluste
     cluster: foundClusters.items.find(({ metadata }) => metadata.name === clusterName),
     members: foundMembers.items,
     instances: foundInstances.items,
+    sets: sets?.items ?? [],
     networks: nets.items,
     ceph: cephs?.items[0],
     cephDisks: disks?.items ?? [],

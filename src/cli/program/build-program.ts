@@ -106,13 +106,26 @@ function addKubeconfigCommands(program: Command): void {
 }
 
 function addExplainCommands(program: Command): void {
-  program
-    .command('explain')
-    .description("explain the cluster's decisions")
+  const explain = program.command('explain').description("explain the cluster's decisions");
+  explain
     .command('placement <instance>')
     .description('list each member with the reason why it was or was not chosen')
     .addOption(namespaceOption())
     .action(doesInCluster(async () => (await import('../explain.ts')).explainPlacement));
+  explain
+    .command('loss [member]')
+    .description(
+      'show what would happen to each instance if a member failed; by default for each member in turn',
+    )
+    .option('--failure-domain <name>', 'all members of this failure domain fail at once')
+    .addOption(
+      new Option('-o, --output <form>', 'output format').choices(['table', 'json', 'yaml']).default('table'),
+    )
+    .addHelpText(
+      'after',
+      '\nExit code: 0 all instances survive, 3 some stay down, 4 a spec.mustSurvive is not met, 5 the quorum is lost.',
+    )
+    .action(doesInCluster(async () => (await import('../explain-loss.ts')).explainLoss));
 }
 
 function addDoctorCommand(program: Command): void {

@@ -12,7 +12,7 @@ import { findRunLease, healableCondition } from '../../api/healing/run-lease.ts'
 import { keyOf } from '../../api/resource.ts';
 import type { Draft } from '../../reconcilers/draft.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import { decideLease, evaluateTakeover } from '../../reconcilers/healing/lease.ts';
+import { decideLease, evaluateTakeover, chooseTrust } from '../../reconcilers/healing/lease.ts';
 import { adviseFencing, evaluateMember, type Healing } from '../../reconcilers/healing/member-healing.ts';
 import { orderByTurns } from '../../reconcilers/healing/order-by-turns.ts';
 import { findRescue, healOn, type Rescue } from '../../reconcilers/healing/rescue.ts';
@@ -97,8 +97,7 @@ export class Healer {
   #listCases(member: Member): readonly Case[] {
     const { clock, devicesOf, instancesOn, evaluateHealable, settings } = this.#deps;
     const { name } = member.metadata;
-    const least = settings().requireFencing ? 'Watchdog' : 'Guard';
-    const trusts = devicesOf(name).length > 0 ? 'Nothing' : least;
+    const trusts = chooseTrust(settings().requireFencing, devicesOf(name));
     const seenMs = new Map<string, number>();
     const cases = orderWaiting(instancesOn(name))
       .filter(({ metadata }) => !isDeleting(metadata))

@@ -1,29 +1,23 @@
-import { bootSettings, healingSettings } from '../../api/defaults.ts';
+import { healingSettings } from '../../api/defaults.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { storageVolumes } from '../../api/generated/resources.ts';
-import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
-import { findOutage } from '../../api/healing/outage.ts';
-import { isCopiedIn, isSuperseded } from '../../api/healing/standby.ts';
 import { clusterName } from '../../api/names.ts';
-import { evacuationMode } from '../../api/placement/evacuation.ts';
-import { keyBeside, keyOf } from '../../api/resource.ts';
+import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
-import { evaluateHealable, wantsHealing, type HealableFacts } from '../../reconcilers/healing/healable.ts';
+import { wantsHealing } from '../../reconcilers/healing/healable.ts';
 import { isBeingHealed } from '../../reconcilers/healing/lease.ts';
-import { findRootDisk, volumesOf } from '../../reconcilers/instance/devices.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { isOtherSpec } from '../../runtime/what-changed.ts';
 import { createWorkQueue } from '../../runtime/work-queue.ts';
 import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
-import { findSharedPool, listSharedVolumes } from '../views/shared-storage.ts';
 import { onChange } from '../views/wakers.ts';
 import type { World } from '../views/world.ts';
 import type { FenceAgents } from './fence-agents.ts';
 import { Healer, type HealerDeps } from './healer.ts';
 import { createPowerCuts } from './power-cuts.ts';
+import { viewFailure } from '../views/failure-view.ts';
 
 const name = 'healing';
 const deadlineMs = 60_000;
@@ -80,7 +74,8 @@ function viewWorld(
   world: World,
   { clock }: ControllerTools,
 ): Omit<HealerDeps, keyof ControllerTools | 'powerCuts'> {
-  const { informers, indexes, assumed, database, findPlace, ledger, references } = world;
+  const { informers, indexes, assumed, database, findPlace, ledger } = world;
+  const { bootOf, evaluateHealable } = viewFailure(world, clock);
   const { clusters, instances, members } = informers;
   const settings = () => healingSettings(clusters.get(clusterName));
   return {
@@ -98,44 +93,7 @@ function viewWorld(
       indexes.fenceDevicesByMember.of(member).toSorted((a, b) => compareText(keyOf(a), keyOf(b))),
     listBeingHealed: () => instances.list().filter((one) => isBeingHealed(one, clock.now())),
     listHealed: () => instances.list().filter(({ status }) => status?.healed !== undefined),
-    bootOf: (instance) => bootSettings(references.expand(instance).boot),
-    evaluateHealable: (instance) => evaluateHealable(instance, gatherFacts(world, instance, clock.now())),
-  };
-}
-
-function gatherFacts(
-  { informers, indexes, references }: World,
-  instance: Instance,
-  nowMs: number,
-): HealableFacts {
-  const { clusters, images, members, profiles } = informers;
-  const devices = references.devicesOf(instance);
-  const member = members.get(instance.status?.member ?? '');
-  const outage = member && findOutage(member);
-  const isFree = (volume: StorageVolume): boolean =>
-    findSharedPool(informers, volume.spec.pool)?.spec.driver === 'cephfs' ||
-    references.countUsers(storageVolumes, keyOf(volume)) === 1;
-  const copy = instance.spec.standby && instance.status?.standby?.copy;
-  const copied = (copy?.volumes ?? [])
-    .flatMap((one) => informers.storageVolumes.get(keyBeside(instance, one.name)) ?? [])
-    .filter((volume) => isCopiedIn(copy, volume));
-  return {
-    devices,
-    isHealingOn: healingSettings(clusters.get(clusterName)).thresholdMs > 0,
-    evacuation: evacuationMode(instance, (profile) => profiles.get(keyBeside(instance, profile))),
-    hasImage: images.get(keyBeside(instance, instance.spec.image ?? '')) !== undefined,
-    hasSnapshots: indexes.snapshotsBySource
-      .of(keyOf(instance))
-      .some(({ spec }) => spec.of.kind === 'Instance'),
-    isPoolShared: findSharedPool(informers, findRootDisk(devices)?.pool) !== undefined,
-    freeVolumes: [...listSharedVolumes(informers, instance, devices), ...copied]
-      .filter(isFree)
-      .map(({ metadata }) => metadata.name),
-    isCopySuperseded: isSuperseded(
-      copy,
-      instance,
-      copied.filter(({ metadata }) => volumesOf(devices).includes(metadata.name)),
-    ),
-    lastHeardMs: outage === undefined ? nowMs : Date.parse(outage),
+    bootOf,
+    evaluateHealable,
   };
 }

@@ -6,7 +6,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { listCopiedDisks, nameStandbySnapshot } from '../../api/healing/standby.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
-import { planStandby, describeStandby } from '../../reconcilers/healing/standby.ts';
+import { planStandby, describeStandby, type StandbyFacts } from '../../reconcilers/healing/standby.ts';
 import { findRootDisk } from '../../reconcilers/instance/devices.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
@@ -62,27 +62,35 @@ function isConcerned(instance: Instance | undefined): instance is Instance {
   return (spec?.standby ?? status?.standby ?? findCondition(status, freshCondition)) !== undefined;
 }
 
-async function reconcileStatus(
+export function gatherStandbyFacts(
   { informers, findPlace, references }: World,
+  instance: Instance,
+  nowMs: number,
+): StandbyFacts {
+  const pool = findRootDisk(references.devicesOf(instance))?.pool;
+  return {
+    findPlace,
+    nowMs,
+    volumes: listCarriedVolumes(instance, { informers, references }),
+    localPool: findSharedPool(informers, pool) === undefined ? pool : undefined,
+    allowedGroups: findAllowedGroups(informers, instance),
+    getMember: (member) => informers.members.get(member),
+    listMembers: () => informers.members.list(),
+  };
+}
+
+async function reconcileStatus(
+  world: World,
   { clock, clusterApi, events }: Tools,
   stored: Instance,
   signal: AbortSignal,
 ): Promise<Instance> {
   const nowMs = clock.now();
-  const pool = findRootDisk(references.devicesOf(stored))?.pool;
-  const volumes = listCarriedVolumes(stored, { informers, references });
-  const { standby, problem } = planStandby(stored, {
-    findPlace,
-    nowMs,
-    volumes,
-    localPool: findSharedPool(informers, pool) === undefined ? pool : undefined,
-    allowedGroups: findAllowedGroups(informers, stored),
-    getMember: (member) => informers.members.get(member),
-    listMembers: () => informers.members.list(),
-  });
+  const facts = gatherStandbyFacts(world, stored, nowMs);
+  const { standby, problem } = planStandby(stored, facts);
   const status = { ...structuredClone(stored.status), standby };
   const draft = { ...stored, status };
-  const fresh = describeStandby(draft, problem, { nowMs, volumes });
+  const fresh = describeStandby(draft, problem, facts);
   if (fresh === undefined)
     status.conditions = status.conditions?.filter(({ type }) => type !== freshCondition);
   else setCondition(status, { type: freshCondition, ...fresh }, nowMs);

@@ -3,7 +3,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import { clusterName } from '../../api/names.ts';
 import { demandOf, readBytes } from '../../api/placement/demand.ts';
 import { evacuationMode } from '../../api/placement/evacuation.ts';
-import { formatKey } from '../../api/resource.ts';
+import { formatKey, keyBeside } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { RebalanceDeps } from '../../reconcilers/maintenance/rebalance.ts';
 import type { InformerChange } from '../../runtime/informer.ts';
@@ -12,12 +12,12 @@ import { listSharedVolumes } from './shared-storage.ts';
 import { listStranded } from './stranded-volumes.ts';
 import type { World } from './world.ts';
 import { totalMemoryBytes } from '../../api/placement/allocatable.ts';
+import type { BootOf } from '../../api/instance/boot-sequence.ts';
+import { type FindDependency, afterDependencies } from '../../api/instance/dependencies.ts';
 
 /** The inputs for planning evacuations, restores and rebalancing. */
-export function viewMaintenance(
-  { informers, indexes, ledger, references, findPlace }: World,
-  clock: Clock,
-): RebalanceDeps {
+export function viewMaintenance(world: World, clock: Clock): RebalanceDeps {
+  const { informers, indexes, ledger, references, findPlace } = world;
   const { clusters, instances, members, profiles } = informers;
   return {
     findPlace,
@@ -31,7 +31,7 @@ export function viewMaintenance(
     forwardsIn: (namespace) =>
       informers.forwards.list().filter(({ metadata }) => metadata.namespace === namespace),
     devicesOf: (instance) => references.expand(instance).devices,
-    bootOf: (instance) => bootSettings(references.expand(instance).boot),
+    bootOf: viewBoot(world).bootOf,
     modeOf: (instance) =>
       evacuationMode(instance, (name) => profiles.get(formatKey({ ...instance.metadata, name }))),
     rebalancing: () => rebalancingSettings(clusters.get(clusterName)?.spec?.rebalancing),
@@ -50,6 +50,21 @@ export function viewMaintenance(
     allocatableOf: ({ metadata }) => ledger.getHost(metadata.name) ?? { cpus: 0, memoryBytes: 0 },
     nowMs: () => clock.now(),
   };
+}
+
+export function viewBoot({ indexes, informers, references }: World): {
+  readonly bootOf: BootOf;
+  readonly findDependency: FindDependency;
+} {
+  const findDependency: FindDependency = (instance, name) => {
+    const found = informers.instances.get(keyBeside(instance, name));
+    return found === undefined ? indexes.instancesBySet.of(keyBeside(instance, name)) : [found];
+  };
+  const bootOf = afterDependencies(
+    (instance) => bootSettings(references.expand(instance).boot),
+    findDependency,
+  );
+  return { bootOf, findDependency };
 }
 
 /** The members whose evacuation or restore a change of an instance advances. */

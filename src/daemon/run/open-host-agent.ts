@@ -1,5 +1,12 @@
 import { healingSettings } from '../../api/defaults.ts';
-import { cephDisks, clusterLinks, clusters, images, members } from '../../api/generated/resources.ts';
+import {
+  cephDisks,
+  clusterLinks,
+  clusters,
+  images,
+  members,
+  instances,
+} from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { GitFetcher } from '../../api/cluster/git.ts';
 import { agentComponent } from '../../api/names.ts';
@@ -46,6 +53,7 @@ import { createTrashContent } from '../../subresources/trash-content.ts';
 import type { MemberContext } from './member-context.ts';
 import { runTogether } from './run-together.ts';
 import { createStatusGate, type StatusGate } from './status-gate.ts';
+import { resourcePath } from '../../api/resource.ts';
 
 export interface HostAgentDeps {
   readonly clusterApi: ClusterApi;
@@ -297,7 +305,9 @@ async function runAgent(
     openLinkedSource: (link, resource, metadata) =>
       openRemoteSource(linkEndpoint(endpoint, link), resource, { metadata }),
     askLinked: (link, path) => askLinked(endpoint, link, path, clock),
-    isReady: (until) => isReady(readiness, clock, until),
+    isReady: (until) => answers(readiness, '/readyz', clock, until),
+    confirmRunning: ({ metadata }, until) =>
+      answers(readiness, `${resourcePath(instances, metadata)}/state`, clock, until).catch(() => false),
     databaseDisk: {
       level: () => disk.report.level,
       subscribe: (changed) => disk.subscribe(changed),
@@ -323,10 +333,15 @@ function createAgentEvents(
 
 const readyMs = 2_000;
 
-/** Whether `/readyz` answers 200. The deadline keeps a hung API from blocking the check. */
-async function isReady(connection: ApiConnection, clock: Clock, signal: AbortSignal): Promise<boolean> {
-  using deadline = createDeadline(clock, readyMs, 'checking whether this member is ready', signal);
-  const response = await connection.send({ method: 'GET', path: '/readyz', headers: {} }, deadline.signal);
+/** Whether a GET of the path returns 200. The deadline keeps a hung API from blocking the check. */
+async function answers(
+  connection: ApiConnection,
+  path: string,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<boolean> {
+  using deadline = createDeadline(clock, readyMs, `asking for ${path}`, signal);
+  const response = await connection.send({ method: 'GET', path, headers: {} }, deadline.signal);
   response.resume();
   return response.statusCode === 200;
 }

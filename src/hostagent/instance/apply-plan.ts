@@ -13,16 +13,23 @@ import { prepareSeed, type SeedDeps } from './cloud-init/prepare-seed.ts';
 import { hasEndedByItself } from './plan-with-restarts.ts';
 import type { InstanceParts } from './spec/resolve-instance.ts';
 import type { BootOrder } from './start/boot-order.ts';
+import type { RestartPolicy } from './start/restart-policy.ts';
 import { findStartObstacle, type StartObstacleDeps } from './start/start-obstacle.ts';
+import { type DependencyDeps, findAwaitedDependency } from './start/await-dependencies.ts';
 
 export type ApplyPlanDeps = PrepareStepDeps & Uses<'disks' | 'memberName'> & Watches<'members'>;
 
 /** The live changes of a running instance. They are independent of each other. */
 const changes: ReadonlySet<PlannedStep['action']> = new Set(['freeze', 'plug', 'thaw', 'unplug', 'update']);
 
-type PrepareStepDeps = TemplateDeps &
+type PrepareStepDeps = DependencyDeps &
+  TemplateDeps &
   SeedDeps &
-  StartObstacleDeps & { readonly bootOrder: BootOrder; readonly devices: DeviceDrivers };
+  StartObstacleDeps & {
+    readonly bootOrder: BootOrder;
+    readonly devices: DeviceDrivers;
+    readonly restarts: RestartPolicy;
+  };
 
 /**
  * Applies the steps of the pass's plan. Returns false if some were skipped, with the reason in the pass, and
@@ -158,6 +165,11 @@ async function prepareStart(
     pass.plan = { steps: [], wait: { reason: 'Queued', ms: waitMs } };
     return undefined;
   }
+  const isRestart = hasEndedByItself(pass.observed) && pass.lifecycle?.exit === undefined;
+  // A restart after a crash does not wait, so that a failed dependency cannot keep the instance down.
+  const hasCrashed = isRestart && deps.restarts.hasSeenRunning(uidOf(pass.stored));
+  const awaited = hasCrashed ? undefined : await findAwaitedDependency(deps, pass.stored, signal);
+  if (awaited !== undefined) return awaited;
   const trouble = await writeTemplates(deps, pass, signal);
   if (trouble !== undefined) return trouble;
   const cloudSeed = await prepareSeed(deps, pass, parts, signal);
@@ -167,7 +179,6 @@ async function prepareStart(
     if (isTrouble(answer)) return answer;
     attachments[device.spec.id] = answer;
   }
-  const isRestart = hasEndedByItself(pass.observed) && pass.lifecycle?.exit === undefined;
   const obstacle = await findStartObstacle(deps, pass.stored, { isRestart }, signal);
   if (obstacle !== undefined) return obstacle;
   await deps.driver.supply(planned.name, parts.inputs && pass.inputs?.values, signal);

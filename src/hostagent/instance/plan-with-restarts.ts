@@ -48,6 +48,7 @@ export function planWithRestarts(
   rootfs: string | undefined,
 ): InstancePlan {
   const isUp = observed?.state === 'Running';
+  if (isUp) restarts.noteRunning(observed.uid);
   const spec =
     resolution.kind === 'resolved' && rootfs !== undefined
       ? buildSpec({ stored, hostName, disk, rootfs, parts: resolution.parts })

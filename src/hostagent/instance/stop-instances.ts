@@ -3,7 +3,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import { expandInstance } from '../../api/instance/expand-instance.ts';
 import { defaultNamespace } from '../../api/names.ts';
-import { formatKey, keyOf } from '../../api/resource.ts';
+import { keyOf, keyBeside } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -12,6 +12,7 @@ import type { InstanceDriver } from './driver.ts';
 import type { InstanceRecords } from './instance-records.ts';
 import { instanceHostName, parseInstanceHostName, volumeName } from './names.ts';
 import { planEnd } from './plan.ts';
+import { afterDependencies, indexDependencies } from '../../api/instance/dependencies.ts';
 
 /** How an instance is stopped when its host shuts down. */
 export interface StopOrder {
@@ -39,12 +40,14 @@ export function listStopOrders(
   profiles: readonly Profile[],
 ): ReadonlyMap<string, StopOrder> {
   const byKey = new Map(profiles.map((profile) => [keyOf(profile), profile]));
+  const bootOf = afterDependencies((instance) => {
+    const expansion = expandInstance(instance, (name) => byKey.get(keyBeside(instance, name)));
+    return bootSettings(expansion.kind === 'expanded' ? expansion.instance.boot : (instance.spec.boot ?? {}));
+  }, indexDependencies(instances));
   return new Map(
     instances.map((instance) => {
       const { name, namespace = defaultNamespace } = instance.metadata;
-      const expansion = expandInstance(instance, (of) => byKey.get(formatKey({ namespace, name: of })));
-      const boot = expansion.kind === 'expanded' ? expansion.instance.boot : (instance.spec.boot ?? {});
-      const { priority, stopSeconds } = bootSettings(boot);
+      const { priority, stopSeconds } = bootOf(instance);
       return [instanceHostName(namespace, name), { priority, graceMs: stopSeconds * 1_000 }];
     }),
   );

@@ -40,7 +40,7 @@ export async function findHold(
     const plan = await requestPlan(deps, repository, next, signal);
     const isHarmful = (type: EffectType): boolean => {
       const level = levelOfEffects([type]);
-      return level !== 'failure' && exceedsLevel(level, allowed);
+      return type === 'AtRisk' || (level !== 'failure' && exceedsLevel(level, allowed));
     };
     if (!effectTypes.some((type) => plan.counts[type] !== undefined && isHarmful(type))) return undefined;
     return { commit, summary: describeCounts(plan.counts), plan: listLines(plan) };

@@ -28,6 +28,7 @@ import { findTarget } from '../../reconcilers/move/obstacles.ts';
 import { orderWaiting } from '../../reconcilers/placement/waiting-order.ts';
 import type { Scenario } from '../scenario.ts';
 import { StoredInformer } from '../stored-informer.ts';
+import { followSurvival } from './survival.ts';
 import { assumeImported } from './assume-ready.ts';
 import { findHostProblem, findNicProblem, readOnHost } from './host-view.ts';
 import { findInputProblem, readInputs } from './input-effects.ts';
@@ -104,6 +105,10 @@ export class ControllerForecast implements Disposable {
       if (index % instancesPerTurn === instancesPerTurn - 1) await letOthersWork();
       await this.#place(instance);
     }
+  }
+
+  followSurvival(): Promise<void> {
+    return followSurvival(this.#scenario, this.#world, this.#instances, this.#clock);
   }
 
   async #place(instance: Instance): Promise<void> {

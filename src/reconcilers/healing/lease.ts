@@ -1,6 +1,7 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { findRunLease, runLeaseMs, watchdogResetMs, type RunLease } from '../../api/healing/run-lease.ts';
 import type { MemberStatusHealing } from '../../api/generated/member.ts';
+import type { FenceDevice } from '../../api/generated/fence-device.ts';
 
 // Allows for the guard to notice the expiry and kill the instance, and for clock rates that differ by up to 10%.
 const marginMs = 8_000;
@@ -28,6 +29,15 @@ export interface TakeoverFacts {
   readonly isOff: boolean;
   /** The weakest enforcer of a lease whose expiry proves that the instance has stopped. With `Nothing`, the host must be off. */
   readonly trusts: 'Guard' | 'Nothing' | 'Watchdog';
+}
+
+/** The instances of a member with a fence device are healed only once its host is off. */
+export function chooseTrust(
+  requiresFencing: boolean,
+  devices: readonly FenceDevice[],
+): TakeoverFacts['trusts'] {
+  if (devices.length > 0) return 'Nothing';
+  return requiresFencing ? 'Watchdog' : 'Guard';
 }
 
 /** Waits for the lease to expire even if the host is reported to be off, because devices and operators can be wrong. */

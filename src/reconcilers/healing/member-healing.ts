@@ -68,9 +68,7 @@ function findDelay(
   if (silentMs < settings.thresholdMs)
     return `healing begins after ${settings.thresholdMs / 1_000} s without a heartbeat`;
   const others = listOthers();
-  const failed =
-    1 + others.filter((other) => isUnheard(other) && other.status?.shutDownAt === undefined).length;
-  if (2 * failed > others.length + 1) {
+  if (areMostUnreachable([member, ...others], [member.metadata.name])) {
     return `most members are unreachable, so the fault may be on the leader; ${adviseFencing(member)}`;
   }
   const busy = others.filter(
@@ -79,6 +77,14 @@ function findDelay(
   return busy < settings.maxMembers
     ? undefined
     : `healing.maxMembers is ${settings.maxMembers}, and other members are being healed first`;
+}
+
+/** Counts the members in `lost`, and those that are offline without having announced a shutdown. */
+export function areMostUnreachable(members: readonly Member[], lost: readonly string[]): boolean {
+  const failed = members.filter(
+    (one) => lost.includes(one.metadata.name) || (isUnheard(one) && one.status?.shutDownAt === undefined),
+  );
+  return 2 * failed.length > members.length;
 }
 
 export function adviseFencing({ metadata: { name } }: Member): string {

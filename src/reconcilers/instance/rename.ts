@@ -9,6 +9,7 @@ import { isHeirOf } from '../../api/placement/is-heir-of.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import { blocked, settled, type Step } from '../step.ts';
+import { findOwningSet } from '../../api/instance/instance-set.ts';
 
 export interface TakeOverDeps {
   /** Looks up an instance in the same namespace. */
@@ -131,4 +132,12 @@ export function renameTargets(forward: NetworkForward, former: string, heir: str
     target.instance === former ? { ...target, instance: heir } : target,
   );
   return { ...forward, spec: { ...forward.spec, targets } };
+}
+
+/** Returns the instance with the new name in `spec.boot.after`. A replica follows its set's template instead. */
+export function renameDependency(instance: Instance, former: string, heir: string): Instance {
+  const { boot } = instance.spec;
+  if (boot?.after?.includes(former) !== true || findOwningSet(instance) !== undefined) return instance;
+  const after = [...new Set(boot.after.map((name) => (name === former ? heir : name)))];
+  return { ...instance, spec: { ...instance.spec, boot: { ...boot, after } } };
 }

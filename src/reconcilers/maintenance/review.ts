@@ -5,7 +5,7 @@ import type { MaintenanceReview, MaintenanceReviewStatus } from '../../api/gener
 import type { Member } from '../../api/generated/member.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
 import { readyCondition } from '../../api/report-condition.ts';
-import { keyOf } from '../../api/resource.ts';
+import { keyOf, keyBeside } from '../../api/resource.ts';
 import type { Draft } from '../draft.ts';
 import { isDeleting } from '../finalizers.ts';
 import { foreseeFailure, type FailureDeps } from '../healing/foresee-failure.ts';
@@ -15,15 +15,21 @@ import { isStopMode } from './find-tie.ts';
 import { describeEntry, Round, type Entry } from './plan.ts';
 import { planMember } from './plan-member.ts';
 import { describeBalance, planRebalance, type RebalanceDeps } from './rebalance.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { NetworkForward } from '../../api/generated/network-forward.ts';
+import { type Loss, type Workload, covers, findUnmet, listLosses } from '../healing/survival.ts';
 
 export interface ReviewDeps extends FailureDeps, RebalanceDeps {
   readonly removal: RemovalFacts;
+  readonly listInstances: () => readonly Instance[];
+  readonly listForwards: () => readonly NetworkForward[];
+  readonly listWorkloads: () => readonly Workload[];
   /** Runs a query as if the member had the given state. */
   readonly supposing: <T>(member: Member, ask: () => T) => T;
   readonly remove: (signal: AbortSignal) => Promise<void>;
 }
 
-interface Plan extends Pick<MaintenanceReviewStatus, 'obstacles' | 'quorumProblem'> {
+interface Plan extends Pick<MaintenanceReviewStatus, 'loss' | 'obstacles' | 'quorumProblem'> {
   readonly instances: readonly NonNullable<MaintenanceReviewStatus['instances']>[number][];
   readonly message: string;
 }
@@ -49,12 +55,15 @@ export const answer: Step<Draft<MaintenanceReview>, ReviewDeps> = {
       return { kind: 'settled', message: said.message };
     const plan = spec.action === 'Rebalance' ? reviewRebalance(deps) : reviewMember(spec, deps);
     if (plan === undefined)
-      return blocked('MemberNotFound', `member "${spec.member ?? ''}" does not exist`, true);
+      return spec.failureDomain === undefined
+        ? blocked('MemberNotFound', `member "${spec.member ?? ''}" does not exist`, true)
+        : blocked('MemberNotFound', `no member is in failure domain "${spec.failureDomain}"`, true);
     const byAction = Map.groupBy(plan.instances, ({ action }) => action);
     status.instances = plan.instances.slice(0, shownMax);
     status.counts = Object.fromEntries([...byAction].map(([action, those]) => [action, those.length]));
     status.quorumProblem = plan.quorumProblem;
     status.obstacles = plan.obstacles;
+    status.loss = plan.loss;
     return { kind: 'settled', message: plan.message };
   },
 };
@@ -65,12 +74,16 @@ function reviewRebalance(deps: ReviewDeps): Plan {
 }
 
 function reviewMember(
-  { action, member: name = '', mode }: MaintenanceReview['spec'],
+  { action, failureDomain, member: name = '', mode }: MaintenanceReview['spec'],
   deps: ReviewDeps,
 ): Plan | undefined {
+  if (action === 'Fail') {
+    const [scope, wanted] = failureDomain === undefined ? ['Member', name] : ['FailureDomain', failureDomain];
+    const loss = listLosses(deps.listMembers()).find((one) => one.scope === scope && one.name === wanted);
+    return loss && reviewFailure(loss, deps);
+  }
   const member = deps.getMember(name);
   if (member === undefined) return undefined;
-  if (action === 'Fail') return reviewFailure(name, deps);
   if (action === 'Remove') return reviewRemoval(name, deps.removal);
   const evacuated = action === 'Evacuate';
   const supposed = { ...member, spec: { ...member.spec, evacuated, evacuation: { mode } } };
@@ -101,13 +114,31 @@ function listLeftDown(member: Member, entries: readonly Entry[], deps: ReviewDep
   return [...staying, ...unstarted].slice(0, shownMax);
 }
 
-function reviewFailure(name: string, deps: FailureDeps): Plan {
-  const { instances, quorumProblem } = foreseeFailure(name, deps);
+function reviewFailure(loss: Loss, deps: ReviewDeps): Plan {
+  const { fates, quorumProblem } = foreseeFailure(loss.members, deps);
+  const instances = [...fates.values()];
+  const isLeftEmpty = (forward: NetworkForward): boolean =>
+    (forward.status?.targets ?? []).length > 0 &&
+    forward.status?.targets?.every(
+      ({ instance }) => fates.get(keyBeside(forward, instance))?.action === 'Down',
+    ) === true;
+  const unmet = deps
+    .listWorkloads()
+    .filter((one) => covers(one, loss) && findUnmet(one, { fates }) !== undefined);
   const healed = instances.filter(({ action }) => action === 'Heal').length;
   const quorum = quorumProblem === undefined ? 'quorum is kept' : 'quorum is lost';
   return {
     instances,
     quorumProblem,
+    loss: {
+      members: [...loss.members],
+      keepRunning: deps
+        .listInstances()
+        .filter((one) => one.status?.state === 'Running' && !fates.has(keyOf(one))).length,
+      outages: instances.filter(({ action, stopped }) => action === 'Down' && stopped !== true).length,
+      forwards: deps.listForwards().filter(isLeftEmpty).map(keyOf).slice(0, shownMax),
+      unmet: unmet.map(({ object }) => `${object.kind} ${keyOf(object)}`).slice(0, shownMax),
+    },
     message: `${quorum}; instances healed: ${healed}, down: ${instances.length - healed}`,
   };
 }

@@ -148,6 +148,20 @@ export class Ledger {
     }
   }
 
+  /** Runs `ask`, which may give instances to other members one after another, and then restores the ledger. */
+  reassigning<T>(ask: (reassign: (key: string, member: string, volumes: readonly Claim[]) => void) => T): T {
+    using undo = new DisposableStack();
+    return ask((key, member, volumes) => {
+      const real = this.#bookings.get(key);
+      this.book(key, real && { ...real, member, target: undefined });
+      for (const claim of volumes) this.reservations.count(claim, 1);
+      undo.defer(() => {
+        for (const claim of volumes) this.reservations.count(claim, -1);
+        this.book(key, real);
+      });
+    });
+  }
+
   #count(key: string, booking: Booking, change: -1 | 1): void {
     this.reservations.count(booking, change);
     for (const name of listClaimed(booking)) {

@@ -94,7 +94,15 @@ export function planInstance(
 function adaptIdentity(facts: Facts, original: Instance, name: string, getProfile: GetProfile): Adapted {
   if (facts.request.isolated === true) {
     const notes = original.spec.security?.privileged === true ? ['it is not privileged while isolated'] : [];
-    return { spec: isolateSpec(original, selectKind(facts.contents.objects, profiles)), notes };
+    const { mustSurvive: _declared, ...spec } = isolateSpec(
+      original,
+      selectKind(facts.contents.objects, profiles),
+    );
+    if (spec.boot?.after === undefined) return { spec, notes };
+    // It would wait forever for an instance that is not restored with it.
+    const restored = selectKind(facts.contents.objects, instances).map(({ metadata }) => metadata.name);
+    const after = spec.boot.after.filter((one) => restored.includes(one));
+    return { spec: { ...spec, boot: { ...spec.boot, after } }, notes };
   }
   const spec = withOwnHardware(withoutHistory(original.spec));
   const key = `${facts.namespace}/${name}`;

@@ -10,14 +10,22 @@ import {
   instances,
   members,
   storagePools,
+  instanceSets,
 } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { formatMetrics, type MetricFamily } from './format-metrics.ts';
+import { survivableCondition } from '../../api/healing/survivable.ts';
 
 type Reading<T> = readonly [name: string, help: string, read: (object: T) => boolean | number | undefined];
 
 const holds = (type: string) => (object: Conditioned) => isTrue(object.status, type);
+
+const survivable: Reading<Conditioned> = [
+  'survivable',
+  'Whether it would survive the loss that its spec.mustSurvive names.',
+  ({ status }) => findCondition(status, survivableCondition) && isTrue(status, survivableCondition),
+];
 
 /** Formats cluster-wide metrics for Prometheus. Only the leader serves them, so that there is a single, current view. */
 export function formatCluster({ list }: Pick<StoreView, 'list'>, nowMs: number): string {
@@ -54,8 +62,9 @@ export function formatCluster({ list }: Pick<StoreView, 'list'>, nowMs: number):
       'muster_instance',
       list(instances).filter(({ metadata }) => !isDrillNamespace(metadata.namespace)),
       'name',
-      [['ready', 'Whether the instance matches its spec.', holds('Ready')]],
+      [['ready', 'Whether the instance matches its spec.', holds('Ready')], survivable],
     ),
+    ...describe('muster_instance_set', list(instanceSets), 'name', [survivable]),
     ...describe('muster_backup', list(backupSchedules), 'schedule', listBackupReadings(nowMs)),
     ...describe('muster_backup_drill', list(backupSchedules), 'schedule', listDrillReadings(nowMs)),
   ]);

@@ -10,5 +10,6 @@ export const cutOff = defineAction({
       seconds,
       () => run.world.setCutOff(member, true),
       () => run.world.setCutOff(member, false),
+      { isLoss: true },
     ),
 });

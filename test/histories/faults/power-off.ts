@@ -10,5 +10,6 @@ export const powerOff = defineAction({
       seconds,
       () => run.world.powerOff(member),
       () => run.world.start(member),
+      { isLoss: true },
     ),
 });

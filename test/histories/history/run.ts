@@ -6,6 +6,7 @@ import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { Resource } from '../../../src/api/resource.ts';
 import { describeError } from '../../../src/base/describe-error.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
+import { predictLoss } from '../checks/check-prediction.ts';
 import type { Observer } from '../record/observer.ts';
 import { Recording, type Command, type Promised } from '../record/recording.ts';
 import type { Mount, World } from '../world.ts';
@@ -110,6 +111,7 @@ export class Run {
     seconds: number,
     begin: () => Promise<void>,
     end: () => Promise<void>,
+    { isLoss = false } = {},
   ): Promise<void> {
     if (
       this.ending.signal.aborted ||
@@ -118,9 +120,11 @@ export class Run {
       return;
     const fault = { member, startMs: performance.now(), endMs: Infinity };
     this.recording.faults.push(fault);
+    const checkPrediction = isLoss ? await predictLoss(this, member) : undefined;
     this.say(`# ${member}: ${what}`);
     await begin();
     await sleep(seconds * 1_000, undefined, { signal: this.ending.signal }).catch(() => undefined);
+    checkPrediction?.();
     await end();
     this.say(`# ${member}: the fault ends`);
     fault.endMs = performance.now();

@@ -17,6 +17,7 @@ const required = [
   ),
   'cluster restored',
   'stray',
+  'predicted healing',
   'evacuate + roll-out',
   'move + restore',
   'move + power-off',
@@ -24,7 +25,12 @@ const required = [
 ];
 
 /** Returns the phases that the run has reached, and the pairs of actions that overlapped, as `ONE + OTHER`. */
-export function listReached({ observer, steps, disasters }: Recording): readonly string[] {
+export function listReached({
+  observer,
+  steps,
+  disasters,
+  checkedPredictions,
+}: Recording): readonly string[] {
   const phases = [
     ...observer.listChanges(kinds.instances).flatMap(({ after }) => {
       const { move, claim, healed } = after?.status ?? {};
@@ -41,6 +47,7 @@ export function listReached({ observer, steps, disasters }: Recording): readonly
     ...observer
       .listChanges(kinds.trashItems)
       .map(({ after }) => after && `trash ${isPruned(after.spec) ? 'Pruned' : after.spec.reason}`),
+    checkedPredictions > 0 ? 'predicted healing' : undefined,
     ...disasters.map(() => 'cluster restored'),
   ];
   const pairs = steps.flatMap((one, index) =>

@@ -84,6 +84,8 @@ export interface Probe {
 
 /** All that the checks know of a run. */
 export class Recording {
+  /** The number of healings that were compared with a prediction. */
+  checkedPredictions = 0;
   readonly observer: Observer;
   readonly steps: (Span & { readonly action: string })[] = [];
   readonly commands: Command[] = [];

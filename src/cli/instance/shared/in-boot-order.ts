@@ -7,6 +7,7 @@ import { expandPresent } from '../../../api/instance/expand-instance.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import type { WaitFlags } from '../../program/flags.ts';
 import { listIfAllowed } from './require-existing.ts';
+import { afterDependencies, indexDependencies } from '../../../api/instance/dependencies.ts';
 
 type Act = (instance: Instance) => Promise<void>;
 
@@ -30,7 +31,12 @@ export async function inBootOrder(
   await runByPriority(found, {
     direction,
     act,
-    bootOf: (instance) => bootSettings(isOrdered ? expandPresent(instance, getProfile).boot : {}),
+    bootOf: isOrdered
+      ? afterDependencies(
+          (instance) => bootSettings(expandPresent(instance, getProfile).boot),
+          indexDependencies(found),
+        )
+      : () => bootSettings({}),
     async pause(seconds, { metadata }) {
       console.error(`waiting ${seconds} s, the boot delay of ${metadata.name}`);
       await sleep(seconds * 1_000, undefined, { signal: connection.signal });

@@ -2,6 +2,9 @@
 export interface RestartPolicy {
   /** Records an unexpected exit. Idempotent for the same start. */
   noteExit(uid: string, startedAtMs: number, nowMs: number): Restart;
+  noteRunning(uid: string): void;
+  /** Whether this agent has seen the instance run. If not, it may have ended together with the agent. */
+  hasSeenRunning(uid: string): boolean;
   forget(uid: string): void;
 }
 
@@ -22,7 +25,10 @@ const longestDelayMs = 300_000;
 
 export function createRestartPolicy(): RestartPolicy {
   const known = new Map<string, Known>();
+  const seen = new Set<string>();
   return {
+    noteRunning: (uid) => void seen.add(uid),
+    hasSeenRunning: (uid) => seen.has(uid),
     noteExit(uid, startedAtMs, nowMs) {
       const last = known.get(uid);
       if (last?.startedAtMs === startedAtMs) {
@@ -38,6 +44,7 @@ export function createRestartPolicy(): RestartPolicy {
     },
     forget(uid) {
       known.delete(uid);
+      seen.delete(uid);
     },
   };
 }

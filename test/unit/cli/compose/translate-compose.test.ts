@@ -233,10 +233,9 @@ describe('cli/compose: translateCompose', () => {
     ['deploy: {resources: {reservations: {}}}', /^deploy.resources.reservations: /],
     ['restart: never', /^restart: "never" is not valid/],
     ['restart: "on-failure:3"', /^restart: the number of restarts is not limited/],
-    ['restart: "no", depends_on: [db]', /^depends_on: .* stays stopped/],
     ['volumes: ["/dev/ttyUSB0:/dev/ttyUSB0"]', /^volumes: "\/dev\/ttyUSB0" is ignored; add a device/],
     ['volumes: ["/dev/null:/etc/motd"]', /^volumes: "\/dev\/null" is ignored; add a device/],
-    ['depends_on: [db]', /^depends_on: all services start at once/],
+    ['depends_on: [db]', /^depends_on: db is skipped or missing/],
     ['ports: [80]', /^ports: 80 is ignored/],
     ['volumes: ["html/x:/srv"]', /^volumes: "html\/x" is ignored/],
     ['environment: {a b: c}', /^environment: .*is not a valid environment variable/],
@@ -313,6 +312,7 @@ services:
       once.map(({ metadata }) => metadata.name),
       ['job'],
     );
+    assert.match(JSON.stringify(objects.at(-1)), /"after":\["job","loop"\]/);
   });
 
   it('suggests no directory in the place of a socket', () => {

@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { findCondition } from '../../../../src/api/conditions.ts';
+import { indexDependencies } from '../../../../src/api/instance/dependencies.ts';
+import type { Image } from '../../../../src/api/generated/image.ts';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
 import { foreseeFailure, type FailureDeps } from '../../../../src/reconcilers/healing/foresee-failure.ts';
 import { buildCondition, buildMember } from '../../../support/build-objects.ts';
@@ -18,15 +21,30 @@ function buildMembers(text: string) {
   });
 }
 
-function buildHealable(name: string, heldBy: 'Guard' | 'Watchdog' = 'Guard'): Instance {
+function buildHealable(name: string, heldBy: 'Guard' | 'Watchdog' = 'Guard', after?: string[]): Instance {
   const conditions = [buildCondition('Healable', { reason: 'Recreatable', message: 'anew' })];
-  return buildRunning(name, { status: { conditions, runLease: { epoch: 1, heldBy } } });
+  const instance = buildRunning(name, { status: { conditions, runLease: { epoch: 1, heldBy } } });
+  return { ...instance, spec: { ...instance.spec, boot: { after } } };
 }
 
-const capacityForOne: FailureDeps['findPlace'] = (_instance, { planned }) =>
-  planned?.size === 0
-    ? { kind: 'found', member: 'b', message: '' }
-    : { kind: 'none', reason: '', message: 'full' };
+const heldBy = (name: string) => () => ({ status: { members: [{ name, state: 'Ready' }] } }) as Image;
+
+/** Member b has capacity for one instance. */
+function buildDeps(members: string, running: readonly Instance[]): FailureDeps {
+  let isFull = false;
+  return {
+    ...buildMaintenanceDeps(buildMembers(members), running),
+    findPlace: () =>
+      isFull ? { kind: 'none', reason: '', message: 'full' } : { kind: 'found', member: 'b', message: '' },
+    supposeLost: (_lost, ask) => ask(() => (isFull = true)),
+    evaluateHealable: ({ status }) => findCondition(status, 'Healable'),
+    findDependency: indexDependencies(running),
+    requiresFencing: () => false,
+    fenceDevicesOf: () => [],
+    imageOf: heldBy('b'),
+    findStorageLoss: () => undefined,
+  };
+}
 
 describe('reconcilers/healing/foresee-failure', () => {
   for (const [members, isLost] of [
@@ -38,14 +56,26 @@ describe('reconcilers/healing/foresee-failure', () => {
     ['A B C D- E-', true],
   ] as const) {
     it(`a fails among ${members}: the quorum ${isLost ? 'is lost, and nothing is healed' : 'holds'}`, () => {
-      const deps = buildMaintenanceDeps(buildMembers(members), [buildHealable('web')]);
-      const { quorumProblem, instances } = foreseeFailure('a', { ...deps, lacksFencing: () => false });
+      const { quorumProblem, fates } = foreseeFailure(['a'], buildDeps(members, [buildHealable('web')]));
       assert.deepEqual(
-        [quorumProblem !== undefined, instances[0]?.action],
+        [quorumProblem !== undefined, fates.get('default/web')?.action],
         [isLost, isLost ? 'Down' : 'Heal'],
       );
     });
   }
+
+  it('stops the healable instances of the other members when the quorum is lost', () => {
+    const { fates } = foreseeFailure(['b'], buildDeps('A B', [buildHealable('web'), buildRunning('plain')]));
+    assert.deepEqual(
+      [...fates.values()].map(({ name, reason }) => [name, reason]),
+      [['default/web', 'NoQuorum']],
+    );
+  });
+
+  it('heals nothing while most members are unreachable', () => {
+    const { fates } = foreseeFailure(['a', 'd', 'e'], buildDeps('a B c d e', [buildHealable('web')]));
+    assert.equal(fates.get('default/web')?.reason, 'Unconfirmed');
+  });
 
   const refused = buildCondition('Healable', { status: 'False', message: 'no image' });
   const cases: readonly (readonly [string, readonly Instance[], Partial<FailureDeps>, RegExp])[] = [
@@ -57,32 +87,39 @@ describe('reconcilers/healing/foresee-failure', () => {
       /^Down no image$/,
     ],
     ['needs a place', [buildHealable('web')], nowhere, /^Down no member can take it: no room$/],
+    ['gives room away once', [buildHealable('x'), buildHealable('y')], {}, /^Heal b anew;Down .*full$/],
     [
-      'gives room away once',
-      [buildHealable('x'), buildHealable('y')],
-      { findPlace: capacityForOne },
-      /^Heal b anew;Down .*full$/,
+      'needs another replica of the image',
+      [buildHealable('web')],
+      { imageOf: heldBy('a') },
+      /^Down b no other member has its image/,
+    ],
+    [
+      'needs the instances that it starts after',
+      [buildHealable('web', 'Guard', ['db']), buildRunning('db')],
+      {},
+      /^Down b it starts after db.*;Down healing/,
+    ],
+    [
+      'needs Ceph',
+      [buildHealable('web')],
+      { findStorageLoss: () => ({ message: 'no monitors', affects: () => true }) },
+      /^Down no monitors$/,
     ],
     [
       'takes a watchdog for proof, and no guard, where the cluster wants one',
       [buildHealable('x'), buildHealable('y', 'Watchdog')],
-      { lacksFencing: () => true },
+      { requiresFencing: () => true },
       /^Down the cluster could not verify.*;Heal b/,
     ],
   ];
   for (const [name, running, others, want] of cases) {
     it(name, () => {
-      const deps = {
-        ...buildMaintenanceDeps(buildMembers('A B C'), running),
-        lacksFencing: () => false,
-        ...others,
-      };
-      const fates = foreseeFailure('a', deps).instances.map(({ action, to, message }) => [
-        action,
-        to,
-        message,
-      ]);
-      assert.match(fates.map((words) => words.filter(Boolean).join(' ')).join(';'), want);
+      const { fates } = foreseeFailure(['a'], { ...buildDeps('A B C', running), ...others });
+      const words = [...fates.values()].map(({ action, to, message }) =>
+        [action, to, message].filter(Boolean).join(' '),
+      );
+      assert.match(words.join(';'), want);
     });
   }
 });

@@ -1,0 +1,2 @@
+/** The condition of an instance or a set with `spec.mustSurvive`. */
+export const survivableCondition = 'Survivable';

@@ -1,0 +1,145 @@
+import { systemClock } from '../base/clock.ts';
+import { ignoreReasons } from '../api/api-error.ts';
+import { sortNewestFirst } from '../api/cluster/restore-point.ts';
+import type { MaintenanceReviewSpec, MaintenanceReviewStatus } from '../api/generated/maintenance-review.ts';
+import { members, restorePoints } from '../api/generated/resources.ts';
+import { keyBeside } from '../api/resource.ts';
+import { formatTable } from '../base/format-table.ts';
+import { UsageError } from '../base/usage-error.ts';
+import { reviewMaintenance } from '../runtime/review-maintenance.ts';
+import type { ClusterConnection } from './shared/cluster-connection.ts';
+import { formatWhole } from './shared/output.ts';
+
+interface LossFlags {
+  readonly failureDomain?: string;
+  readonly output: 'json' | 'table' | 'yaml';
+}
+
+type Fate = NonNullable<MaintenanceReviewStatus['instances']>[number] & {
+  /** For an instance that is down: the time of its newest backup, if it has one. */
+  readonly backedUpAt?: string | undefined;
+};
+
+interface LossReport extends NonNullable<MaintenanceReviewStatus['loss']> {
+  readonly failureDomain?: string | undefined;
+  readonly keepsQuorum: boolean;
+  readonly quorumProblem?: string | undefined;
+  readonly instances: readonly Fate[];
+  /** The number of affected instances beyond the limit of a review. */
+  readonly notListed: number;
+}
+
+/** Limits the reviews that are in progress, because the leader answers each in one turn of its event loop. */
+const reviewsAtOnce = 4;
+
+export async function explainLoss(
+  connection: ClusterConnection,
+  member: string | undefined,
+  { failureDomain, output }: LossFlags,
+): Promise<void> {
+  const { clusterApi, signal } = connection;
+  if (member !== undefined && failureDomain !== undefined)
+    throw new UsageError('name a member or a failure domain, not both');
+  const specs: readonly MaintenanceReviewSpec[] =
+    (member ?? failureDomain) === undefined
+      ? (await clusterApi.list(members, {}, signal)).items.map(({ metadata }) => ({
+          action: 'Fail',
+          member: metadata.name,
+        }))
+      : [{ action: 'Fail', member, failureDomain }];
+  const backups = await readBackupTimes(connection);
+  const losses: LossReport[] = [];
+  for (let at = 0; at < specs.length; at += reviewsAtOnce) {
+    const some = specs.slice(at, at + reviewsAtOnce);
+    losses.push(
+      ...(await Promise.all(
+        some.map(async (spec) => toReport(spec, await reviewMaintenance(connection, spec), backups)),
+      )),
+    );
+  }
+  process.stdout.write(
+    output === 'table'
+      ? losses.map((one) => formatLoss(one, systemClock.now())).join('\n')
+      : formatWhole({ losses }, output),
+  );
+  process.exitCode = Math.max(...losses.map(exitCodeOf));
+}
+
+/** Returns the time of each instance's newest backup, by its key. */
+async function readBackupTimes({
+  clusterApi,
+  signal,
+}: ClusterConnection): Promise<ReadonlyMap<string, string>> {
+  const points = await clusterApi.list(restorePoints, {}, signal).catch(ignoreReasons('NotFound'));
+  return new Map(
+    sortNewestFirst(points?.items ?? [])
+      .toReversed()
+      .flatMap((point) =>
+        point.spec.items
+          .filter(({ kind, missing }) => kind === 'Instance' && missing !== true)
+          .map(({ name }) => [keyBeside(point, name), point.spec.takenAt] as const),
+      ),
+  );
+}
+
+function toReport(
+  { failureDomain }: MaintenanceReviewSpec,
+  { counts = {}, instances = [], loss, quorumProblem }: MaintenanceReviewStatus,
+  backups: ReadonlyMap<string, string>,
+): LossReport {
+  if (loss === undefined) throw new Error('the leader cannot predict a loss; upgrade all members first');
+  return {
+    failureDomain,
+    ...loss,
+    keepsQuorum: quorumProblem === undefined,
+    quorumProblem,
+    instances: instances.map((one) =>
+      one.action === 'Down' ? { ...one, backedUpAt: backups.get(one.name) } : one,
+    ),
+    notListed: Object.values(counts).reduce((sum, count) => sum + count, 0) - instances.length,
+  };
+}
+
+function exitCodeOf({ keepsQuorum, outages, unmet = [] }: LossReport): number {
+  if (!keepsQuorum) return 5;
+  if (unmet.length > 0) return 4;
+  return outages > 0 ? 3 : 0;
+}
+
+function formatLoss(loss: LossReport, nowMs: number): string {
+  const { failureDomain, forwards = [], instances, keepRunning, notListed, quorumProblem, unmet = [] } = loss;
+  const names = loss.members.join(', ');
+  const what = failureDomain === undefined ? `member ${names}` : `failure domain ${failureDomain} (${names})`;
+  const rows = instances.map((one) => [
+    one.stopped === true ? `${one.name} (stopped)` : one.name,
+    ...describeFate(one, nowMs),
+  ]);
+  return [
+    `If ${what} fails, ${quorumProblem ?? 'the quorum holds'}.`,
+    ...(rows.length === 0 ? [] : [formatTable(['INSTANCE', 'OUTCOME', 'DATA', 'REASON'], rows)]),
+    ...(notListed === 0 ? [] : [`Affected instances that are not listed: ${notListed}`]),
+    `Instances that keep running: ${keepRunning}`,
+    ...(forwards.length === 0 ? [] : [`Forwards without a target: ${forwards.join(', ')}`]),
+    ...(unmet.length === 0 ? [] : [`Must survive, and would not: ${unmet.join(', ')}`]),
+    '',
+  ].join('\n');
+}
+
+const disks = {
+  Shared: 'its shared disk',
+  Source: 'the source of its move',
+  Image: 'a new disk from its image',
+};
+
+function describeFate(
+  { action, backedUpAt, copiedAt = '', disk = 'Image', message = '', to = '' }: Fate,
+  nowMs: number,
+): readonly string[] {
+  const ageOf = (time: string): string => {
+    const minutes = Math.max(0, Math.round((nowMs - Date.parse(time)) / 60_000));
+    return minutes < 120 ? `${minutes} min old` : `${Math.round(minutes / 60)} h old`;
+  };
+  if (action === 'Down')
+    return ['down', backedUpAt === undefined ? 'no backup' : `a backup, ${ageOf(backedUpAt)}`, message];
+  return [`healed on ${to}`, disk === 'Standby' ? `a copy, ${ageOf(copiedAt)}` : disks[disk], ''];
+}

@@ -1,0 +1,91 @@
+import { ignoreReasons } from '../../api/api-error.ts';
+import { findCondition, setCondition, type ConditionText } from '../../api/conditions.ts';
+import { instances, instanceSets } from '../../api/generated/resources.ts';
+import { survivableCondition } from '../../api/healing/survivable.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import type { Resource } from '../../api/resource.ts';
+import { isSameMessage } from '../../api/shown-text.ts';
+import { evaluateSurvival, isSet, type Workload } from '../../reconcilers/healing/survival.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import { mergeKeys, relatedKeys } from '../../runtime/key-stream.ts';
+import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import { commitDraft } from '../commit-draft.ts';
+import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
+import { listWorkloads, viewFailure } from '../views/failure-view.ts';
+import type { World } from '../views/world.ts';
+
+type Subject = Workload['object'];
+
+const name = 'survival';
+const deadlineMs = 120_000;
+const minQuietMs = 1_000;
+// Polls for what causes no event here, such as a change of a profile or a pool.
+const resyncMs = 60_000;
+
+/** Reports the condition `Survivable`. One pass covers all workloads, because they compete for the same spare capacity. */
+export function createSurvivalController(world: World, tools: ControllerTools): Controller {
+  const { informers } = world;
+  const { clock, logger, random } = tools;
+  const deps = viewFailure(world, clock);
+  const last = { hasSubjects: false, tookMs: 0 };
+
+  async function handle(_key: string, signal: AbortSignal): Promise<WorkResult | undefined> {
+    const startMs = clock.monotonicMs();
+    const subjects = [...informers.instances.list(), ...informers.instanceSets.list()].filter(isConcerned);
+    last.hasSubjects = subjects.length > 0;
+    if (!last.hasSubjects) return undefined;
+    const verdicts = await evaluateSurvival(listWorkloads(world), deps, () => clock.sleep(1, signal));
+    last.tookMs = clock.monotonicMs() - startMs;
+    const byObject = new Map([...verdicts].map(([{ object }, verdict]) => [object, verdict]));
+    for (const subject of subjects) await report(tools, subject, byObject.get(subject), signal);
+    return { recheckMs: resyncMs };
+  }
+
+  const queue = createWorkQueue({ name, deadlineMs, clock, random, logger, handle, workers: 1 });
+  queue.add(name);
+  // The pause keeps the passes below a twentieth of the leader's time.
+  const window = { clock, quietMs: () => Math.max(minQuietMs, 20 * last.tookMs) };
+  const follow = <T extends KubernetesObject>(
+    informer: Informer<T>,
+    isNews: (object: T) => boolean = () => false,
+  ) =>
+    relatedKeys(
+      informer,
+      ({ after }) => (last.hasSubjects || (after && isNews(after)) ? [name] : []),
+      window,
+    );
+  const keys = mergeKeys(
+    follow(informers.instances, isConcerned),
+    follow(informers.instanceSets, isConcerned),
+    follow(informers.members),
+    follow(informers.clusters),
+    follow(informers.images),
+  );
+  return createQueueController(name, queue, keys);
+}
+
+function isConcerned({ spec, status }: Subject): boolean {
+  return (spec.mustSurvive ?? findCondition(status, survivableCondition)) !== undefined;
+}
+
+async function report(
+  { clock, clusterApi, events }: ControllerTools,
+  stored: Subject,
+  verdict: ConditionText | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  const before = findCondition(stored.status, survivableCondition);
+  if (before?.status === verdict?.status && isSameMessage(before?.message, verdict?.message)) return;
+  const status = structuredClone(stored.status ?? {});
+  if (verdict === undefined)
+    status.conditions = status.conditions?.filter(({ type }) => type !== survivableCondition);
+  else setCondition(status, { type: survivableCondition, ...verdict }, clock.now());
+  const resource: Resource<KubernetesObject> = isSet(stored) ? instanceSets : instances;
+  const draft = { ...stored, status };
+  // The change that causes a conflict also starts another pass.
+  const written = await commitDraft(clusterApi, { resource, stored, draft }, signal).catch(
+    ignoreReasons('Conflict', 'NotFound'),
+  );
+  if (written !== undefined && verdict?.status === 'False' && before?.status === 'True')
+    events.record(stored, 'Warning', verdict.reason, verdict.message);
+}

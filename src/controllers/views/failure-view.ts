@@ -1,0 +1,126 @@
+import { setCondition } from '../../api/conditions.ts';
+import { healingSettings } from '../../api/defaults.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { storageVolumes } from '../../api/generated/resources.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { findOutage } from '../../api/healing/outage.ts';
+import { isCopiedIn, isSuperseded } from '../../api/healing/standby.ts';
+import { clusterName } from '../../api/names.ts';
+import { evacuationMode } from '../../api/placement/evacuation.ts';
+import { keyBeside, keyOf } from '../../api/resource.ts';
+import { cephName, findCephLoss, usesManagedCeph } from '../../api/storage/ceph.ts';
+import type { Clock } from '../../base/clock.ts';
+import { isDeleting } from '../../reconcilers/finalizers.ts';
+import type { FailureDeps } from '../../reconcilers/healing/foresee-failure.ts';
+import { evaluateHealable, type HealableFacts, wantsHealing } from '../../reconcilers/healing/healable.ts';
+import type { Workload } from '../../reconcilers/healing/survival.ts';
+import { findRootDisk, poolsOf, volumesOf } from '../../reconcilers/instance/devices.ts';
+import { claimPlannedVolumes } from './carried-volumes.ts';
+import { viewBoot } from './maintenance-view.ts';
+import { findSharedPool, listSharedVolumes } from './shared-storage.ts';
+import type { World } from './world.ts';
+
+/** The inputs for healing, and for predicting it. */
+export function viewFailure(world: World, clock: Clock): FailureDeps {
+  const { findPlace, indexes, informers, ledger, references } = world;
+  const { cephClusters, cephDisks, clusters, images, instances, members, storagePools } = informers;
+  const usesCeph = (instance: Instance): boolean => {
+    const devices = references.devicesOf(instance);
+    const ofVolumes = listSharedVolumes(informers, instance, devices).map(({ spec }) => spec.pool);
+    return [...poolsOf(devices), ...ofVolumes]
+      .flatMap((name) => storagePools.get(name) ?? [])
+      .some(usesManagedCeph);
+  };
+  return {
+    ...viewBoot(world),
+    findPlace,
+    listMembers: () => members.list(),
+    instancesOn: (member) => ledger.keysOn(member).flatMap((key) => instances.get(key) ?? []),
+    evaluateHealable: (instance) => {
+      const facts = () => gatherFacts(world, instance, clock.now());
+      return wantsHealing(instance) ? evaluateHealable(instance, facts()) : undefined;
+    },
+    requiresFencing: () => healingSettings(clusters.get(clusterName)).requireFencing,
+    fenceDevicesOf: indexes.fenceDevicesByMember.of,
+    imageOf: (instance) => images.get(keyBeside(instance, instance.spec.image ?? '')),
+    findStorageLoss(away) {
+      const message = findCephLoss(away, cephClusters.get(cephName), cephDisks.list());
+      return message === undefined ? undefined : { message, affects: usesCeph };
+    },
+    supposeLost(lost, ask) {
+      using undo = new DisposableStack();
+      for (const name of lost) {
+        const real = ledger.getHost(name)?.member;
+        ledger.putMember(name, real && asOffline(real, clock.now()));
+        undo.defer(() => ledger.putMember(name, real));
+      }
+      return ledger.reassigning((reassign) =>
+        ask((instance, member) =>
+          reassign(keyOf(instance), member, claimPlannedVolumes([[keyOf(instance), member]], world)),
+        ),
+      );
+    },
+  };
+}
+
+export function listWorkloads({ indexes, informers }: World): readonly Workload[] {
+  const isLasting = ({ metadata }: Workload['object']): boolean => !isDeleting(metadata);
+  const declares = (one: Workload['object']): boolean => one.spec.mustSurvive !== undefined && isLasting(one);
+  return [
+    ...informers.instances
+      .list()
+      .filter(declares)
+      .map((object) => ({ object, instances: [object] })),
+    ...informers.instanceSets
+      .list()
+      .filter(declares)
+      .map((object) => ({
+        object,
+        instances: indexes.instancesBySet.of(keyOf(object)).filter(isLasting),
+      })),
+  ];
+}
+
+function asOffline(member: Member, nowMs: number): Member {
+  const status = structuredClone(member.status ?? {});
+  setCondition(status, { type: 'Online', status: 'False', reason: 'Supposed', message: '' }, nowMs);
+  return { ...member, status: { ...status, state: 'Offline' } };
+}
+
+function gatherFacts(
+  { informers, indexes, references }: World,
+  instance: Instance,
+  nowMs: number,
+): HealableFacts {
+  const { clusters, images, members, profiles } = informers;
+  const devices = references.devicesOf(instance);
+  const member = members.get(instance.status?.member ?? '');
+  const outage = member && findOutage(member);
+  const isFree = (volume: StorageVolume): boolean =>
+    findSharedPool(informers, volume.spec.pool)?.spec.driver === 'cephfs' ||
+    references.countUsers(storageVolumes, keyOf(volume)) === 1;
+  const copy = instance.spec.standby && instance.status?.standby?.copy;
+  const copied = (copy?.volumes ?? [])
+    .flatMap((one) => informers.storageVolumes.get(keyBeside(instance, one.name)) ?? [])
+    .filter((volume) => isCopiedIn(copy, volume));
+  return {
+    devices,
+    isHealingOn: healingSettings(clusters.get(clusterName)).thresholdMs > 0,
+    evacuation: evacuationMode(instance, (profile) => profiles.get(keyBeside(instance, profile))),
+    hasImage: images.get(keyBeside(instance, instance.spec.image ?? '')) !== undefined,
+    hasSnapshots: indexes.snapshotsBySource
+      .of(keyOf(instance))
+      .some(({ spec }) => spec.of.kind === 'Instance'),
+    isPoolShared: findSharedPool(informers, findRootDisk(devices)?.pool) !== undefined,
+    freeVolumes: [...listSharedVolumes(informers, instance, devices), ...copied]
+      .filter(isFree)
+      .map(({ metadata }) => metadata.name),
+    isCopySuperseded: isSuperseded(
+      copy,
+      instance,
+      copied.filter(({ metadata }) => volumesOf(devices).includes(metadata.name)),
+    ),
+    lastHeardMs: outage === undefined ? nowMs : Date.parse(outage),
+  };
+}

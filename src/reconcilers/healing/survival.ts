@@ -1,0 +1,97 @@
+import type { ConditionText } from '../../api/conditions.ts';
+import { memberSettings } from '../../api/defaults.ts';
+import type { InstanceSet } from '../../api/generated/instance-set.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Member } from '../../api/generated/member.ts';
+import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
+import { keyOf } from '../../api/resource.ts';
+import { evaluateLoss, foreseeFailure, type Failure, type FailureDeps } from './foresee-failure.ts';
+
+/** The failure of one member, or of all members of one failure domain. */
+export interface Loss {
+  readonly scope: 'FailureDomain' | 'Member';
+  readonly name: string;
+  readonly members: readonly string[];
+}
+
+/** An instance or a set with `spec.mustSurvive`. */
+export interface Workload {
+  readonly object: Instance | InstanceSet;
+  /** The instance itself, or the replicas of the set. */
+  readonly instances: readonly Instance[];
+}
+
+export function listLosses(members: readonly Member[]): readonly Loss[] {
+  const namesOf = (some: readonly Member[]) => some.map(({ metadata }) => metadata.name).toSorted();
+  const domains = Map.groupBy(members, ({ spec }) => memberSettings(spec).failureDomain);
+  return [
+    ...namesOf(members).map((name): Loss => ({ scope: 'Member', name, members: [name] })),
+    ...[...domains].map(([name, own]): Loss => ({ scope: 'FailureDomain', name, members: namesOf(own) })),
+  ];
+}
+
+export function covers({ object }: Workload, { scope }: Loss): boolean {
+  return scope === 'Member' || object.spec.mustSurvive?.loss === 'FailureDomain';
+}
+
+/** Returns why the workload would not survive the failure, or undefined. The text names no object of another namespace. */
+export function findUnmet(
+  { object, instances }: Workload,
+  { fates }: Pick<Failure, 'fates'>,
+): string | undefined {
+  const placed = instances.filter(({ status }) => status?.member !== undefined);
+  const down = placed.filter((one) => fates.get(keyOf(one))?.action === 'Down');
+  const why = down[0] && fates.get(keyOf(down[0]))?.message;
+  if (!isSet(object)) return placed.length === 0 ? 'it has no member yet' : why;
+  const { minReplicas = 1 } = object.spec.mustSurvive ?? {};
+  const left = placed.filter((one) => shouldRun(one) && !down.includes(one)).length;
+  if (left >= minReplicas) return undefined;
+  return `${left} of the ${minReplicas} required replicas would be left${down[0] ? `; ${down[0].metadata.name}: ${why}` : ''}`;
+}
+
+/** Returns the condition `Survivable` of each workload. `pause` lets the member do other work between two losses. */
+export async function evaluateSurvival(
+  workloads: readonly Workload[],
+  deps: FailureDeps,
+  pause: () => Promise<unknown>,
+): Promise<ReadonlyMap<Workload, ConditionText>> {
+  const verdicts = new Map<Workload, ConditionText>();
+  const refuse = (workload: Workload, message: string) =>
+    verdicts.set(workload, { status: 'False', reason: 'WouldNotSurvive', message });
+  for (const workload of workloads) {
+    const why = findUnmet(workload, { fates: new Map() });
+    if (why !== undefined) refuse(workload, why);
+  }
+  for (const loss of listLosses(deps.listMembers())) {
+    const open = workloads.filter((one) => !verdicts.has(one) && covers(one, loss));
+    if (!mayAffect(loss, open, deps)) continue;
+    const failure = foreseeFailure(loss.members, deps);
+    const what = `${loss.scope === 'Member' ? 'member' : 'failure domain'} ${loss.name}`;
+    for (const workload of open) {
+      const why = findUnmet(workload, failure);
+      if (why !== undefined) refuse(workload, `if ${what} fails: ${why}`);
+    }
+    await pause();
+  }
+  const survives = ({ object }: Workload): ConditionText => {
+    const what = object.spec.mustSurvive?.loss === 'FailureDomain' ? 'failure domain' : 'member';
+    return { status: 'True', reason: 'WouldSurvive', message: `it survives the loss of any ${what}` };
+  };
+  return new Map(workloads.map((one) => [one, verdicts.get(one) ?? survives(one)]));
+}
+
+/** A cheap test, which saves the placement of a member's instances. */
+function mayAffect({ members: lost }: Loss, workloads: readonly Workload[], deps: FailureDeps): boolean {
+  if (workloads.length === 0) return false;
+  const members = deps.listMembers();
+  const away = new Set([...lost, ...members.filter(isUnheard).map(({ metadata }) => metadata.name)]);
+  return (
+    workloads.some(({ instances }) => instances.some(({ status }) => lost.includes(status?.member ?? ''))) ||
+    (evaluateLoss(lost, members) ?? deps.findStorageLoss(away)) !== undefined
+  );
+}
+
+export function isSet(object: Instance | InstanceSet): object is InstanceSet {
+  return 'template' in object.spec;
+}

@@ -1,0 +1,136 @@
+import assert from 'node:assert/strict';
+
+import { findProcessesIn, findProcessesOf, sendSignal } from '../../scripts/lab/processes.ts';
+import type { LabMember } from '../../scripts/lab/spec.ts';
+import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
+import { findCondition } from '../../src/api/conditions.ts';
+import type { InstanceSpec } from '../../src/api/generated/instance.ts';
+import { instances, instanceSets, members } from '../../src/api/generated/resources.ts';
+import { allocatableOf } from '../../src/api/placement/allocatable.ts';
+import type { Plan } from '../../src/api/plan.ts';
+import { runMuster, tryMuster } from '../support/clients/run-muster.ts';
+import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { applyImage, buildInstance, buildList, waitUntilReady } from '../support/workloads/instances.ts';
+
+const chain = ['db', 'app', 'proxy'];
+
+describe('smoke: what the cluster survives', function () {
+  this.timeout(clusterTimeoutMs);
+  this.bail(true); // each case continues where the one before it ended
+  const cluster = useTestCluster({ name: 'survive', subnet: 238, members: 3, prepare: applyImage });
+  const muster = (line: string) => runMuster(cluster(), line.split(' '));
+  const attempt = (line: string, input = '') => tryMuster(cluster(), line.split(' '), { input });
+  const on = (member: string, name: string, spec: Partial<InstanceSpec> = {}) =>
+    buildInstance(name, { placement: { member }, ...spec });
+  const untilSays = (name: string, type: string, want: RegExp, member = 1) =>
+    eventually(`${name} says ${want.source}`, 60_000, async () => {
+      const said = findCondition((await cluster().get(instances, name, { member })).status, type);
+      assert.match(`${said?.status} ${said?.reason}: ${said?.message}`, want);
+    });
+
+  async function cutPower(member: LabMember): Promise<void> {
+    const all = await Promise.all([findProcessesIn(member.namespace), findProcessesOf(member.dataDirectory)]);
+    for (const signal of ['SIGSTOP', 'SIGKILL'] as const)
+      for (const one of all.flat()) await sendSignal(one, signal);
+  }
+
+  it('starts an instance only after its dependencies serve, and says for which it waits', async () => {
+    await cluster().apply(
+      buildList([
+        on('n2', 'app', { boot: { after: ['db'] } }),
+        on('n3', 'proxy', { boot: { after: ['app'] } }),
+      ]),
+    );
+    await untilSays('app', 'Ready', /WaitingForDependency: it starts after db, which does not exist/);
+    await untilSays('proxy', 'Ready', /it starts after app, which is not serving yet/);
+    await assert.rejects(
+      cluster().apply(on('n1', 'db', { boot: { after: ['proxy'] } })),
+      /a cycle: db after proxy after app after db/,
+    );
+    await cluster().apply(on('n1', 'db'));
+    await waitUntilReady(cluster(), chain);
+  });
+
+  it('stops nothing when a dependency stops, and follows its rename', async () => {
+    await muster('stop db --force');
+    await muster('rename db store');
+    assert.deepEqual((await cluster().get(instances, 'app')).spec.boot?.after, ['store']);
+    await muster('rename store db');
+    assert.equal((await cluster().get(instances, 'app')).status?.state, 'Running');
+    await muster('start db');
+  });
+
+  it('explains the loss of a member, of each member, and of a failure domain', async () => {
+    const { code, stdout } = await attempt('explain loss n1');
+    assert.match(
+      stdout,
+      /n1 fails, the quorum holds.*default\/db +down +no backup +.*its disk is local.*keep running: 2/s,
+    );
+    assert.equal(code, 3);
+    const { losses } = JSON.parse((await attempt('explain loss -o json')).stdout) as {
+      losses: { instances: { name: string }[] }[];
+    };
+    assert.deepEqual(
+      losses.map((one) => one.instances.map(({ name }) => name).join()),
+      chain.map((name) => `default/${name}`),
+    );
+    assert.equal((await attempt('explain loss --failure-domain default')).code, 5);
+    assert.match(
+      (await attempt('explain loss --failure-domain none')).stderr,
+      /no member is in failure domain "none"/,
+    );
+  });
+
+  it('reports whether an instance or a set that must survive would', async () => {
+    const spec = { replicas: 1, mustSurvive: {}, template: { spec: { image: 'busybox' } } };
+    await cluster().apply({
+      apiVersion: instanceSets.apiVersion,
+      kind: 'InstanceSet',
+      metadata: { name: 'web' },
+      spec,
+    });
+    await cluster().apply(on('n1', 'db', { mustSurvive: {} }));
+    await untilSays('db', 'Survivable', /^False WouldNotSurvive: if member n1 fails: .*its disk is local/);
+    assert.match((await attempt('doctor')).stdout, /Instance default\/db +would not survive/);
+    assert.equal((await attempt('explain loss n1')).code, 4);
+    await cluster().kubectl(['wait', '--for=condition=Survivable=False', 'instanceset/web', '--timeout=50s']);
+    await cluster().kubectl(['scale', 'instanceset/web', '--replicas=2']);
+    await cluster().kubectl(['wait', '--for=condition=Survivable', 'instanceset/web', '--timeout=50s']);
+    await cluster().kubectl(['delete', 'instanceset/web', '--cascade=foreground']);
+  });
+
+  it('plans a change that takes the spare capacity of another workload', async () => {
+    await muster('cluster set cluster.offline_threshold=11 cluster.healing_threshold=1');
+    const bytes = allocatableOf(await cluster().get(members, 'n1')).memoryBytes;
+    const resources = { memory: `${Math.floor((0.6 * bytes) / 2 ** 20)}Mi` };
+    const kept = { resources, mustSurvive: {}, standby: { everySeconds: 900, member: 'n2' } };
+    const plan = async (object: object) =>
+      (JSON.parse((await attempt('plan -f - -o json', JSON.stringify(object))).stdout) as Plan).objects;
+    assert.doesNotMatch(JSON.stringify(await plan(on('n1', 'new', kept))), /AtRisk/);
+    await cluster().apply(on('n1', 'db', kept));
+    await untilSays('db', 'Survivable', /^True/);
+    assert.match(await muster('explain loss n1'), /default\/db +healed on n2 +a copy, \d min old/);
+    const { effects } = (await plan(on('n2', 'big', { resources }))).find(({ name }) => name === 'db') ?? {};
+    assert.match(JSON.stringify(effects), /AtRisk.*if member n1 fails: .*does not have enough memory/);
+    await cluster().apply(on('n1', 'db'));
+    await untilSays('db', 'Survivable', /^undefined/);
+  });
+
+  it('starts them in order after all members were killed at once, and the first returns last', async () => {
+    const all = await cluster().lab.listMembers();
+    await Promise.all(all.map(cutPower));
+    for (const member of all.slice(1)) await cluster().lab.start(member);
+    await waitUntilServing(cluster().lab.member(2));
+    await untilSays('app', 'Ready', /it starts after db/, 2);
+    await cluster().lab.start(cluster().lab.member(1));
+    await waitUntilServing(cluster().lab.member(1));
+    await untilSays('proxy', 'Ready', /^True/, 3);
+    const found = await Promise.all(chain.map((name) => cluster().get(instances, name)));
+    const times = found.map(({ status }) => status?.startedAt ?? '');
+    assert.deepEqual(
+      [times, found.map(({ status }) => status?.member)],
+      [times.toSorted(), ['n1', 'n2', 'n3']],
+    );
+  });
+});

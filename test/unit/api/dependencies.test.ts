@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { bootSettings } from '../../../src/api/defaults.ts';
+import type { Instance, InstanceBoot } from '../../../src/api/generated/instance.ts';
+import { afterDependencies, indexDependencies } from '../../../src/api/instance/dependencies.ts';
+
+function order(boots: Readonly<Record<string, InstanceBoot>>): string {
+  const all = Object.entries(boots).map(
+    ([name, boot]) => ({ metadata: { name, namespace: 'a' }, spec: { boot } }) as Instance,
+  );
+  const bootOf = afterDependencies(({ spec }) => bootSettings(spec.boot ?? {}), indexDependencies(all));
+  return all
+    .toSorted((a, b) => bootOf(b).priority - bootOf(a).priority)
+    .map(({ metadata }) => metadata.name)
+    .join();
+}
+
+describe('api/instance/dependencies', () => {
+  it('puts an instance after its dependencies, whatever its priority', () => {
+    const boots = {
+      last: { priority: -1 },
+      proxy: { priority: 9, after: ['app'] },
+      app: { after: ['db', 'gone'] },
+      db: {},
+    };
+    assert.equal(order(boots), 'db,app,proxy,last');
+  });
+
+  it('ends in a cycle', () => {
+    assert.equal(order({ a: { after: ['b'] }, b: { after: ['a'] }, c: {} }), 'c,a,b');
+  });
+});
