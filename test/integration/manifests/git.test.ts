@@ -183,6 +183,14 @@ describe('daemon: a Git repository', function () {
     );
   });
 
+  it('holds a commit after which a workload that must survive would not', async () => {
+    await add({ 'a.yaml': buildConfigMap('a') }, { hold: 'DataLoss' });
+    const db = build('Instance', 'db', { image: 'busybox', profiles: [], mustSurvive: {} });
+    assert.match(await push({ 'a.yaml': buildConfigMap('a', '2'), 'db.yaml': db }), /^CommitHeld/);
+    assert.match((await read()).status?.held?.plan?.join() ?? '', /db: .*it would not survive/);
+    assert.notEqual(await valueOf('a'), '2');
+  });
+
   it('applies, follows and prunes, and tells who changed what', async () => {
     const secret = (stringData: object) => ({
       apiVersion: 'v1',
