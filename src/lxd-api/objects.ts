@@ -44,6 +44,15 @@ export async function getObject<T extends KubernetesObject>(
   return found;
 }
 
+export async function requireFreeName(
+  client: Client,
+  resource: Resource<KubernetesObject>,
+  name: string,
+  message = `Name "${name}" already in use`,
+): Promise<void> {
+  if ((await findObject(client, resource, name)) !== undefined) throw new LxdError(409, message);
+}
+
 /** Lists the project's objects, or those of all projects if `namespace` is empty. */
 export async function listObjects<T extends KubernetesObject>(
   client: Client,

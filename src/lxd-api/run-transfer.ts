@@ -10,15 +10,12 @@ import { waitFor, waitUntil } from '../runtime/wait-for.ts';
 import type { Call } from './call.ts';
 import { diskPatienceMs } from './instances/follow.ts';
 import { LxdError } from './reply.ts';
+import { create } from './resources/writes.ts';
 import type { CopyJob } from './instances/grant-copy.ts';
 
 /** Copies or moves an instance or volume with its snapshots, also to another project. */
-export async function runTransfer(
-  call: Call,
-  source: Instance | StorageVolume,
-  wanted: Omit<TransferSpec, 'of'>,
-): Promise<void> {
-  await (await startTransfer(call, source, wanted)).follow();
+export async function runTransfer(...order: Parameters<typeof startTransfer>): Promise<void> {
+  await (await startTransfer(...order)).follow();
 }
 
 export async function startTransfer(
@@ -27,18 +24,12 @@ export async function startTransfer(
   wanted: Omit<TransferSpec, 'of'>,
   annotations?: Record<string, string>,
 ): Promise<CopyJob> {
-  const { clusterApi, signal } = call;
-  const { apiVersion, kind } = transfers;
-  const { name, namespace = '' } = source.metadata;
-  const metadata = {
-    namespace,
-    name: `${name.slice(0, 50)}-${randomBytes(3).toString('hex')}`,
-    ...(annotations && { annotations }),
-  };
+  const name = `${source.metadata.name.slice(0, 50)}-${randomBytes(3).toString('hex')}`;
   const spec = { ...wanted, of: referToTarget(source) };
-  const created = await clusterApi.create(transfers, { apiVersion, kind, metadata, spec }, signal);
+  const metadata = { name, namespace: source.metadata.namespace ?? '', ...(annotations && { annotations }) };
+  const created = await create(call, transfers, metadata, { spec });
   return {
-    isCreatorOf: ({ spec: { from } }) => from?.kind === kind && from.name === metadata.name,
+    isCreatorOf: ({ spec: { from } }) => from?.kind === transfers.kind && from.name === name,
     follow: () => followTransfer(call, source, created),
   };
 }

@@ -26,7 +26,6 @@ import {
   endOperation,
   followInstance,
   followOperation,
-  resourcesOf,
   startOn,
 } from './follow.ts';
 import { grantNew, revokeAutomatic } from './grants.ts';
@@ -201,13 +200,9 @@ export async function deleteInstance(call: Call): Promise<Reply> {
   // Add a deletion timestamp, because the version that was read before the deletion has none yet.
   const evaluate = (current: Instance) =>
     classifyProgress({ ...current, metadata: { deletionTimestamp: '', ...current.metadata } });
-  return call.startOperation({
-    description: 'Deleting instance',
-    resources: resourcesOf(call, name),
-    async run(lasting) {
-      await followInstance(lasting, instance, evaluate);
-      await revokeAutomatic(lasting, instance);
-    },
+  return startOn(call, instance, 'Deleting instance', async (lasting) => {
+    await followInstance(lasting, instance, evaluate);
+    await revokeAutomatic(lasting, instance);
   });
 }
 

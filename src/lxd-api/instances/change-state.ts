@@ -16,7 +16,7 @@ import type { Body } from '../body.ts';
 import type { Call } from '../call.ts';
 import { getObject, listObjects } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
-import { createOperation, endOperation, followInstance, followOperation, resourcesOf } from './follow.ts';
+import { createOperation, endOperation, followInstance, followOperation, startOn } from './follow.ts';
 import { revokeAutomatic } from './grants.ts';
 import { getInstance } from './read-surroundings.ts';
 
@@ -53,11 +53,7 @@ export async function changeState(call: Call): Promise<Reply> {
   const [instance, body] = await Promise.all([getInstance(call), call.readBody()]);
   const change = readChange(body);
   const { description } = actions[change.action];
-  return call.startOperation({
-    description,
-    resources: resourcesOf(call, instance.metadata.name),
-    run: (lasting) => carryOut(lasting, instance, change),
-  });
+  return startOn(call, instance, description, (lasting) => carryOut(lasting, instance, change));
 }
 
 /** `PUT /instances`, for `lxc stop --all`. */

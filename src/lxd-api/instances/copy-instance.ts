@@ -13,7 +13,7 @@ import { changeObject, checkName, getObject } from '../objects.ts';
 import { notSupported, type Reply } from '../reply.ts';
 import { startTransfer } from '../run-transfer.ts';
 import { followChange } from './change-instance.ts';
-import { createOperation, followOperation, resourcesOf } from './follow.ts';
+import { createOperation, followOperation, startOn } from './follow.ts';
 import { readSurroundings } from './read-surroundings.ts';
 import { getSnapshot, listSnapshots } from './snapshot-routes.ts';
 import { readLayer, readProfiles, writeInstance } from './write-layer.ts';
@@ -41,28 +41,24 @@ export async function copyInstance(call: Call, body: Body, empty: Instance): Pro
   // An Operation copies one disk, instantly if the pool can clone. Snapshots, or another project, need a Transfer.
   const needsTransfer = isElsewhere || (!isBare && (await listSnapshots(there, original)).length > 0);
   const to = buildCopyTarget(original, empty.metadata.name, draft.spec);
-  return call.startOperation({
-    description: 'Creating instance',
-    resources: resourcesOf(call, to.name),
-    async run(lasting) {
-      await copyWithGrant(lasting, model, draft, (marks) =>
-        needsTransfer
-          ? startTransfer(lasting, original, describeTransfer(call, draft, isBare), marks)
-          : startCopy(lasting, original, { action: 'Copy', snapshot: snapshot?.metadata.name, to }, marks),
-      );
-      const copy = await getObject(lasting, instances, to.name);
-      const overrides =
-        (needsTransfer ? mergeDiff(withoutIdentity(original.spec), draft.spec) : undefined) ?? {};
-      const changed = await changeObject(lasting, instances, copy, (stored) => ({
-        ...stored,
-        metadata: {
-          ...stored.metadata,
-          annotations: { ...stored.metadata.annotations, ...draft.metadata.annotations },
-        },
-        spec: applyMergePatch(stored.spec, overrides) as Instance['spec'], // the API checks it
-      }));
-      await followChange(lasting, copy, changed);
-    },
+  return startOn(call, empty, 'Creating instance', async (lasting) => {
+    await copyWithGrant(lasting, model, draft, (marks) =>
+      needsTransfer
+        ? startTransfer(lasting, original, describeTransfer(call, draft, isBare), marks)
+        : startCopy(lasting, original, { action: 'Copy', snapshot: snapshot?.metadata.name, to }, marks),
+    );
+    const copy = await getObject(lasting, instances, to.name);
+    const overrides =
+      (needsTransfer ? mergeDiff(withoutIdentity(original.spec), draft.spec) : undefined) ?? {};
+    const changed = await changeObject(lasting, instances, copy, (stored) => ({
+      ...stored,
+      metadata: {
+        ...stored.metadata,
+        annotations: { ...stored.metadata.annotations, ...draft.metadata.annotations },
+      },
+      spec: applyMergePatch(stored.spec, overrides) as Instance['spec'], // the API checks it
+    }));
+    await followChange(lasting, copy, changed);
   });
 }
 

@@ -50,14 +50,10 @@ export async function copyWithGrant(
 /** Whether the copy requests host access that the original was refused. The job that creates the copy then fails at once. */
 async function repeatsRefusal(call: Call, original: Instance, draft: Instance): Promise<boolean> {
   const cluster = await getObject(call, clusters, clusterName);
-  const [refused = [], asked = []] = await Promise.all(
-    [original, draft].map(async (one) =>
-      listUngranted(
-        cluster,
-        one,
-        await listObjects({ ...call, namespace: one.metadata.namespace ?? '' }, profiles),
-      ),
-    ),
-  );
-  return asked.some((one) => isAmong(one, refused));
+  const listOf = async (one: Instance) => {
+    const known = await listObjects({ ...call, namespace: one.metadata.namespace ?? '' }, profiles);
+    return listUngranted(cluster, one, known);
+  };
+  const refused = await listOf(original);
+  return (await listOf(draft)).some((one) => isAmong(one, refused));
 }

@@ -8,19 +8,21 @@ import { describeMoveProgress, findMoveHindrance, isAtTarget } from '../../api/p
 import { buildCancelPatch } from '../../api/placement/move.ts';
 import { withdrawRename } from '../../operations/withdraw-rename.ts';
 import { waitFor } from '../../runtime/wait-for.ts';
-import type { Call, OperationOrder } from '../call.ts';
+import type { Call } from '../call.ts';
 import { sendInstance } from '../migration/send-instance.ts';
-import { changeObject, checkName, findObject, getObject, listObjects } from '../objects.ts';
+import { changeObject, checkName, getObject, listObjects, requireFreeName } from '../objects.ts';
 import { LxdError, notSupported, type Reply } from '../reply.ts';
 import { requirePool } from '../resources/volumes/volume-access.ts';
 import { startTransfer } from '../run-transfer.ts';
 import { followChange, isUp } from './change-instance.ts';
 import { readPlacement } from './create-instance.ts';
-import { diskPatienceMs, followInstance, resourcesOf, startOn } from './follow.ts';
+import { diskPatienceMs, followInstance, startOn } from './follow.ts';
 import { grantLike, revokeAutomatic } from './grants.ts';
 import { getInstance } from './read-surroundings.ts';
 import { listSnapshots } from './snapshot-routes.ts';
 import { copyWithGrant } from './grant-copy.ts';
+
+const migrating = 'Migrating instance';
 
 /** `POST /instances/NAME` renames, or with `migration` and `?target=` moves to another member. */
 export async function moveInstance(call: Call): Promise<Reply> {
@@ -36,21 +38,14 @@ export async function moveInstance(call: Call): Promise<Reply> {
   if (isMigration !== true) return rename(call, instance, checkName('instance', body.text('name')));
   if (project !== undefined || pool !== undefined) {
     const targetNamespace = checkName('project', project ?? call.namespace);
-    const wanted = {
-      mode: 'Move',
-      name,
-      targetNamespace,
-      pool,
-      member: call.target,
-      withoutSnapshots,
-    } as const;
+    const wanted = { name, targetNamespace, pool, member: call.target, withoutSnapshots };
     const isInPlace = targetNamespace === call.namespace && name === instance.metadata.name;
     if (isInPlace) return moveToPool(call, instance, pool, withoutSnapshots);
-    await requireFreeName({ ...call, namespace: targetNamespace }, name);
+    await requireFreeName({ ...call, namespace: targetNamespace }, instances, name);
     const draft = { ...instance, metadata: { namespace: targetNamespace, name } };
-    return startMigration(call, instance, async (lasting) => {
+    return startOn(call, instance, migrating, async (lasting) => {
       await copyWithGrant(lasting, instance, draft, (marks) =>
-        startTransfer(lasting, instance, wanted, marks),
+        startTransfer(lasting, instance, { mode: 'Move', ...wanted }, marks),
       );
       await revokeAutomatic(lasting, instance);
     });
@@ -64,39 +59,31 @@ export async function moveInstance(call: Call): Promise<Reply> {
   return move(call, instance, call.target, name);
 }
 
-function startMigration(call: Call, { metadata }: Instance, run: OperationOrder['run']): Reply {
-  const resources = resourcesOf(call, metadata.name);
-  return call.startOperation({ description: 'Migrating instance', resources, run });
-}
-
 async function rename(call: Call, former: Instance, name: string): Promise<Reply> {
   await checkRename(call, former, name);
   return startOn(call, former, 'Renaming instance', (lasting) => runRename(lasting, former, name));
 }
 
-async function requireFreeName(call: Call, name: string): Promise<void> {
-  if ((await findObject(call, instances, name)) !== undefined)
-    throw new LxdError(409, `Name "${name}" already in use`);
+function patchInstance(call: Call, { metadata }: Instance, patch: object): Promise<Instance> {
+  return call.clusterApi.mergePatch(instances, metadata, patch, {}, call.signal);
 }
 
 async function checkRename(call: Call, former: Instance, name: string): Promise<void> {
-  await requireFreeName(call, name);
+  await requireFreeName(call, instances, name);
   if (call.target !== undefined && isUp(former))
     throw new LxdError(400, 'Instance must be stopped to be renamed');
 }
 
 async function runRename(call: Call, former: Instance, name: string): Promise<void> {
-  const { clusterApi, signal } = call;
   if (isUp(former)) throw new Error('Renaming of running container not allowed');
-  const wanted = buildRenamed(former, name);
-  const created = await clusterApi.create(instances, wanted, signal);
+  const created = await call.clusterApi.create(instances, buildRenamed(former, name), call.signal);
   await grantLike(call, former, created);
   await followInstance(call, created, classifyProgress).catch(async (error: unknown) => {
     await withdrawRename(call, created);
     throw error;
   });
   await waitFor(call, instances, former, () => 'deleting the former name');
-  await clusterApi.mergePatch(instances, created.metadata, { spec: { renamedFrom: null } }, {}, signal);
+  await patchInstance(call, created, { spec: { renamedFrom: null } });
   await revokeAutomatic(call, former);
 }
 
@@ -121,15 +108,9 @@ async function moveToPool(
     ...stored,
     spec: { ...stored.spec, moveToPool: pool, devices: { ...stored.spec.devices, [name]: device } },
   }));
-  return startMigration(call, instance, async (lasting) => {
+  return startOn(call, instance, migrating, async (lasting) => {
     await followChange(lasting, instance, changed, diskPatienceMs);
-    await lasting.clusterApi.mergePatch(
-      instances,
-      instance.metadata,
-      { spec: { moveToPool: null } },
-      {},
-      lasting.signal,
-    );
+    await patchInstance(lasting, instance, { spec: { moveToPool: null } });
   });
 }
 
@@ -138,8 +119,8 @@ async function move(call: Call, instance: Instance, target: string, name: string
     throw new LxdError(400, "Target must be different than instance's current location");
   // `placement.member` is cleared, because it would take precedence over a group.
   const spec = { moveToPool: null, placement: { member: null, ...(await readPlacement(call)) } };
-  const changed = await call.clusterApi.mergePatch(instances, instance.metadata, { spec }, {}, call.signal);
-  return startMigration(call, instance, async (lasting, report) => {
+  const changed = await patchInstance(call, instance, { spec });
+  return startOn(call, instance, migrating, async (lasting, report) => {
     let last = changed;
     const evaluate = (current: Instance): Progress => {
       if (isAtTarget((last = current), target)) return classifyProgress(current);
@@ -154,13 +135,7 @@ async function move(call: Call, instance: Instance, target: string, name: string
     } catch (error) {
       // Revert the request: in LXD a failed move is not retried later.
       if (findMoveHindrance(last) !== undefined && !isAtTarget(last, target))
-        await lasting.clusterApi.mergePatch(
-          instances,
-          last.metadata,
-          buildCancelPatch(last),
-          {},
-          lasting.lasting,
-        );
+        await patchInstance({ ...lasting, signal: lasting.lasting }, last, buildCancelPatch(last));
       throw error;
     }
     if (name !== instance.metadata.name)

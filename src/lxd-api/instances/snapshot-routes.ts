@@ -13,7 +13,7 @@ import type { Call, OperationOrder, Route } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
 import { checkEtag, etagOf } from '../etag.ts';
 import { sendInstance } from '../migration/send-instance.ts';
-import { changeObject, checkName, findObject, listObjects } from '../objects.ts';
+import { changeObject, checkName, listObjects, requireFreeName } from '../objects.ts';
 import { LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { create, waitUntilReady, discard, remove } from '../resources/writes.ts';
 import { diskPatienceMs, resourcesOf, startOn } from './follow.ts';
@@ -78,11 +78,7 @@ async function createSnapshot(call: Call): Promise<Reply> {
   body.finish();
   const spec = { of: { kind: 'Instance', name }, stateful, expiresAt } as const;
   const created = await create(call, snapshots, { name: nameSnapshotOf(spec.of, snapshot) }, { spec });
-  return call.startOperation({
-    description: 'Snapshotting instance',
-    resources: resourcesOf(call, name),
-    run: (lasting) => followSnapshot(lasting, created),
-  });
+  return startOn(call, instance, 'Snapshotting instance', (lasting) => followSnapshot(lasting, created));
 }
 
 export async function followSnapshot(call: Call, created: Snapshot): Promise<void> {
@@ -144,8 +140,7 @@ export async function renameSnapshot(
   resources: NonNullable<OperationOrder['resources']>,
 ): Promise<Reply> {
   const name = nameSnapshotOf(of, checkName('snapshot', given));
-  if ((await findObject(call, snapshots, name)) !== undefined)
-    throw new LxdError(409, `Name "${given ?? ''}" already in use`);
+  await requireFreeName(call, snapshots, name, `Name "${given ?? ''}" already in use`);
   const renamed = await create(call, snapshots, { name }, { spec: { of, replaces: metadata.name } });
   return call.startOperation({
     description: 'Renaming snapshot',

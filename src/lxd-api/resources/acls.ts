@@ -68,7 +68,6 @@ export const aclRoutes: RouteGroup = {
         // As in LXD, a PATCH of an ACL keeps only the keys of `config`. Other fields that it omits are cleared.
         return writeAcl(stored, merge(view, { config: view.config }));
       });
-      return sync();
     }),
     { method: 'POST', path, handle: renameAcl },
     {

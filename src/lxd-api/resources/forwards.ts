@@ -58,7 +58,6 @@ export const forwardRoutes: RouteGroup = {
         },
         settle: (changed) => waitUntilAccepted(call, changed),
       });
-      return sync();
     }),
     {
       method: 'DELETE',

@@ -15,7 +15,7 @@ import { waitForVerdict } from '../../runtime/wait-for.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { isSet, pathOf, replyWithList } from '../collection.ts';
 import { grantDnsmasq, isGranting } from '../instances/grants.ts';
-import { checkName, findObject, getObject, listObjects } from '../objects.ts';
+import { checkName, findObject, getObject, listObjects, requireFreeName } from '../objects.ts';
 import { allowsNetwork, listUsableNetworks } from '../own-projects.ts';
 import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { show, updateRoutes } from './requests.ts';
@@ -66,7 +66,7 @@ export const networkRoutes: RouteGroup = {
     { method: 'POST', path: '/networks', handle: createNetwork },
     { method: 'GET', path, handle: showNetwork },
     ...updateRoutes(path, async (call, merge) => {
-      if (await changePending(call, definable, call.param('name'), merge)) return sync();
+      if (await changePending(call, definable, call.param('name'), merge)) return;
       const network = await getNetwork(call);
       await changeOrRevert(call, networks, network, {
         async change(stored) {
@@ -79,7 +79,6 @@ export const networkRoutes: RouteGroup = {
         },
         settle: (changed) => settle(call, changed, network),
       });
-      return sync();
     }),
     { method: 'POST', path, handle: renameNetwork },
     { method: 'DELETE', path, handle: deleteNetwork },
@@ -102,12 +101,8 @@ async function settle(call: Call, network: Network, before?: Network): Promise<v
     });
     await waitUntilReady(call, networks, judged);
   } catch (error) {
-    if (isGranted)
-      await grantDnsmasq(
-        call,
-        name,
-        before && isTrue(before.status, 'Ready') ? listNetworkGrants(before) : [],
-      );
+    const kept = before && isTrue(before.status, 'Ready') ? listNetworkGrants(before) : [];
+    if (isGranted) await grantDnsmasq(call, name, kept);
     throw error;
   }
 }
@@ -168,8 +163,7 @@ async function createNetwork(call: Call): Promise<Reply> {
   const [given, description] = [body.text('type'), body.text('description')];
   const config = body.values('config') ?? {};
   body.finish();
-  if ((await findObject(call, networks, name)) !== undefined)
-    throw new LxdError(409, 'The network already exists');
+  await requireFreeName(call, networks, name, 'The network already exists');
   const type = (given ??
     (await findPending(call, 'Network', name))?.type ??
     'bridge') as Network['spec']['type']; // the API refuses other values
@@ -179,12 +173,7 @@ async function createNetwork(call: Call): Promise<Reply> {
       const draft = buildNetwork(blank, await resolveAcls(call, withUsualIPv6(type, shared), blank), configs);
       await establish(call, draft);
     });
-  } else {
-    // Checks the name, the values and the caller's permission.
-    const trial = buildNetwork(blank, {}, new Map([[call.target, config]]));
-    await call.clusterApi.create(networks, trial, call.signal, { isDryRun: true });
-    await definePending(call, definable, { name, type, config });
-  }
+  } else await definePending(call, definable, { name, type, config }, (own) => buildNetwork(blank, {}, own));
   return created(pathOf(['networks', name]));
 }
 
@@ -210,8 +199,7 @@ async function renameNetwork(given: Call): Promise<Reply> {
   const [network, body] = await Promise.all([getNetwork(call), call.readBody()]);
   const [before, name] = [network.metadata.name, checkName('network', body.text('name'))];
   body.finish();
-  if ((await findObject(call, networks, name)) !== undefined)
-    throw new LxdError(409, `Network "${name}" already exists`);
+  await requireFreeName(call, networks, name, `Network "${name}" already exists`);
   if ((await listObjects(call, members)).length > 1)
     throw new LxdError(400, 'A network cannot be renamed in a cluster of several members');
   await requireUnused(call, network);

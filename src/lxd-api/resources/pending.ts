@@ -91,9 +91,13 @@ export async function listViews<T extends KubernetesObject>(
 /** Records a pending pool or network with the config keys of the member in `?target=`. */
 export async function definePending<T extends KubernetesObject>(
   call: Call,
-  { kind, ownKeys }: Definable<T>,
+  { kind, ownKeys, resource }: Definable<T>,
   { name, type, config }: Definition,
+  build: (configs: Pending['configs']) => T,
 ): Promise<void> {
+  // Checks the name, the values and the caller's permission.
+  const trial = build(new Map([[call.target ?? '', config]]));
+  await call.clusterApi.create(resource, trial, call.signal, { isDryRun: true });
   const member = await getObject(call, members, call.target ?? '', 'Cluster member');
   requireOwn(config, ownKeys);
   const pending = await findPending(call, kind, name);

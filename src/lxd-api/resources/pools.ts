@@ -3,7 +3,7 @@ import { storagePools, storageVolumes } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
-import { changeObject, checkName, findObject, getObject } from '../objects.ts';
+import { changeObject, checkName, findObject, getObject, requireFreeName } from '../objects.ts';
 import { listUsablePools } from '../own-projects.ts';
 import { created, LxdError, notFound, sync, type Reply } from '../reply.ts';
 import { show, updateRoutes } from './requests.ts';
@@ -35,14 +35,13 @@ export const poolRoutes: RouteGroup = {
     { method: 'POST', path: '/storage-pools', handle: createPool },
     { method: 'GET', path, handle: showPool },
     ...updateRoutes(path, async (call, merge) => {
-      if (await changePending(call, pools, call.param('pool'), merge)) return sync();
+      if (await changePending(call, pools, call.param('pool'), merge)) return;
       const changed = await changeObject(call, storagePools, await getPool(call), (stored) => {
         const body = merge(viewPool(call, stored, () => []));
         const { member } = describeParts(call, stored.status?.members);
         return writePoolConfig(stored, body.text('description'), body.values('config') ?? {}, member);
       });
       await waitUntilReady(call, storagePools, changed);
-      return sync();
     }),
     { method: 'DELETE', path, handle: deletePool },
     {
@@ -112,8 +111,7 @@ async function createPool(call: Call): Promise<Reply> {
   const [description, config] = [body.text('description'), body.values('config') ?? {}];
   body.finish();
   if (driver === undefined) throw new LxdError(400, 'No driver provided');
-  if ((await findObject(call, storagePools, name)) !== undefined)
-    throw new LxdError(409, `Storage pool "${name}" already exists`);
+  await requireFreeName(call, storagePools, name, `Storage pool "${name}" already exists`);
   const spec = { driver, description, ...(driver === 'dir' && { dir: { optionalQuotas: true } }) };
   const blank = build(call, storagePools, { name }, { spec });
   const definition = { name, type: driver, config };
@@ -127,12 +125,7 @@ async function createPool(call: Call): Promise<Reply> {
         throw error;
       });
     });
-  } else {
-    // Checks the name, the values and the caller's permission.
-    const trial = buildPool(blank, {}, new Map([[call.target, config]]));
-    await call.clusterApi.create(storagePools, trial, call.signal, { isDryRun: true });
-    await definePending(call, pools, definition);
-  }
+  } else await definePending(call, pools, definition, (configs) => buildPool(blank, {}, configs));
   return created(pathOf(['storage-pools', name]));
 }
 

@@ -103,7 +103,6 @@ export const projectRoutes: RouteGroup = {
       await writeProject(call, project, wanted, true);
       await writeProject(call, project, wanted, false);
       if (isSwitched) await settleProfiles(inside, wanted, isSharing(project.namespace, 'profiles'));
-      return sync();
     }),
     { method: 'POST', path, handle: renameProject },
     { method: 'DELETE', path, handle: deleteProject },
@@ -239,24 +238,19 @@ async function renameProject(call: Call): Promise<Reply> {
   const name = checkName('project', body.text('name'));
   body.finish();
   await requireEmpty(call, project.namespace, 'renamed');
-  const [from, to] = [within(call, project.namespace), { ...call, namespace: name }];
-  const profile = await findObject(from, profiles, defaultProfile);
+  const profile = await findObject(within(call, project.namespace), profiles, defaultProfile);
   await establish(call, { ...project, namespace: copyAs(name, project.namespace) });
   return call.startOperation({
     description: 'Renaming project',
-    async run({ signal }) {
+    async run(lasting) {
+      const to = { ...lasting, namespace: name };
       if (profile !== undefined && originalOf(profile) === undefined)
-        await changeObject(
-          { ...to, signal },
-          profiles,
-          await getObject({ ...to, signal }, profiles, defaultProfile),
-          (stored) => ({
-            ...stored,
-            metadata: { ...stored.metadata, annotations: { ...profile.metadata.annotations } },
-            spec: profile.spec,
-          }),
-        );
-      await removeAndWait({ ...call, signal }, namespaces, project.namespace);
+        await changeObject(to, profiles, await getObject(to, profiles, defaultProfile), (stored) => ({
+          ...stored,
+          metadata: { ...stored.metadata, annotations: { ...profile.metadata.annotations } },
+          spec: profile.spec,
+        }));
+      await removeAndWait(lasting, namespaces, project.namespace);
     },
   });
 }
@@ -267,18 +261,10 @@ async function writeProject(call: Call, before: Project, wanted: Project, isDryR
   const specOf = ({ hard }: Project): object | undefined => hard && { hard };
   await writeSpec(inside, resourceQuotas, quotaName, specOf(before), specOf(wanted));
   await writeSpec(inside, restrictions, restrictionName, before.restriction, wanted.restriction);
-  const annotations = mergeDiff(
-    before.namespace.metadata.annotations ?? {},
-    wanted.namespace.metadata.annotations ?? {},
-  );
-  if (annotations !== undefined)
-    await call.clusterApi.mergePatch(
-      namespaces,
-      before.namespace.metadata,
-      { metadata: { annotations } },
-      { isDryRun },
-      call.signal,
-    );
+  const [{ clusterApi, signal }, { metadata }] = [call, before.namespace];
+  const annotations = mergeDiff(metadata.annotations ?? {}, wanted.namespace.metadata.annotations ?? {});
+  if (annotations === undefined) return;
+  await clusterApi.mergePatch(namespaces, metadata, { metadata: { annotations } }, { isDryRun }, signal);
 }
 
 /** Creates, changes or deletes an object, where an undefined spec means no object. */

@@ -24,7 +24,7 @@ export function show(view: object): Reply {
 /** A PATCH is a PUT of the current view with the given fields, where maps are merged by key. */
 export function updateRoutes(
   path: string,
-  update: (call: Call, merge: Merge) => Promise<Reply | undefined>,
+  update: (call: Call, merge: Merge) => Promise<void>,
   moreFields: readonly string[] = [],
 ): readonly Route[] {
   return (['PUT', 'PATCH'] as const).map((method) => ({
@@ -32,7 +32,7 @@ export function updateRoutes(
     path,
     async handle(call) {
       const body = await call.readBody();
-      const reply = await update(call, (view, base = view) => {
+      await update(call, (view, base = view) => {
         checkEtag(call, tagOf(view));
         body.finish([...Object.keys(view), ...moreFields]);
         if (method === 'PUT') return body;
@@ -43,7 +43,7 @@ export function updateRoutes(
         ]);
         return new Body({ ...current, ...Object.fromEntries(given) });
       });
-      return reply ?? sync();
+      return sync();
     },
   }));
 }

@@ -7,7 +7,7 @@ import { keyOf } from '../../../api/resource.ts';
 import { patchSpec } from '../../../lxd/translate-config.ts';
 import type { Call, Route } from '../../call.ts';
 import { pathOf, replyWithList } from '../../collection.ts';
-import { changeObject, checkName, findObject, getObject, listObjects } from '../../objects.ts';
+import { changeObject, checkName, getObject, listObjects, requireFreeName } from '../../objects.ts';
 import { created, LxdError, notFound, sync, type Reply } from '../../reply.ts';
 import { show, updateRoutes } from '../requests.ts';
 import { create, removeAndWait } from '../writes.ts';
@@ -30,11 +30,8 @@ export const groupRoutes: readonly Route[] = [
     path: '/cluster/groups',
     async handle(call) {
       const body = await call.readBody();
-      const [name, description, names] = [
-        body.text('name'),
-        body.text('description'),
-        body.texts('members') ?? [],
-      ];
+      const [name, description] = [body.text('name'), body.text('description')];
+      const names = body.texts('members') ?? [];
       body.finish();
       return createGroup(call, checkName('cluster group', name), description, names);
     },
@@ -53,7 +50,6 @@ export const groupRoutes: readonly Route[] = [
       spec: { description: body.text('description') },
     }));
     await assign(call, group.metadata.name, changes);
-    return sync();
   }),
   { method: 'POST', path, handle: renameGroup },
   {
@@ -130,8 +126,7 @@ async function createGroup(
   description: string | undefined,
   names: readonly string[],
 ): Promise<Reply> {
-  if ((await findObject(call, clusterGroups, name)) !== undefined)
-    throw new LxdError(409, `Cluster group "${name}" already exists`);
+  await requireFreeName(call, clusterGroups, name, `Cluster group "${name}" already exists`);
   const changes = planMembers(await listObjects(call, members), name, names);
   await create(call, clusterGroups, { name }, { spec: { description } });
   await assign(call, name, changes);

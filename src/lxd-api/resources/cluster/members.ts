@@ -21,7 +21,7 @@ import { reviewMaintenance } from '../../../runtime/review-maintenance.ts';
 import type { Call, Route } from '../../call.ts';
 import { isSet, pathOf, replyWithList } from '../../collection.ts';
 import { diskPatienceMs } from '../../instances/follow.ts';
-import { changeObject, findObject, getObject, listObjects } from '../../objects.ts';
+import { changeObject, getObject, listObjects, requireFreeName } from '../../objects.ts';
 import { LxdError, sync, type Reply } from '../../reply.ts';
 import { waitFor, waitUntil } from '../../../runtime/wait-for.ts';
 import { show, updateRoutes, type Merge } from '../requests.ts';
@@ -76,7 +76,7 @@ function viewMember(member: Member) {
   };
 }
 
-async function updateMember(call: Call, merge: Merge): Promise<Reply> {
+async function updateMember(call: Call, merge: Merge): Promise<void> {
   await changeObject(call, members, await getMember(call), async (stored) => {
     const view = viewMember(stored);
     const body = merge(view);
@@ -96,7 +96,6 @@ async function updateMember(call: Call, merge: Merge): Promise<Reply> {
     };
     return patchSpec(writeConfig(rules, stored, body.values('config') ?? {}), { spec });
   });
-  return sync();
 }
 
 /** The member restarts under its new name, so it cannot report its own rename. */
@@ -104,8 +103,7 @@ async function renameMember(call: Call): Promise<Reply> {
   const name = (await call.readBody()).text('server_name') ?? '';
   const [member, problem] = [await getMember(call), findNameProblem(name)];
   if (problem !== undefined) throw new LxdError(400, problem);
-  if ((await findObject(call, members, name)) !== undefined)
-    throw new LxdError(409, `A cluster member already exists with name "${name}"`);
+  await requireFreeName(call, members, name, `A cluster member already exists with name "${name}"`);
   if (!isTrue(member.status, 'Online'))
     throw new LxdError(400, 'A cluster member must be online to be renamed');
   const asked = await changeObject(call, members, member, (stored) =>

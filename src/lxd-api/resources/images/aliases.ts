@@ -56,8 +56,10 @@ export const aliasRoutes: readonly Route[] = [
     const body = merge(viewAlias(image));
     const alias = { name: aliasOf(image) ?? '', description: body.text('description') ?? '' };
     const target = findByPrefix(catalog, body.text('target') ?? '');
-    if (target === entry)
-      return note(call, image, { aliasDescription: alias.description }).then(() => sync());
+    if (target === entry) {
+      await note(call, image, { aliasDescription: alias.description });
+      return;
+    }
     // The old Image has to be removed first, because it holds the name.
     await removeAlias(call, entry, image);
     await addAlias(call, target, alias).catch(async (error: unknown) => {
@@ -65,7 +67,6 @@ export const aliasRoutes: readonly Route[] = [
       await addAlias(call, former, viewAlias(image));
       throw error;
     });
-    return sync();
   }),
   {
     method: 'POST',

@@ -7,7 +7,7 @@ import type { Call, Route } from '../../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../../collection.ts';
 import { diskPatienceMs } from '../../instances/follow.ts';
 import { changeObject, listObjects } from '../../objects.ts';
-import { LxdError, sync, type Reply } from '../../reply.ts';
+import { LxdError, type Reply } from '../../reply.ts';
 import { waitUntil } from '../../../runtime/wait-for.ts';
 import { readExpiry, show, updateRoutes } from '../requests.ts';
 import { remove } from '../writes.ts';
@@ -48,7 +48,6 @@ export const imageRoutes: readonly Route[] = [
       };
       await note(call, image, notes, spec);
     }
-    return sync();
   }),
   {
     method: 'DELETE',

@@ -15,7 +15,7 @@ import { volumeRules } from '../../../lxd/volume-settings.ts';
 import type { Call, RouteGroup } from '../../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../../collection.ts';
 import { renameSnapshot, followSnapshot } from '../../instances/snapshot-routes.ts';
-import { changeObject, checkName, findObject, listObjects, readProjectName } from '../../objects.ts';
+import { changeObject, checkName, listObjects, readProjectName, requireFreeName } from '../../objects.ts';
 import { LxdError, sync, type Reply } from '../../reply.ts';
 import { backupRoutes } from '../../streams/backups.ts';
 import { readExpiry, show, updateRoutes, type Merge } from '../requests.ts';
@@ -99,7 +99,6 @@ export const volumeRoutes: RouteGroup = {
         const described = patchSpec(stored, { spec: { description: body.text('description') } });
         return withExpiry(described, readExpiry(body), call.clock.now());
       });
-      return sync();
     }),
     {
       method: 'POST',
@@ -197,7 +196,7 @@ async function listVolumes(given: Call): Promise<Reply> {
   );
 }
 
-async function updateVolume(call: Call, merge: Merge): Promise<Reply> {
+async function updateVolume(call: Call, merge: Merge): Promise<void> {
   const volume = await getVolume(call);
   const body = merge(viewVolume(volume));
   const restore = body.text('restore');
@@ -208,8 +207,7 @@ async function updateVolume(call: Call, merge: Merge): Promise<Reply> {
     if (running.some(({ metadata }) => users.includes(pathOf(['instances', metadata.name], call.namespace))))
       throw new LxdError(400, 'Cannot restore custom volume used by running instances');
     const snapshot = (await getSnapshot(call, volume, restore)).metadata.name;
-    await runOperation(call, volume, { action: 'Restore', snapshot });
-    return sync();
+    return runOperation(call, volume, { action: 'Restore', snapshot });
   }
   const changed = await changeObject(call, storageVolumes, volume, (stored) => {
     const wanted = merge(viewVolume(stored));
@@ -218,7 +216,6 @@ async function updateVolume(call: Call, merge: Merge): Promise<Reply> {
     });
   });
   if (changed.status?.member !== undefined) await waitUntilReady(call, storageVolumes, changed);
-  return sync();
 }
 
 /** The API would accept the deletion of a volume that is in use, and erase it at the next detach. LXD refuses. */
@@ -236,8 +233,7 @@ async function createSnapshot(call: Call): Promise<Reply> {
   if (problem !== undefined) throw new LxdError(400, problem);
   const short = checkName('snapshot', body.text('name') ?? chooseName(await listSnapshots(call, volume)));
   const name = nameVolumeSnapshot(volume.metadata.name, short);
-  if ((await findObject(call, snapshots, name)) !== undefined)
-    throw new LxdError(409, `Snapshot "${short}" already in use`);
+  await requireFreeName(call, snapshots, name, `Snapshot "${short}" already in use`);
   const { expiry } = volume.spec.snapshots ?? {};
   const endMs =
     expiry === undefined || body.text('expires_at') !== undefined
