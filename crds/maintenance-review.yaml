@@ -159,14 +159,14 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: NAMESPACE/NAME.
+                        description: The forward, as NAMESPACE/NAME.
                         type: string
                     unmet:
                       description: The instances and sets whose spec.mustSurvive covers this failure and is not met; the first 1000.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: KIND NAMESPACE/NAME.
+                        description: The workload, as KIND NAMESPACE/NAME.
                         type: string
                 obstacles:
                   description: >-

@@ -76,7 +76,7 @@ describe('reconcilers/instance/rename', () => {
 
   const owner = { apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', name: 'web', uid: 'old' };
   const snapshot: Snapshot = {
-    ...{ apiVersion: owner.apiVersion, kind: 'Snapshot', status: { takenAt: time } },
+    ...{ apiVersion: owner.apiVersion, kind: 'Snapshot', status: { takenAt: time, sequence: 7 } },
     metadata: { namespace: 'default', name: 'web.before', uid: 's', ownerReferences: [owner] },
     spec: { of: { kind: 'Instance', name: 'web' } },
   };
@@ -88,7 +88,7 @@ describe('reconcilers/instance/rename', () => {
     });
     assert.deepEqual(
       [twice?.metadata.name, twice?.spec.renamedFrom],
-      ['store.before', { name: 'web.before', uid: 's', takenAt: time }],
+      ['store.before', { name: 'web.before', uid: 's', takenAt: time, sequence: 7 }],
     );
     assert.equal(renameSnapshot({ ...snapshot, status: {} }, { name: 'shop', uid: 'new' }), undefined);
   });

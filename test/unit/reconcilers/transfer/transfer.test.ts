@@ -181,7 +181,7 @@ describe('reconcilers/transfer', () => {
     });
     const all = [
       build('kept'),
-      build('coming', { status: {} }),
+      build('coming', { status: {}, creationTimestamp: 'today' }),
       build('lost', { status: { takenAt: 'then' } }),
       build('expired', { spec: { expiresAt: '1970-01-01T00:00:00Z' } }),
       build('going', { deletionTimestamp: 'now' }),
