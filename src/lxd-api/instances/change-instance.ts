@@ -195,7 +195,7 @@ export async function rebuildInstance(call: Call): Promise<Reply> {
 export async function deleteInstance(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   if (isUp(instance)) throw new LxdError(400, 'Instance is running');
-  const { name, uid = '' } = instance.metadata;
+  const { uid = '' } = instance.metadata;
   await call.clusterApi.delete(instances, instance.metadata, { uid }, call.signal);
   // Add a deletion timestamp, because the version that was read before the deletion has none yet.
   const evaluate = (current: Instance) =>
