@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { findProcessesIn, findProcessesOf, sendSignal } from '../../scripts/lab/processes.ts';
+import { findProcessesIn, findProcessesOf, sendSignal, waitUntilGone } from '../../scripts/lab/processes.ts';
 import type { LabMember } from '../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import { findCondition } from '../../src/api/conditions.ts';
@@ -33,6 +33,8 @@ describe('smoke: what the cluster survives', function () {
     const all = await Promise.all([findProcessesIn(member.namespace), findProcessesOf(member.dataDirectory)]);
     for (const signal of ['SIGSTOP', 'SIGKILL'] as const)
       for (const one of all.flat()) await sendSignal(one, signal);
+    for (const one of all.flat())
+      assert(await waitUntilGone(one, 20_000), `process ${one.pid} is still running`);
   }
 
   it('starts an instance only after its dependencies serve, and says for which it waits', async () => {
