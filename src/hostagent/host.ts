@@ -174,7 +174,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
     ceph: new CephHost({ commands, clock, directory: places.ceph }),
     ovn,
     networks: {
-      ...createParentDrivers({ commands, directory: places.networks, portsDirectory: places.ports }),
+      ...createParentDrivers({ commands, clock, directory: places.networks, portsDirectory: places.ports }),
       ovn: createOvnDriver({ ovn, directory: places.networks, portsDirectory: places.ports }),
       bridge: createBridgeDriver({
         commands,

@@ -203,6 +203,17 @@ describe('host: cards on a parent', function () {
     await lab.kill('solo');
   });
 
+  it('removes a NIC whose interface outlasts its instance for a moment, with its network', async () => {
+    const network = await make('p2p', { type: 'p2p' });
+    const nic = buildNic('late', network);
+    await lab.keep(network, nic);
+    lab.run(
+      `ip link add ${nic.spec.id} type bridge; (sleep 1; ip link delete ${nic.spec.id}) >/dev/null 2>&1 &`,
+    );
+    await lab.remove(network);
+    assert.deepEqual(lab.takeStock(), stock);
+  });
+
   describe('routed:', () => {
     const grants = [{ instances: ['*'], routes: ['10.7.0.0/24', '10.8.0.0/24', 'fd07::/64'] }];
     const makeRouted = () => make('near', { type: 'routed', parent: 'wire0', grants });

@@ -21,6 +21,7 @@ import { networkInterfaceName } from '../names.ts';
 import { createPortGuard, type PortGuard } from '../port-guard.ts';
 import { buildBarredPort, buildOpenPort, buildPortRules, type PortAddresses } from '../port-rules.ts';
 import { loadRules } from '../nft-table.ts';
+import { removeLastNics } from '../remove-last-nics.ts';
 import { AddressBook, type Seat } from './address-book.ts';
 import { parseFirewallDigest } from './bridge-output.ts';
 import { hostsDirectory } from './dnsmasq-config.ts';
@@ -67,6 +68,7 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
       return open();
     };
     return {
+      clock,
       commands,
       directory,
       dnsmasq,
@@ -119,6 +121,7 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
 }
 
 interface BridgeTools {
+  readonly clock: Clock;
   readonly commands: CommandRunner;
   readonly directory: string;
   readonly dnsmasq: DnsmasqProcess;
@@ -350,10 +353,8 @@ async function forgetHost(
 
 async function deleteNetwork(tools: BridgeTools, network: NetworkRef, signal: AbortSignal): Promise<void> {
   const { pieces, hostIds } = await observe(tools, network, signal);
-  for (const id of hostIds) {
-    await tools.routing.remove(id, signal);
-    await tools.ports.remove(network, id, signal);
-  }
+  for (const id of hostIds) await tools.routing.remove(id, signal);
+  await removeLastNics(hostIds, (id) => tools.ports.remove(network, id, signal), tools.clock, signal);
   await tools.policies.remove(network, signal);
   tools.closeBook();
   // The files are removed before the network's last piece, because leftover files would never be found once no piece remains.

@@ -1,6 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parentTypes, type ParentType } from '../../../api/network/parent-network.ts';
+import type { Clock } from '../../../base/clock.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
@@ -16,10 +17,12 @@ import {
 } from '../driver.ts';
 import { enableForwarding, parseForwarding } from '../forwarding.ts';
 import { listLinks } from '../list-links.ts';
+import { removeLastNics } from '../remove-last-nics.ts';
 import { ParentNics } from './parent-nics.ts';
 
 export interface ParentDriverDeps {
   readonly commands: CommandRunner;
+  readonly clock: Clock;
   /** Holds one directory per network. */
   readonly directory: string;
   readonly portsDirectory: string;
@@ -39,7 +42,7 @@ export function createParentDrivers(deps: ParentDriverDeps): Partial<Record<Pare
 }
 
 function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDriver {
-  const { commands } = deps;
+  const { clock, commands } = deps;
   const directoryOf = ({ name }: NetworkRef): string => join(deps.directory, name);
   const ownerOf = (network: NetworkRef): string => join(directoryOf(network), 'owner');
   const nics = new ParentNics(type, deps);
@@ -111,7 +114,12 @@ function createParentDriver(type: ParentType, deps: ParentDriverDeps): NetworkDr
           return;
         case 'removePiece':
         case 'deleteNetwork':
-          for (const id of await nics.list(network)) await nics.remove(network, id, signal);
+          await removeLastNics(
+            await nics.list(network),
+            (id) => nics.remove(network, id, signal),
+            clock,
+            signal,
+          );
           await rm(directoryOf(network), { recursive: true, force: true });
       }
     },

@@ -96,11 +96,12 @@ export class ParentNics {
       .catch(ignoreFailure);
   }
 
-  /** Does nothing while an instance still uses the NIC. */
-  async remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<void> {
+  /** Returns false, and does nothing, while an instance still uses the NIC. */
+  async remove(network: NetworkRef, id: string, signal: AbortSignal): Promise<boolean> {
     const script = portScriptOf(this.#deps.portsDirectory, id);
-    if ((await isAnothers(script, network)) || (await this.#clear(network, id, signal)))
-      await rm(join(this.#directoryOf(network), id), { force: true });
+    if (!(await isAnothers(script, network)) && !(await this.#clear(network, id, signal))) return false;
+    await rm(join(this.#directoryOf(network), id), { force: true });
+    return true;
   }
 
   async #clear(network: NetworkRef, id: string, signal: AbortSignal): Promise<boolean> {
