@@ -1,6 +1,7 @@
-// `npm run bench:network`: each kind of network beside the kernel's plain links, into docs/benchmarks/network.md. --quick only prints.
+// `npm run bench:network`: each kind of network beside the kernel's plain links, into docs/benchmarks/network.md. --quick only prints,
+// and --encryption measures only the encrypted tunnels.
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { availableParallelism, loadavg } from 'node:os';
 import path from 'node:path';
 
@@ -16,6 +17,7 @@ import { applyNetwork, buildGuest, launchGuests } from '../test/support/workload
 import { time } from './systems/system.ts';
 import { medianOf } from './kit/latencies.ts';
 import { formatFigure, formatMarkdownTable } from './kit/markdown-table.ts';
+import { measureEncryption } from './network/encryption.ts';
 import { measurePath, type End, type PathSample } from './network/measure-path.ts';
 import { buildPlainPaths } from './network/plain-paths.ts';
 
@@ -27,7 +29,10 @@ interface Kind {
   readonly own?: string;
 }
 
-const { quick } = readFlags({ quick: { type: 'boolean', default: false } });
+const { quick, encryption: isOnlyEncryption } = readFlags({
+  quick: { type: 'boolean', default: false },
+  encryption: { type: 'boolean', default: false },
+});
 const [rounds, seconds] = quick ? [1, 1] : [3, 2];
 const [owners, nicsEach] = [4, 25];
 const vxlan = { type: 'bridge', bridge: { mode: 'vxlan' } } as const;
@@ -44,6 +49,15 @@ const kinds: readonly Kind[] = [
   },
   { title: 'ovn', network: 'virtual', spec: { type: 'ovn' } },
 ];
+
+const page = path.join(import.meta.dirname, '../docs/benchmarks/network.md');
+const encryption = await measureEncryption(3 * rounds, seconds);
+if (isOnlyEncryption) {
+  console.log(encryption);
+  const [others] = (await readFile(page, 'utf8')).split('\n## Encrypted tunnels');
+  if (!quick) await writeFile(page, `${others ?? ''}\n${encryption}`);
+  process.exit();
+}
 
 const cluster = await startTestCluster({ name: 'bnet', subnet: 163, members: 2 });
 await using _ = { [Symbol.asyncDispose]: () => cluster.remove() };
@@ -207,6 +221,7 @@ Milliseconds until ${owners} containers on one member run, with one NIC each and
 ${formatMarkdownTable(['', `${owners} NICs`, '100 NICs', 'per NIC'], plugged)}
 
 On ${availableParallelism()} CPUs; the host's load average at the end was ${(loadavg()[0] ?? 0).toFixed(1)}.
-`;
+
+${encryption}`;
 console.log(`\n${report}`);
-if (!quick) await writeFile(path.join(import.meta.dirname, '../docs/benchmarks/network.md'), report);
+if (!quick) await writeFile(page, report);

@@ -153,6 +153,9 @@ spec:
                         description: Since when the monitor has been out of the quorum.
                         type: string
                         format: date-time
+                awaitsMembers:
+                  description: True while a member is late after all hosts were off. Ceph's data is not moved meanwhile.
+                  type: boolean
                 keeper:
                   description: The member that monitors and administers Ceph as a whole.
                   type: string
@@ -170,6 +173,9 @@ spec:
                     problem:
                       description: Why Ceph did not respond. The other fields are then from the previous observation.
                       type: string
+                    ownsNoout:
+                      description: Internal. Ceph's noout flag is set for awaitsMembers, and not by an operator.
+                      type: boolean
                     refusal:
                       description: A command that Ceph refused.
                       type: string

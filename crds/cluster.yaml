@@ -76,6 +76,18 @@ spec:
                   format: int32
                   minimum: 1024
                   maximum: 65535
+                tunnelEncryption:
+                  description: >-
+                    wireguard sends the VXLAN and GRE traffic between members through WireGuard, and drops it in clear text. Every
+                    member needs wireguard-tools, and there must be no network of type ovn. Default none.
+                  type: string
+                  enum: [none, wireguard]
+                wireGuardPort:
+                  description: The UDP port of the members' WireGuard tunnels. Default 51821.
+                  type: integer
+                  format: int32
+                  minimum: 1024
+                  maximum: 65535
                 maxVoters:
                   description: >-
                     The number of database voters: an odd number of 3 or more; default 3. A cluster of one or two members has one
@@ -132,6 +144,14 @@ spec:
                       type: integer
                       format: int32
                       minimum: 1
+                    coldStartSeconds:
+                      description: >-
+                        How long the cluster waits for the members that are late after all hosts were off, before it heals their
+                        instances or moves their Ceph data. Default 600.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 86400
                     requireFencing:
                       description: >-
                         Requires a watchdog, a FenceDevice or an operator's confirmation before instances start elsewhere. Default
@@ -651,6 +671,26 @@ spec:
                         type: string
                         maxLength: 300
                         pattern: ^(ssl|tcp):(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9.-]+):[0-9]{1,5}$
+                shutdown:
+                  description: >-
+                    Prepares all hosts to be powered off: stops the instances in order, closes the shared pools, and stops Ceph.
+                    The shutdown ends, and the instances start again, when a host is back or when this field is removed.
+                  type: object
+                  required: [request]
+                  properties:
+                    request:
+                      description: Any string, such as the time. Each new value starts one shutdown.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                    killAfterSeconds:
+                      description: >-
+                        Instances that still run after this time are killed. After half of it, they no longer wait for their turn.
+                        Default 600.
+                      type: integer
+                      format: int32
+                      minimum: 10
+                      maximum: 3600
                 upgrade:
                   description: >-
                     Updates the packages of all hosts, one at a time: each is evacuated, updated, rebooted if needed, and
@@ -916,6 +956,32 @@ spec:
                         The ACME directory whose rate limit lasts until nextAttemptAt. Changing other settings does not end the
                         wait.
                       type: string
+                shutdown:
+                  description: The progress of spec.shutdown.
+                  type: object
+                  required: [request, state, since, message]
+                  properties:
+                    request:
+                      description: The spec.shutdown.request of this shutdown.
+                      type: string
+                    state:
+                      description: 'Down: the hosts may be powered off. Ended: the cluster is in service again.'
+                      type: string
+                      enum: [StoppingInstances, ClosingPools, StoppingCeph, Down, Ended]
+                    since:
+                      description: When it entered this state.
+                      type: string
+                      format: date-time
+                    message:
+                      description: What the shutdown is waiting for, or why it ended.
+                      type: string
+                    problems:
+                      description: What did not stop cleanly, in at most 100 entries.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: One problem.
+                        type: string
                 upgrade:
                   description: The progress of spec.upgrade.
                   type: object
@@ -948,6 +1014,30 @@ spec:
                       items:
                         description: The name of a monitor.
                         type: string
+                wireGuardPeers:
+                  description: The members' WireGuard tunnels; absent without spec.tunnelEncryption.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: One member.
+                    type: object
+                    required: [member, address]
+                    properties:
+                      member:
+                        description: The name of the Member.
+                        type: string
+                      address:
+                        description: Its IPv4 address inside the tunnels.
+                        type: string
+                        pattern: ^[0-9.]{7,15}$
+                      endpoint:
+                        description: The IP address at which the others reach it; absent if that is not known.
+                        type: string
+                        pattern: ^[0-9a-f:.]{2,45}$
+                      publicKey:
+                        description: Its public key; absent until it has reported one.
+                        type: string
+                        pattern: ^[A-Za-z0-9+/]{43}=$
                 voterCount:
                   description: The number of database voters, including the leader.
                   type: integer

@@ -2747,6 +2747,9 @@ spec:
                       type: integer
                       format: int32
                       minimum: 1
+                heldForShutdown:
+                  description: True while a shutdown of the cluster keeps it stopped.
+                  type: boolean
                 hostBoot:
                   description: Internal. The boot of its host that was last seen, if it has boot.autostart or is ephemeral.
                   type: object

@@ -492,9 +492,30 @@ spec:
                 shutDownAt:
                   description: >-
                     When musterd announced a planned stop, which does not count as a failure; absent once it runs again. Reported
-                    only while healing is enabled.
+                    only while healing is enabled, or for a shutdown of the cluster.
                   type: string
                   format: date-time
+                awaitedSince:
+                  description: >-
+                    Present while the member is missing during a shutdown of the cluster, or late after all hosts were off. Its
+                    instances are not healed meanwhile. See healing.coldStartSeconds of the Cluster.
+                  type: string
+                  format: date-time
+                shutdown:
+                  description: Internal. The member's part in the Cluster's spec.shutdown.
+                  type: object
+                  required: [request, state]
+                  properties:
+                    request:
+                      description: The spec.shutdown.request that this status refers to.
+                      type: string
+                    state:
+                      description: The last step that it has completed. Restarted means that musterd has started since.
+                      type: string
+                      enum: [PoolsClosed, CephStopped, Restarted]
+                    failed:
+                      description: Whether the step failed. The member's log has the cause.
+                      type: boolean
                 healing:
                   description: The member's healing state; absent while healing is disabled.
                   type: object
@@ -526,6 +547,13 @@ spec:
                     The fingerprint by which other members identify it: the SHA-256 in hex of its public key (DER,
                     SubjectPublicKeyInfo).
                   type: string
+                hasWireGuard:
+                  description: True if the host has wireguard-tools, and either the kernel module or wireguard-go; otherwise absent.
+                  type: boolean
+                wireGuardKey:
+                  description: Its public key for the Cluster's spec.tunnelEncryption. The private key never leaves the host.
+                  type: string
+                  pattern: ^[A-Za-z0-9+/]{43}=$
                 canUpdate:
                   description: True if Muster was installed from its package and the host runs systemd; otherwise absent.
                   type: boolean

@@ -729,6 +729,10 @@ spec:
                       items:
                         description: The name of a Member.
                         type: string
+                wireGuardPort:
+                  description: Present while its tunnels are encrypted. The UDP port that carries them.
+                  type: integer
+                  format: int32
                 nodes:
                   description: >-
                     For bridges that span the members: each member's own addresses on the network. All members share the gateway

@@ -40,7 +40,16 @@ export function listRecommended(suite: string, architecture: string): readonly s
 
 export const suggested = [
   ...['muster-cloud', 'bash-completion', 'lvm2', 'thin-provisioning-tools', 'zfsutils-linux'],
-  ...['smartmontools', 'keepalived', 'frr', 'knot', 'fence-agents', 'debootstrap'],
+  ...[
+    'smartmontools',
+    'keepalived',
+    'frr',
+    'knot',
+    'fence-agents',
+    'debootstrap',
+    'wireguard-tools',
+    'wireguard-go',
+  ],
 ];
 
 /** What `muster-cloud` brings. */

@@ -19,6 +19,7 @@ type PlainSettings = Omit<
   | 'rebalancing'
   | 'lxdAPI'
   | 'placement'
+  | 'shutdown'
   | 'trash'
   | 'upgrade'
   | 'virtualAddress'
@@ -33,6 +34,9 @@ export type ClusterSettings = {
 };
 
 const clusterDefaults: ClusterSettings = {
+  // Not WireGuard's usual port, which the host's own VPN may have.
+  wireGuardPort: 51_821,
+  tunnelEncryption: 'none',
   maxVoters: 3,
   maxStandby: 2,
   offlineThresholdSeconds: 20,
@@ -57,6 +61,8 @@ export function clusterSettings(cluster: Cluster | undefined): ClusterSettings {
     imagesCacheExpiryDays: spec.imagesCacheExpiryDays ?? clusterDefaults.imagesCacheExpiryDays,
     joinTokenExpiry: spec.joinTokenExpiry ?? clusterDefaults.joinTokenExpiry,
     zonePort: spec.zonePort ?? clusterDefaults.zonePort,
+    tunnelEncryption: spec.tunnelEncryption ?? clusterDefaults.tunnelEncryption,
+    wireGuardPort: spec.wireGuardPort ?? clusterDefaults.wireGuardPort,
   };
 }
 
@@ -79,6 +85,11 @@ export function healingSettings(cluster: Cluster | undefined) {
   const { maxMembers = 1, maxInstances = 10, requireFencing = false } = cluster?.spec?.healing ?? {};
   const thresholdMs = seconds === 0 ? 0 : Math.max(seconds, offlineThresholdSeconds) * 1_000;
   return { thresholdMs, maxMembers, maxInstances, requireFencing };
+}
+
+/** How long the cluster waits for late members after all hosts were off. */
+export function coldStartMs(cluster: Cluster | undefined): number {
+  return (cluster?.spec?.healing?.coldStartSeconds ?? 600) * 1_000;
 }
 
 export function memberSettings(spec: MemberSpec) {
@@ -132,7 +143,7 @@ export function networkSettings({ spec, status }: Network): NetworkSettings {
   return {
     ipv4: ipv4Settings(isParentType(spec.type) ? { address: 'none' } : spec.ipv4),
     bridge: bridgeSettings(
-      isOverIpv6,
+      (isOverIpv6 ? 40 : 20) + (status?.wireGuardPort === undefined ? 0 : wireGuardBytes),
       spec.type === 'ovn' ? { mtu: 1_500 - geneveBytes, ...spec.bridge } : spec.bridge,
     ),
     ipv6: ipv6Settings(spec.ipv6),
@@ -143,13 +154,15 @@ export function networkSettings({ spec, status }: Network): NetworkSettings {
 /** The overhead of Geneve with OVN's options over IPv4. Over IPv6 it is 20 bytes more. */
 export const geneveBytes = 58;
 /** A tunnel's overhead besides the outer IP header: the inner Ethernet header, plus UDP and VXLAN, or GRE with a key. */
-const tunnelBytes = { vxlan: 30, fan: 30, gre: 22, standard: undefined, external: undefined } as const;
+export const tunnelBytes = { vxlan: 30, fan: 30, gre: 22, standard: undefined, external: undefined } as const;
+/** The additional overhead of encryption: UDP, WireGuard's header and tag, and the IPv4 header inside. */
+export const wireGuardBytes = 60;
 
 /** `hwaddr` has no default here, because it is derived from the cluster's id and the network's name. */
-function bridgeSettings(isOverIpv6: boolean, bridge: NonNullable<NetworkSpec['bridge']> = {}) {
+function bridgeSettings(outerBytes: number, bridge: NonNullable<NetworkSpec['bridge']> = {}) {
   const { driver = 'native', mode = 'standard', tunnelPort = 4_789, hwaddr, tunnelId } = bridge;
   const ownBytes = tunnelBytes[mode];
-  const mtu = bridge.mtu ?? (ownBytes === undefined ? 1_500 : 1_500 - ownBytes - (isOverIpv6 ? 40 : 20));
+  const mtu = bridge.mtu ?? (ownBytes === undefined ? 1_500 : 1_500 - ownBytes - outerBytes);
   return { driver, mode, mtu, hwaddr, tunnelId, tunnelPort } as const;
 }
 

@@ -1,5 +1,8 @@
 import type { Cluster } from '../api/generated/cluster.ts';
+import type { Member } from '../api/generated/member.ts';
+import type { Network } from '../api/generated/network.ts';
 import { clusters as resource } from '../api/generated/resources.ts';
+import { listGivenEndpoints } from '../api/network/encryption.ts';
 import { keyOf } from '../api/resource.ts';
 import {
   caRotation,
@@ -9,23 +12,32 @@ import {
 import { certificates, type CertificatesDeps } from '../reconcilers/cluster/certificates.ts';
 import { featureLevelStep, type FeatureLevelDeps } from '../reconcilers/cluster/feature-level.ts';
 import { membership, type MembershipDeps } from '../reconcilers/cluster/membership.ts';
+import { wireGuardPeers, type WireGuardPeersDeps } from '../reconcilers/network/encryption.ts';
+import { differsIn } from '../runtime/what-changed.ts';
 import { notifiedKeys, periodicKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { isOtherHost } from './views/bookkeeping.ts';
 import { onChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-type ClusterDeps = CaRotationDeps & CertificatesDeps & FeatureLevelDeps & MembershipDeps;
+type ClusterDeps = CaRotationDeps & CertificatesDeps & FeatureLevelDeps & MembershipDeps & WireGuardPeersDeps;
 
 const compareEveryMs = 1_000;
 const lookEveryMs = 30_000;
+
+const isOtherPeer = differsIn(({ spec, status }: Member) => [
+  spec.address,
+  status?.address,
+  status?.wireGuardKey,
+]);
+const isOtherEndpoint = differsIn((network: Network) => listGivenEndpoints([network]));
 
 export function createClusterController(
   { informers, database }: World,
   { clusterId, authority }: { readonly clusterId: string; readonly authority: AuthorityControl },
   tools: ControllerTools,
 ): Controller {
-  const { clusters, members } = informers;
+  const { clusters, members, networks } = informers;
   const deps: ClusterDeps = {
     clusterId,
     nowMs: () => tools.clock.now(),
@@ -33,6 +45,7 @@ export function createClusterController(
     memberNames: () => authority.memberNames(),
     advanceRotation: (from, move, signal) => authority.advanceRotation(from, move, signal),
     listMembers: () => members.list(),
+    listNetworks: () => networks.list(),
     memberCount: () => members.list().length,
     nodes: () =>
       database.nodes()?.map(({ name, role, isLeader }) => ({ name, isLeader, isVoter: role === 'voter' })),
@@ -48,11 +61,13 @@ export function createClusterController(
     {
       resource,
       informer: clusters,
-      statusSteps: [membership, featureLevelStep, caRotation, certificates],
+      statusSteps: [wireGuardPeers, membership, featureLevelStep, caRotation, certificates],
       deletionSteps: [membership],
       depsFor: () => deps,
       alsoOn: [
         onChange(members, clusters, tools.clock, { when: isOtherHost }),
+        onChange(members, clusters, tools.clock, { when: isOtherPeer }),
+        onChange(networks, clusters, tools.clock, { when: isOtherEndpoint }),
         notifiedKeys(authority, () => clusters.list().map(keyOf)),
         periodicKeys(() => clusters.list().filter(isOutdated).map(keyOf), compareEveryMs, tools.clock),
         periodicKeys(() => clusters.list().map(keyOf), lookEveryMs, tools.clock),

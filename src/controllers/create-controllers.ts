@@ -41,6 +41,7 @@ import { createProfileController } from './profile.ts';
 import { createRenameController } from './rename.ts';
 import { createRestrictionController } from './restriction.ts';
 import { createSharingController } from './sharing.ts';
+import { createShutdownController } from './shutdown.ts';
 import { createSnapshotController } from './snapshot.ts';
 import { createSnapshotScheduleController, withProfileSchedules } from './snapshot-schedule.ts';
 import { createStoragePoolController } from './storage-pool.ts';
@@ -78,6 +79,8 @@ export interface ControllersDeps {
   readonly ovnSigner: OvnSigner;
   /** The member that runs the controllers. */
   readonly memberName: string;
+  /** Whether this member has known no earlier leader since it started, as after a power cut of all hosts. */
+  readonly isColdStart?: boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -92,7 +95,7 @@ export interface Controllers {
 /** Creates all controllers for one term, so that no assumption survives from before another member led. */
 export function createControllers(deps: ControllersDeps): Controllers {
   const { clusterApi, informers, database, authority, memberName, clock, random, logger } = deps;
-  const { clusterId, offerJoinToken, revokeJoinTokens } = deps;
+  const { clusterId, isColdStart = false, offerJoinToken, revokeJoinTokens } = deps;
   const events = createEventRecorder({
     clusterApi,
     component: controllerComponent,
@@ -117,6 +120,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
         remove: (name, signal, manner) => database.remove(name, signal, manner),
         offerJoinToken,
         revokeJoinTokens,
+        isColdStart,
       },
       tools,
     ),
@@ -133,6 +137,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createMaintenanceController(world, tools),
     createMaintenanceReviewController(world, tools),
     createUpgradeController(informers.clusters, { ...tools, clusterApi }),
+    createShutdownController(world, isColdStart, tools),
     createDisruptionBudgetController(world, tools),
     createUnknownInstancesController(world, tools),
     createHealingController(world, fenceAgents, { ...tools, clusterApi }),

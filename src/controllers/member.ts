@@ -1,10 +1,13 @@
+import { findShutdown } from '../api/cluster/shutdown.ts';
 import { isTrue } from '../api/conditions.ts';
+import { coldStartMs } from '../api/defaults.ts';
 import type { Member } from '../api/generated/member.ts';
 import { members as resource } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
 import { keyOf } from '../api/resource.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { planMember } from '../reconcilers/maintenance/plan-member.ts';
+import { awaited, type AwaitedDeps } from '../reconcilers/member/awaited.ts';
 import { databaseRole, type DatabaseRoleDeps } from '../reconcilers/member/database-role.ts';
 import {
   decommission,
@@ -31,7 +34,8 @@ import { viewRemoval } from './views/removal-view.ts';
 import { isReferenceChange, onChange, tallyQuietMs } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
-type MemberDeps = DatabaseRoleDeps &
+type MemberDeps = AwaitedDeps &
+  DatabaseRoleDeps &
   DecommissionDeps &
   EvacuationDeps &
   InstanceCountDeps &
@@ -41,6 +45,7 @@ type MemberDeps = DatabaseRoleDeps &
   RemovalDeps;
 
 export interface MemberControl extends Pick<DatabaseControl, 'remove'> {
+  readonly isColdStart: boolean;
   readonly offerJoinToken: JoinedDeps['offerToken'];
   readonly revokeJoinTokens: RemovalDeps['revokeJoinTokens'];
 }
@@ -68,6 +73,9 @@ export function createMemberController(
     nowMs: () => clock.now(),
     offlineThresholdMs: () => settings().offlineThresholdSeconds * 1_000,
     silenceOf: database.silenceOf,
+    isColdStart: control.isColdStart,
+    coldStartMs: () => coldStartMs(clusters.get(clusterName)),
+    isShuttingDown: () => findShutdown(clusters.get(clusterName)) !== undefined,
     clusterLevel: () => clusters.get(clusterName)?.status?.featureLevel,
     nodeOf: database.nodeOf,
     countInstances: (member) => ledger.keysOn(member).length,
@@ -93,6 +101,7 @@ export function createMemberController(
         decommissionUnjoined,
         joined,
         evacuationProgress,
+        awaited,
         online,
         databaseRole,
         instanceCount,
@@ -134,7 +143,7 @@ function isShownWrongly({ metadata: { name }, status }: Member, deps: MemberDeps
   const node = deps.nodeOf(name);
   return (
     (isSilent && isShownOnline) ||
-    (isHeard && !isSilent && !isShownOnline) ||
+    (isHeard && !isSilent && (!isShownOnline || status?.awaitedSince !== undefined)) ||
     (node !== undefined && (node.role !== status?.databaseRole || node.isLeader !== isShownLeading))
   );
 }

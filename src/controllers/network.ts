@@ -5,11 +5,12 @@ import type { Profile } from '../api/generated/profile.ts';
 import { networks as resource } from '../api/generated/resources.ts';
 import { clusterName } from '../api/names.ts';
 import { keyOfNetworkAcl, listsAcl } from '../api/policy/compile-policy.ts';
-import { isJoinedBridge } from '../api/network/network.ts';
+import { isJoinedBridge, spansMembers } from '../api/network/network.ts';
 import { lacksParent } from '../api/network/parent-network.ts';
 import { departedParts, type DepartedPartsDeps } from '../reconcilers/departed-parts.ts';
 import { inUse, protection, type InUseDeps } from '../reconcilers/in-use.ts';
 import { allocation, type AllocationDeps } from '../reconcilers/network/allocation.ts';
+import { encrypted, type EncryptedDeps } from '../reconcilers/network/encryption.ts';
 import { readiness } from '../reconcilers/network/readiness.ts';
 import type { ReadyDeps } from '../reconcilers/created-on-members.ts';
 import { joined, type JoinedDeps } from '../reconcilers/network/joined.ts';
@@ -29,6 +30,7 @@ import { withGrants, type GrantedDeps } from '../reconcilers/network/granted.ts'
 
 type NetworkDeps = AllocationDeps &
   DepartedPartsDeps &
+  EncryptedDeps &
   GrantedDeps &
   GuardedDeps &
   InUseDeps &
@@ -67,6 +69,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
       statusSteps: [
         departedParts,
         inUse,
+        encrypted,
         peering,
         allocation,
         joined,
@@ -88,7 +91,7 @@ export function createNetworkController(world: World, tools: ControllerTools): C
         }),
         onChange(informers.clusters, networks, clock, {
           when: isOtherSpec,
-          concerns: ({ spec }) => spec.raw !== undefined,
+          concerns: (network) => network.spec.raw !== undefined || spansMembers(network),
         }),
         onUserCount(world, resource, clock),
         onChange(profiles, networks, clock, { when: isOtherWiring }),

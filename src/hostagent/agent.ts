@@ -14,6 +14,10 @@ import { createJobs } from './jobs.ts';
 import { keyOfVolumeId } from './volume/volume-id.ts';
 import type { HostAgentDeps } from './host-agent-deps.ts';
 import { createLoops } from './loops/create-loops.ts';
+import { ownKeys } from '../runtime/key-stream.ts';
+import { queueOf } from './loops/loop.ts';
+import { createVirtualAddressAgent } from './virtual-address/virtual-address-agent.ts';
+import { runBetweenShutdowns } from './shutdown/follow-cluster-shutdown.ts';
 import { addInstance, addUnknown } from './loops/instance-loop.ts';
 
 // The limit of a namespace's concurrent jobs. Each job keeps a disk or a CPU busy.
@@ -25,8 +29,7 @@ const leftoversRetryMs = 10_000;
  * adopts whatever already runs, changes nothing before the API has responded, and leaves instances running on exit.
  */
 export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Promise<void> {
-  const { host, logger, memberName } = deps;
-  const informers = createInformers(deps.createInformer, memberName);
+  const informers = createInformers(deps.createInformer, deps.memberName);
   for (const informer of Object.values(informers)) informer.start(signal);
   deps.sharePools?.(informers.pools);
   // The other informers are not awaited: a leader on an earlier release may not know their kinds, or moves.
@@ -38,6 +41,33 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
   if ((clusters.get(clusterName)?.status?.featureLevel ?? 0) >= trashLevel)
     await orAborted(informers.trash.synced, signal).catch(() => undefined);
   if (signal.aborted) return;
+  await Promise.all([
+    runBetweenShutdowns(deps, informers, (until) => runLoops(deps, informers, until), signal),
+    keepVirtualAddress(deps, informers, signal),
+  ]);
+}
+
+/** Keeps running during a shutdown of the cluster, which a client may follow through this address. */
+async function keepVirtualAddress(
+  deps: HostAgentDeps,
+  informers: AgentInformers,
+  signal: AbortSignal,
+): Promise<void> {
+  const driver = deps.host.virtualAddress;
+  const queue = queueOf(
+    deps,
+    'virtual address',
+    1,
+    createVirtualAddressAgent({ ...deps, ...informers, driver }),
+  );
+  ownKeys(informers.clusters).feed(queue, signal);
+  await queue.run(signal);
+  // Lets another member take over the virtual address at once, instead of after a timeout.
+  await driver.describeNotReady();
+}
+
+async function runLoops(deps: HostAgentDeps, informers: AgentInformers, signal: AbortSignal): Promise<void> {
+  const { host, logger, memberName } = deps;
   const jobs = createJobs({
     maxAtOnce: longJobs,
     namespaceOf: namespaceOfVolume,
@@ -79,8 +109,6 @@ export async function runHostAgent(deps: HostAgentDeps, signal: AbortSignal): Pr
     }),
   ]);
   await Promise.all([jobs.ended(), importJobs.ended(), arrivals.ended(), fetches.ended()]);
-  // Lets another member take over the virtual address at once, instead of after a timeout.
-  await host.virtualAddress.describeNotReady();
 }
 
 function hasSeveralNamespaces({ instances, volumes }: AgentInformers): boolean {

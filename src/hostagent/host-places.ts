@@ -26,6 +26,7 @@ export function describePlaces(dataDir: string) {
     /** The socket for sessions. Its path must not be longer than in earlier releases. */
     sessions: place('shells.sock'),
     virtualAddress: place('virtual-address'),
+    wireGuard: place('wireguard'),
     zones: place('zones'),
   };
 }

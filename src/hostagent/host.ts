@@ -24,6 +24,7 @@ import { createBridgeDriver } from './network/bridge/bridge-driver.ts';
 import { createParentDrivers } from './network/parent/parent-driver.ts';
 import type { NetworkDrivers } from './network/network-agent.ts';
 import { createOvnDriver } from './network/ovn/ovn-driver.ts';
+import { WireGuardDevice } from './network/wireguard/wireguard-device.ts';
 import { OvnHost } from './ovn/ovn-host.ts';
 import { createRecordStore } from './record-store.ts';
 import { createIdBook, type IdBook } from './storage/id-book.ts';
@@ -72,6 +73,8 @@ export interface Host {
   readonly networks: NetworkDrivers;
   /** Absent where networks are simulated. */
   readonly ovn?: OvnHost;
+  /** Absent where networks are simulated. */
+  readonly wireGuard?: WireGuardDevice;
   /** Absent where storage is simulated. */
   readonly ceph?: CephHost;
   readonly instances: InstanceDriver;
@@ -173,6 +176,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
     },
     ceph: new CephHost({ commands, clock, directory: places.ceph }),
     ovn,
+    wireGuard: new WireGuardDevice(commands, places.wireGuard),
     networks: {
       ...createParentDrivers({ commands, clock, directory: places.networks, portsDirectory: places.ports }),
       ovn: createOvnDriver({ ovn, directory: places.networks, portsDirectory: places.ports }),

@@ -34,6 +34,7 @@ export async function resetHost(options: ResetOptions, signal: AbortSignal): Pro
     logger.info({ network: name }, 'removed a network from this host');
   }
   await host.ovn?.remove(signal);
+  await host.wireGuard?.remove(signal);
   for (const name of await pools.list()) {
     const record = await pools.get(name);
     if (record !== undefined) await tearDownPool(host.storage, name, record, signal);

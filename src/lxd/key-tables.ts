@@ -103,6 +103,8 @@ export const clusterKeys: KeyTable = {
     'cluster.max_standby': integer('maxStandby'),
     'cluster.max_voters': integer('maxVoters'),
     'cluster.offline_threshold': integer('offlineThresholdSeconds'),
+    'cluster.tunnel_encryption': text('tunnelEncryption'),
+    'cluster.wireguard_port': integer('wireGuardPort'),
     'images.auto_update_interval': integer('imagesAutoUpdateHours'),
     'images.remote_cache_expiry': integer('imagesCacheExpiryDays'),
   },

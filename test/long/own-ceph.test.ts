@@ -76,6 +76,22 @@ describe('long: the Ceph that one member runs', function () {
     await waitForCondition('Redundant', /one member/);
   });
 
+  it('is stopped last by a shutdown, and serves the unsynced write when its member is back', async () => {
+    await inside('web', 'echo unsynced >/root/last');
+    await muster('cluster shutdown --yes');
+    assert.deepEqual(await findProcessesOf(own()), []);
+    assert(
+      !(await readFile('/proc/mounts', 'utf8')).includes(
+        path.join(member().dataDirectory, 'pools', 'remote'),
+      ),
+    );
+    await cluster().kill(member());
+    await cluster().lab.start(member());
+    await waitFor('web', async () =>
+      assert.equal((await inside('web', 'cat /root/last')).trim(), 'unsynced'),
+    );
+  });
+
   it('formats and wipes no disk that holds something, its own least of all', async () => {
     await runCommand('mkfs.ext4', ['-q', disk(1)]);
     await refused(`cloud disk add n1 ${disk(1)} --yes`, /contains ext4/);

@@ -115,24 +115,67 @@ describe('smoke: what the cluster survives', function () {
     assert.match(await muster('explain loss n1'), /default\/db +healed on n2 +a copy, \d min old/);
     const { effects } = (await plan(on('n2', 'big', { resources }))).find(({ name }) => name === 'db') ?? {};
     assert.match(JSON.stringify(effects), /AtRisk.*if member n1 fails: .*does not have enough memory/);
-    await cluster().apply(on('n1', 'db'));
+    await cluster().apply(on('n1', 'db', { standby: kept.standby, resources }));
     await untilSays('db', 'Survivable', /^undefined/);
+    await untilSays('db', 'Healable', /^True/);
   });
 
-  it('starts them in order after all members were killed at once, and the first returns last', async () => {
+  /** The last to start is n1, which has db, after it has been missing for longer than the healing threshold. */
+  async function powerCycle(): Promise<void> {
     const all = await cluster().lab.listMembers();
     await Promise.all(all.map(cutPower));
     for (const member of all.slice(1)) await cluster().lab.start(member);
     await waitUntilServing(cluster().lab.member(2));
     await untilSays('app', 'Ready', /it starts after db/, 2);
+    await eventually('n1 is waited for', 60_000, async () => {
+      const { healing, awaitedSince } = (await cluster().get(members, 'n1', { member: 2 })).status ?? {};
+      assert.deepEqual([healing?.state, awaitedSince !== undefined], ['Waiting', true]);
+    });
     await cluster().lab.start(cluster().lab.member(1));
     await waitUntilServing(cluster().lab.member(1));
+    await untilInOrder();
+    assert.equal((await cluster().get(members, 'n1')).status?.awaitedSince, undefined);
+  }
+
+  async function untilInOrder(): Promise<void> {
     await untilSays('proxy', 'Ready', /^True/, 3);
     const found = await Promise.all(chain.map((name) => cluster().get(instances, name)));
     const times = found.map(({ status }) => status?.startedAt ?? '');
     assert.deepEqual(
-      [times, found.map(({ status }) => status?.member)],
-      [times.toSorted(), ['n1', 'n2', 'n3']],
+      [times, found.map(({ status }) => [status?.state, status?.member, status?.healed])],
+      [times.toSorted(), ['n1', 'n2', 'n3'].map((member) => ['Running', member, undefined])],
     );
+  }
+
+  it('starts them in order after all members were killed at once, and heals nothing of a late one', async () => {
+    await powerCycle();
+  });
+
+  it('stops them in reverse order for a shutdown, and starts them again when it is cancelled', async () => {
+    const done = attempt('cluster shutdown --yes');
+    const stopped: string[] = [];
+    await eventually('all are stopped', 90_000, async () => {
+      const down = (await cluster().list(instances)).filter(({ status }) => status?.pid === undefined);
+      stopped.push(down.map(({ metadata }) => metadata.name).join());
+      assert.equal(down.length, chain.length);
+    });
+    for (const seen of stopped) assert.match(seen, /^((app,(db,)?)?proxy)?$/);
+    const { code, stdout, stderr } = await done;
+    assert.match(`${code} ${stdout}`, /^0 The cluster is shut down/, stderr);
+    await untilSays('db', 'Ready', /^False ClusterShutdown/);
+    assert.match((await attempt('doctor')).stdout, /shutdown +the hosts may be powered off/);
+    await muster('cluster shutdown --cancel');
+    await untilInOrder();
+  });
+
+  it('starts what ran before when the hosts return from a shutdown', async () => {
+    await cluster().apply(
+      buildList([on('n3', 'manual', { boot: { autostart: false } }), on('n3', 'idle', { running: false })]),
+    );
+    await waitUntilReady(cluster(), ['manual', 'idle']);
+    await muster('cluster shutdown --yes');
+    await powerCycle();
+    await untilSays('manual', 'Running', /^True/);
+    await untilSays('idle', 'Running', /^False Stopped/);
   });
 });

@@ -8,13 +8,16 @@ export interface UpgradeWorld {
   readonly members: readonly Member[];
   /** The StoragePools and the CephCluster. */
   readonly storage: readonly Conditioned[];
+  /** A member that restarts would end the shutdown. */
+  readonly isShuttingDown?: boolean;
 }
 
 /** Returns why no member may be taken out of service or rebooted now. `current` is the member that is already out. */
 export function findUpgradeObstacle(
-  { members, storage }: UpgradeWorld,
+  { isShuttingDown, members, storage }: UpgradeWorld,
   current?: string,
 ): string | undefined {
+  if (isShuttingDown === true) return 'the cluster is being shut down';
   const away = members.find(({ status }) => !isTrue(status, 'Online'));
   const others = members.filter(({ metadata }) => metadata.name !== current);
   const busy = others.find(({ spec, status }) => spec.evacuated === true || status?.state !== 'Online');

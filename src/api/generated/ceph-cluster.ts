@@ -61,6 +61,10 @@ export interface CephClusterStatus {
    */
   monitors?: CephClusterStatusMonitor[] | undefined;
   /**
+   * True while a member is late after all hosts were off. Ceph's data is not moved meanwhile.
+   */
+  awaitsMembers?: boolean | undefined;
+  /**
    * The member that monitors and administers Ceph as a whole.
    */
   keeper?: string | undefined;
@@ -107,6 +111,10 @@ export interface CephClusterStatusReport {
    * Why Ceph did not respond. The other fields are then from the previous observation.
    */
   problem?: string | undefined;
+  /**
+   * Internal. Ceph's noout flag is set for awaitsMembers, and not by an operator.
+   */
+  ownsNoout?: boolean | undefined;
   /**
    * A command that Ceph refused.
    */

@@ -20,6 +20,14 @@ export interface ClusterSpec {
    */
   zonePort?: number | undefined;
   /**
+   * wireguard sends the VXLAN and GRE traffic between members through WireGuard, and drops it in clear text. Every member needs wireguard-tools, and there must be no network of type ovn. Default none.
+   */
+  tunnelEncryption?: ('none' | 'wireguard') | undefined;
+  /**
+   * The UDP port of the members' WireGuard tunnels. Default 51821.
+   */
+  wireGuardPort?: number | undefined;
+  /**
    * The number of database voters: an odd number of 3 or more; default 3. A cluster of one or two members has one voter. 3 voters survive the loss of one, and 5 the loss of two. LXD: cluster.max_voters.
    */
   maxVoters?: number | undefined;
@@ -76,6 +84,7 @@ export interface ClusterSpec {
   acme?: ClusterAcme | undefined;
   virtualAddress?: ClusterVirtualAddress | undefined;
   ovn?: ClusterOvn | undefined;
+  shutdown?: ClusterShutdown | undefined;
   upgrade?: ClusterUpgrade | undefined;
   oidc?: ClusterOidc | undefined;
   lxdAPI?: ClusterLxdAPI | undefined;
@@ -102,6 +111,10 @@ export interface ClusterHealing {
    * The number of healed instances that are created and started at a time. Default 10.
    */
   maxInstances?: number | undefined;
+  /**
+   * How long the cluster waits for the members that are late after all hosts were off, before it heals their instances or moves their Ceph data. Default 600.
+   */
+  coldStartSeconds?: number | undefined;
   /**
    * Requires a watchdog, a FenceDevice or an operator's confirmation before instances start elsewhere. Default false: on a member without a FenceDevice, the expiry of the run leases is enough.
    */
@@ -407,6 +420,19 @@ export interface ClusterOvn {
   southbound: string[];
 }
 /**
+ * Prepares all hosts to be powered off: stops the instances in order, closes the shared pools, and stops Ceph. The shutdown ends, and the instances start again, when a host is back or when this field is removed.
+ */
+export interface ClusterShutdown {
+  /**
+   * Any string, such as the time. Each new value starts one shutdown.
+   */
+  request: string;
+  /**
+   * Instances that still run after this time are killed. After half of it, they no longer wait for their turn. Default 600.
+   */
+  killAfterSeconds?: number | undefined;
+}
+/**
  * Updates the packages of all hosts, one at a time: each is evacuated, updated, rebooted if needed, and restored. Removing this field stops the upgrade at its current step.
  */
 export interface ClusterUpgrade {
@@ -541,7 +567,12 @@ export interface ClusterStatus {
   memberCount?: number | undefined;
   ovn?: ClusterStatusOvn | undefined;
   acme?: ClusterStatusAcme | undefined;
+  shutdown?: ClusterStatusShutdown | undefined;
   upgrade?: ClusterStatusUpgrade | undefined;
+  /**
+   * The members' WireGuard tunnels; absent without spec.tunnelEncryption.
+   */
+  wireGuardPeers?: ClusterStatusWireGuardPeer[] | undefined;
   /**
    * The number of database voters, including the leader.
    */
@@ -623,6 +654,31 @@ export interface ClusterStatusAcme {
   limitedBy?: string | undefined;
 }
 /**
+ * The progress of spec.shutdown.
+ */
+export interface ClusterStatusShutdown {
+  /**
+   * The spec.shutdown.request of this shutdown.
+   */
+  request: string;
+  /**
+   * Down: the hosts may be powered off. Ended: the cluster is in service again.
+   */
+  state: 'StoppingInstances' | 'ClosingPools' | 'StoppingCeph' | 'Down' | 'Ended';
+  /**
+   * When it entered this state.
+   */
+  since: string;
+  /**
+   * What the shutdown is waiting for, or why it ended.
+   */
+  message: string;
+  /**
+   * What did not stop cleanly, in at most 100 entries.
+   */
+  problems?: string[] | undefined;
+}
+/**
  * The progress of spec.upgrade.
  */
 export interface ClusterStatusUpgrade {
@@ -654,4 +710,25 @@ export interface ClusterStatusUpgrade {
    * The members that have been upgraded.
    */
   done?: string[] | undefined;
+}
+/**
+ * One member.
+ */
+export interface ClusterStatusWireGuardPeer {
+  /**
+   * The name of the Member.
+   */
+  member: string;
+  /**
+   * Its IPv4 address inside the tunnels.
+   */
+  address: string;
+  /**
+   * The IP address at which the others reach it; absent if that is not known.
+   */
+  endpoint?: string | undefined;
+  /**
+   * Its public key; absent until it has reported one.
+   */
+  publicKey?: string | undefined;
 }

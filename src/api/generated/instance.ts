@@ -1410,6 +1410,10 @@ export interface InstanceStatus {
   pid?: number | undefined;
   runsWith?: InstanceStatusRunsWith | undefined;
   livenessFailure?: InstanceStatusLivenessFailure | undefined;
+  /**
+   * True while a shutdown of the cluster keeps it stopped.
+   */
+  heldForShutdown?: boolean | undefined;
   hostBoot?: InstanceStatusHostBoot | undefined;
   autostart?: InstanceStatusAutostart | undefined;
   exit?: InstanceStatusExit | undefined;

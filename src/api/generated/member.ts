@@ -184,14 +184,27 @@ export interface MemberStatus {
    */
   instanceCount?: number | undefined;
   /**
-   * When musterd announced a planned stop, which does not count as a failure; absent once it runs again. Reported only while healing is enabled.
+   * When musterd announced a planned stop, which does not count as a failure; absent once it runs again. Reported only while healing is enabled, or for a shutdown of the cluster.
    */
   shutDownAt?: string | undefined;
+  /**
+   * Present while the member is missing during a shutdown of the cluster, or late after all hosts were off. Its instances are not healed meanwhile. See healing.coldStartSeconds of the Cluster.
+   */
+  awaitedSince?: string | undefined;
+  shutdown?: MemberStatusShutdown | undefined;
   healing?: MemberStatusHealing | undefined;
   /**
    * The fingerprint by which other members identify it: the SHA-256 in hex of its public key (DER, SubjectPublicKeyInfo).
    */
   publicKeySha256?: string | undefined;
+  /**
+   * True if the host has wireguard-tools, and either the kernel module or wireguard-go; otherwise absent.
+   */
+  hasWireGuard?: boolean | undefined;
+  /**
+   * Its public key for the Cluster's spec.tunnelEncryption. The private key never leaves the host.
+   */
+  wireGuardKey?: string | undefined;
   /**
    * True if Muster was installed from its package and the host runs systemd; otherwise absent.
    */
@@ -412,6 +425,23 @@ export interface MemberStatusCephDisk {
    * Why it cannot be used.
    */
   message?: string | undefined;
+}
+/**
+ * Internal. The member's part in the Cluster's spec.shutdown.
+ */
+export interface MemberStatusShutdown {
+  /**
+   * The spec.shutdown.request that this status refers to.
+   */
+  request: string;
+  /**
+   * The last step that it has completed. Restarted means that musterd has started since.
+   */
+  state: 'PoolsClosed' | 'CephStopped' | 'Restarted';
+  /**
+   * Whether the step failed. The member's log has the cause.
+   */
+  failed?: boolean | undefined;
 }
 /**
  * The member's healing state; absent while healing is disabled.

@@ -428,6 +428,10 @@ export interface NetworkStatus {
   tunnelId?: number | undefined;
   ovn?: NetworkStatusOvn | undefined;
   /**
+   * Present while its tunnels are encrypted. The UDP port that carries them.
+   */
+  wireGuardPort?: number | undefined;
+  /**
    * For bridges that span the members: each member's own addresses on the network. All members share the gateway address, which is not forwarded between them.
    */
   nodes?: NetworkStatusNode[] | undefined;

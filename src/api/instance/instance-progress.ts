@@ -1,6 +1,7 @@
 import { findCondition, isTrue } from '../conditions.ts';
 import type { Instance } from '../generated/instance.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
+import { shutdownReason } from '../cluster/shutdown.ts';
 import { heldReason } from '../link/replica.ts';
 import type { Condition } from '../meta.ts';
 import { evacuatedReason } from '../placement/evacuation.ts';
@@ -50,7 +51,8 @@ export function evaluateRunning(instance: Instance, running: boolean): Progress 
     return wait({ message: `waiting for member ${instance.status?.member ?? ''}` });
   if (hasEnded(instance)) return wait({ message: 'it is ephemeral, and is being deleted' });
   const said = findCurrent(instance, 'Running');
-  if (running && (said?.reason === evacuatedReason || said?.reason === heldReason)) return wait(said, true);
+  if (running && said !== undefined && [evacuatedReason, heldReason, shutdownReason].includes(said.reason))
+    return wait(said, true);
   const progress = classifyProgress(instance);
   const isReverted = running ? instance.spec.running === false && !shouldRun(instance) : shouldRun(instance);
   if (progress.kind === 'done' && isReverted)

@@ -25,8 +25,12 @@ export function readStay({
   return evacuation !== undefined && evacuation.epoch === epoch ? evacuation : {};
 }
 
-/** Whether an evacuation requires the instance's member to keep it stopped. */
+/** Whether an evacuation, or a shutdown of the cluster, requires the instance's member to keep it stopped. */
 export function isHeld(instance: Pick<Instance, 'status'>): boolean {
+  return isHeldForEvacuation(instance) || instance.status?.heldForShutdown === true;
+}
+
+export function isHeldForEvacuation(instance: Pick<Instance, 'status'>): boolean {
   return readStay(instance).hold !== undefined;
 }
 
@@ -44,7 +48,7 @@ export function isStopStateful(instance: Instance): boolean {
  */
 export function isParked(instance: Instance): boolean {
   const { pid, state } = instance.status ?? {};
-  return isHeld(instance) && pid === undefined && state !== 'Starting' && state !== 'Stopping';
+  return isHeldForEvacuation(instance) && pid === undefined && state !== 'Starting' && state !== 'Stopping';
 }
 
 /** Whether the member is excluded from automatic placement. */

@@ -51,6 +51,7 @@ import { admitTrashItem } from './trash-item.ts';
 import { admitVolumeMove } from './volume-move.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 import { admitBootAfter } from './boot-cycle.ts';
+import { admitEncryption } from './encryption.ts';
 
 /** The Cluster object holds all cluster settings, such as the number of voters, so it cannot be deleted. */
 const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
@@ -108,6 +109,7 @@ const rules: readonly AdmissionRule[] = [
   admitEvacuation,
   admitInstanceSet,
   admitBootAfter,
+  admitEncryption,
   admitDevices,
   admitAcl,
   admitSharedAcl,

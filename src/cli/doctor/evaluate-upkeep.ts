@@ -1,3 +1,4 @@
+import { findShutdown } from '../../api/cluster/shutdown.ts';
 import { isOverdue } from '../../api/cluster/backup.ts';
 import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
 import { findCondition } from '../../api/conditions.ts';
@@ -73,6 +74,11 @@ export function evaluateUpgrade(
       ? [warning(`member ${name}`, `needs a reboot: ${said.message}`, help)]
       : [];
   });
+  const shutdown = findShutdown(cluster);
+  if (shutdown !== undefined)
+    return [
+      warning('shutdown', shutdown.message, 'to start the instances: muster cluster shutdown --cancel'),
+    ];
   if (state !== 'Paused') return reboots;
   return [
     warning('upgrade', `paused: ${message}`, 'fix the problem, then run: muster cluster upgrade'),

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
-import { doesInCluster, longestMs, noWaitOption } from './flags.ts';
+import { doesInCluster, longestMs, noWaitOption, readNumber } from './flags.ts';
 
-/** `muster cluster evacuate`, `restore`, `upgrade` and `balance`. */
+/** `muster cluster evacuate`, `restore`, `upgrade`, `shutdown` and `balance`. */
 export function addMaintenanceCommands(cluster: Command): void {
   const load = () => import('../cluster/maintenance.ts');
   addSharedFlags(cluster.command('evacuate <member>'))
@@ -26,6 +26,18 @@ export function addMaintenanceCommands(cluster: Command): void {
     .option('-y, --yes', 'do not ask for confirmation')
     .addOption(noWaitOption())
     .action(doesInCluster(async () => (await import('../cluster/upgrade.ts')).upgradeCluster, longestMs));
+  cluster
+    .command('shutdown')
+    .description('stop all instances in order, and then Ceph, so that all hosts can be powered off')
+    .option(
+      '--kill-after <seconds>',
+      'kill the instances that still run after this time (default: 600)',
+      readNumber(10, 3_600),
+    )
+    .addOption(new Option('--cancel', 'end a shutdown, and start the instances again').conflicts('killAfter'))
+    .option('-y, --yes', 'do not ask for confirmation')
+    .addOption(noWaitOption())
+    .action(doesInCluster(async () => (await import('../cluster/shutdown.ts')).shutDownCluster, longestMs));
   cluster
     .command('balance')
     .description('show what the next round of rebalancing would move')

@@ -10,6 +10,7 @@ const requestedEffects = new Map([
   ['rename', /: restarted for /],
   ['restart', /: restarted for /],
   ['restore', /: (restarted for |all data written since )/],
+  ['shutdown', /: a shutdown stops /],
   ['upgrade', /: an upgrade evacuates /],
 ]);
 

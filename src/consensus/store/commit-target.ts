@@ -22,7 +22,7 @@ export class TargetHolder {
   readonly #listeners = new Set<() => void>();
   #current: CommitTarget | undefined;
   #lostMs: number;
-  #hasLed = false;
+  #firstTerm: number | undefined;
   #isClosed = false;
 
   constructor(clock: Clock) {
@@ -41,12 +41,16 @@ export class TargetHolder {
 
   /** Whether this member has known a leader since it started. */
   get hasLed(): boolean {
-    return this.#hasLed;
+    return this.#firstTerm !== undefined;
+  }
+
+  get firstTerm(): number | undefined {
+    return this.#firstTerm;
   }
 
   set(target: CommitTarget | undefined): void {
     if (this.#current !== undefined) this.#lostMs = this.#clock.monotonicMs();
-    this.#hasLed ||= target !== undefined;
+    this.#firstTerm ??= target?.term;
     this.#current = target;
     this.#announce();
   }
@@ -108,6 +112,9 @@ export function createLeadershipView(targets: TargetHolder): LeadershipView {
     get leadingTerm() {
       const target = targets.current;
       return target?.isLocal === true ? target.term : undefined;
+    },
+    get firstTerm() {
+      return targets.firstTerm;
     },
     get leader() {
       return targets.current?.leader;

@@ -127,6 +127,8 @@ export interface WatchHandle {
 export interface LeadershipView {
   /** The term in which this member leads and may write; undefined while it does not lead. */
   readonly leadingTerm: number | undefined;
+  /** The first term that this member has known since it started. */
+  readonly firstTerm?: number | undefined;
   /** Name of the member that leads, as far as this one knows. */
   readonly leader: string | undefined;
   /** Calls back now and after each change. Returns a function that unsubscribes. */

@@ -83,6 +83,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
       informers,
       database: membership,
       memberName: config.name,
+      isColdStart: store.leadership.firstTerm === term,
       clusterId: config.clusterId,
       compileExpression: compilePlacementExpression,
       offerJoinToken: (name, either) =>

@@ -12,6 +12,7 @@ import {
   chooseLayout,
   listLeaving,
   planDefaults,
+  planNoout,
   planPools,
   planRule,
   planScrubs,
@@ -81,8 +82,10 @@ async function look(
     const problem = `no quorum of the monitors answers ${by}; if they are permanently lost, see "muster cloud init --anew"`;
     return { ...cluster.status?.report, by, problem };
   }
-  const report = { by, ...summarize(state), ...readLayout(cluster) };
+  const { orders, ownsNoout } = planNoout(cluster, state);
+  const report = { by, ...summarize(state), ...readLayout(cluster), ownsNoout };
   try {
+    await carryOut(deps, orders, signal);
     // The layout is reconciled first, so that a pool that is created below gets the reported layout.
     Object.assign(report, await reconcileLayout(deps, cluster, state, signal));
     await carryOut(deps, planUpkeep(cluster, deps.cephDisks.list(), state), signal);

@@ -100,6 +100,20 @@ export function planUpkeep(
   return [...planMonitors(cluster, state), ...outs, ...planFileSystem(cluster, state), ...planRelease(state)];
 }
 
+/**
+ * Keeps Ceph from marking out the disks of members that are still starting. Ownership of the flag is recorded before it is
+ * set and dropped after it is unset, so that it is never left behind, and an operator's own flag is never touched.
+ */
+export function planNoout(
+  { status }: CephCluster,
+  { osdmap }: CephState,
+): { readonly orders: readonly Order[]; readonly ownsNoout: true | undefined } {
+  const isSet = osdmap.flags?.split(',').includes('noout') === true;
+  const [isWanted, isOwned] = [status?.awaitsMembers === true, status?.report?.ownsNoout === true];
+  const orders = isOwned && isWanted !== isSet ? [['osd', isWanted ? 'set' : 'unset', 'noout']] : [];
+  return { orders, ownsNoout: (isSet ? isOwned : isWanted) || undefined };
+}
+
 export interface LeavingOsd {
   readonly id: number;
   readonly isIn: boolean;

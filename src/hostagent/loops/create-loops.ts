@@ -1,9 +1,11 @@
 import { clusterName } from '../../api/names.ts';
 import { join } from 'node:path';
+import { hasTunnels } from '../../api/network/network.ts';
+import { keyOf } from '../../api/resource.ts';
 import { cephName, isCephReady } from '../../api/storage/ceph.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { configFileOf } from '../ceph/format-config.ts';
-import { mergeKeys, ownKeys } from '../../runtime/key-stream.ts';
+import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { followNics, followReferences } from '../follow-references.ts';
 import { followRelations, type AgentInformers } from '../informers.ts';
 import { createInstanceDisks } from '../instance/disk/create-instance-disks.ts';
@@ -21,7 +23,6 @@ import { createSmartCheck } from '../storage/health/smart-check.ts';
 import { createPoolAgent, type PoolRecord } from '../storage/pool-agent.ts';
 import { createStaleLockCheck } from '../storage/shared/stale-locks.ts';
 import { Trash } from '../trash/trash.ts';
-import { createVirtualAddressAgent } from '../virtual-address/virtual-address-agent.ts';
 import { createBgpLoop } from './bgp-loop.ts';
 import { createCephLoop, followCeph } from './ceph-loop.ts';
 import { createDirectoryLoop } from './directory-loop.ts';
@@ -38,6 +39,7 @@ import { createTrashLoops } from './trash-loop.ts';
 import { createUpdateLoop } from './update-loop.ts';
 import { createVolumeLoop } from './volume-loop.ts';
 import { keyOfVolumeId, isVolumeId } from '../volume/volume-id.ts';
+import { createWireGuardLoop, isOtherEncryption } from './wireguard-loop.ts';
 import { createZoneLoop } from './zone-loop.ts';
 import { rawDisksLevel } from '../storage/raw/raw-device.ts';
 
@@ -124,18 +126,17 @@ export function createLoops(
     readFacts: async (signal) => ({
       ...(await readHostFacts(host.commands, signal)),
       virtualMachines: await host.findAccelerator?.(),
+      // A simulated host has no tunnels, so it lacks nothing.
+      hasWireGuard: ((await host.wireGuard?.isInstalled(signal)) ?? true) || undefined,
     }),
   });
 
-  const reconcileVirtualAddress = createVirtualAddressAgent({
-    ...deps,
-    clusters: informers.clusters,
-    members: informers.members,
-    driver: host.virtualAddress,
-  });
-
   const bgp = createBgpLoop(deps, informers, (name) => ofNetworks.queue.add(name));
-  const ofNetworks = createNetworkLoop(deps, informers, strays, bgp.agent);
+  const listTunnelled = (): readonly string[] => informers.networks.list().filter(hasTunnels).map(keyOf);
+  const wireGuard = createWireGuardLoop(deps, informers, () => {
+    for (const name of listTunnelled()) ofNetworks.queue.add(name);
+  });
+  const ofNetworks = createNetworkLoop(deps, informers, strays, bgp.agent, wireGuard);
 
   const { instanceKeys, networkKeys, memberKeys, volumeKeys } = followRelations(informers, deps);
   return {
@@ -169,6 +170,7 @@ export function createLoops(
       ...ofNetworks,
       keys: mergeKeys(
         networkKeys,
+        relatedKeys(informers.clusters, (change) => (isOtherEncryption(change) ? listTunnelled() : [])),
         followNics(informers, deps),
         followPolicies(informers, host.networks.bridge, clock),
       ),
@@ -177,14 +179,11 @@ export function createLoops(
     ceph: createCephLoop(deps, informers),
     directories: createDirectoryLoop(deps, informers),
     bgp,
+    wireGuard,
     zones: createZoneLoop(deps, informers),
     grants: createGrantLoop(deps, informers),
     stopOrders: createStopOrderLoop(deps, informers),
     update: createUpdateLoop(deps, informers),
-    virtualAddress: {
-      queue: queueOf(deps, 'virtual address', 1, reconcileVirtualAddress),
-      keys: ownKeys(informers.clusters),
-    },
     members: { queue: queueOf(deps, 'members', 1, reconcileMember), keys: memberKeys },
   };
 }

@@ -7,7 +7,9 @@ import { createPolicyReconciler } from '../network/policy-reconciler.ts';
 import { createRecordStore } from '../record-store.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { BgpAgent } from '../bgp/bgp-agent.ts';
+import { HostError } from '../exec/host-error.ts';
 import { queueOf } from './loop.ts';
+import type { WireGuardLoop } from './wireguard-loop.ts';
 import { clusterName } from '../../api/names.ts';
 import { withAcknowledgements } from '../network/with-acknowledgements.ts';
 
@@ -16,6 +18,7 @@ export function createNetworkLoop(
   informers: AgentInformers,
   strays: StrayList,
   bgp: Pick<BgpAgent, 'sessionsOf'>,
+  wireGuard: Pick<WireGuardLoop, 'findProblem'>,
 ) {
   const { host } = deps;
   const records = createRecordStore<NetworkRecord>(join(host.places.records, 'networks'));
@@ -33,6 +36,8 @@ export function createNetworkLoop(
       createPolicyReconciler(deps, informers, host.networks),
     ),
     async remarkOn(stored, spec, signal) {
+      const problem = spec.tunnel?.isEncrypted && wireGuard.findProblem();
+      if (problem !== undefined) throw new HostError('NotSupported', `encrypting the tunnels: ${problem}`);
       const firewall = stored.spec.type === 'bridge' ? await host.findObstacles?.(spec, signal) : undefined;
       const bgpPeers = bgp.sessionsOf(spec.name);
       return { ...(firewall === undefined ? {} : { firewall }), ...(bgpPeers && { bgpPeers }) };

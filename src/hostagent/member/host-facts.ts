@@ -6,7 +6,14 @@ import type { Link } from '../network/list-links.ts';
 
 export type HostFacts = Pick<
   MemberStatus,
-  'addresses' | 'architecture' | 'capacity' | 'hardware' | 'hostname' | 'kernel' | 'virtualMachines'
+  | 'addresses'
+  | 'architecture'
+  | 'capacity'
+  | 'hardware'
+  | 'hasWireGuard'
+  | 'hostname'
+  | 'kernel'
+  | 'virtualMachines'
 >;
 
 export async function readHostFacts(commands: CommandRunner, signal: AbortSignal): Promise<HostFacts> {

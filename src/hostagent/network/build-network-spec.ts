@@ -1,6 +1,7 @@
 import { networkSettings } from '../../api/defaults.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Network, NetworkStatusNode } from '../../api/generated/network.ts';
+import { findWireGuardPort } from '../../api/network/encryption.ts';
 import { hasTunnels, isJoinedBridge } from '../../api/network/network.ts';
 import { parentOn } from '../../api/network/parent-network.ts';
 import type { Ipv4Spec, Ipv6Spec, NetworkSpec, TunnelSpec } from './driver.ts';
@@ -21,7 +22,7 @@ export function buildNetworkSpec(network: Network, memberName: string, cluster?:
   const [ipv4, ipv6, tunnel] = [
     buildIpv4(network, node),
     buildIpv6(network, node),
-    buildTunnel(network, node),
+    encrypt(buildTunnel(network, node), memberName, cluster),
   ];
   const peers = network.status?.peers?.map(networkInterfaceName);
   const parent = parentOn(network, memberName);
@@ -101,4 +102,20 @@ function buildTunnel(network: Network, node: NetworkStatusNode | undefined): Tun
     protocol: mode === 'gre' ? 'gre' : 'vxlan',
     remotes: [...remotes].filter((remote) => remote.includes(':') === local.includes(':')).toSorted(),
   };
+}
+
+/** Follows the Cluster and not the network's status, which is not kept up to date while the network is being deleted. */
+function encrypt(
+  tunnel: TunnelSpec | undefined,
+  memberName: string,
+  cluster: Cluster | undefined,
+): TunnelSpec | undefined {
+  if (tunnel === undefined || findWireGuardPort(cluster) === undefined) return tunnel;
+  const peers = cluster?.status?.wireGuardPeers ?? [];
+  const local = peers.find(({ member }) => member === memberName)?.address;
+  const remotes = peers.map(({ address }) => address).filter((address) => address !== local);
+  // Without an address, no tunnel is better than one in clear text.
+  return local === undefined
+    ? undefined
+    : { ...tunnel, local, remotes: remotes.toSorted(), isEncrypted: true };
 }

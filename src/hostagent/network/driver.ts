@@ -86,6 +86,8 @@ export interface TunnelSpec {
   readonly port: number;
   readonly local: string;
   readonly remotes: readonly string[];
+  /** The addresses are those inside WireGuard, and the packets may use no other interface. */
+  readonly isEncrypted?: true;
 }
 
 export interface RenderedText {

@@ -26,3 +26,6 @@ export function networkHwaddr(uid: string): string {
   const [a, b, c] = sha256Hex(`${uid}\nbridge`).match(/../g) ?? [];
   return `00:16:3e:${a ?? '00'}:${b ?? '00'}:${c ?? '00'}`;
 }
+
+/** Network names contain no underscore, so no bridge has this prefix. */
+export const wireGuardPrefix = 'muster_wg';

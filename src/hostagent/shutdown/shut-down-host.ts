@@ -35,25 +35,37 @@ const neverAborted = new AbortController().signal;
  * The host agent must not be running. A step that fails is logged and does not prevent the next; returns whether all succeeded.
  */
 export async function shutDownHost(deps: ShutdownDeps): Promise<boolean> {
-  const { host, clock, logger } = deps;
+  const { host, logger } = deps;
   logger.info({}, 'stopping the instances of this host');
   const results = [
-    await attempt(logger, 'stop the instances', async () => {
-      const records = createInstanceRecords(host.places.records, logger);
-      const orders = (await readStopOrders(host.places.records)) ?? (await deriveStopOrders(records));
-      return stopInstances({ driver: host.instances, records, clock, logger }, orders, neverAborted);
-    }),
+    await stopHostInstances(deps),
     await attempt(logger, 'record the shutdown', async () => {
       await noteShutdown(host.places.records);
       return true;
     }),
-    await attempt(logger, 'close the shared pools', () => closeSharedPools(deps)),
-    await attempt(logger, 'stop the Ceph daemons', async () => {
-      await host.ceph?.stop(neverAborted);
-      return true;
-    }),
+    await closeSharedPools(deps),
+    await stopCeph(deps),
   ];
   return results.every(Boolean);
+}
+
+/** Like the other steps, logs a failure and returns false. */
+export function stopHostInstances(
+  { host, clock, logger }: ShutdownDeps,
+  revise: (orders: StopOrders) => StopOrders = (orders) => orders,
+): Promise<boolean> {
+  return attempt(logger, 'stop the instances', async () => {
+    const records = createInstanceRecords(host.places.records, logger);
+    const orders = (await readStopOrders(host.places.records)) ?? (await deriveStopOrders(records));
+    return stopInstances({ driver: host.instances, records, clock, logger }, revise(orders), neverAborted);
+  });
+}
+
+export function stopCeph({ host, logger }: ShutdownDeps): Promise<boolean> {
+  return attempt(logger, 'stop the Ceph daemons', async () => {
+    await host.ceph?.stop(neverAborted);
+    return true;
+  });
 }
 
 async function attempt(logger: Logger, action: string, step: () => Promise<boolean>): Promise<boolean> {
@@ -81,7 +93,11 @@ async function deriveStopOrders(records: InstanceRecords): Promise<StopOrders> {
 }
 
 /** systemd does not know that an ext4 on RBD needs the network, and would hang unmounting it after the network has gone. */
-async function closeSharedPools(deps: ShutdownDeps): Promise<boolean> {
+export function closeSharedPools(deps: ShutdownDeps): Promise<boolean> {
+  return attempt(deps.logger, 'close the shared pools', () => closeEachPool(deps));
+}
+
+async function closeEachPool(deps: ShutdownDeps): Promise<boolean> {
   const records = createRecordStore<PoolRecord>(join(deps.host.places.records, 'pools'));
   const closing = (await records.list()).map((name) =>
     attempt(deps.logger, `close pool ${name}`, async () => {

@@ -10,6 +10,7 @@ import type { Resource } from '../../api/resource.ts';
 import { findDueRequests } from '../../api/storage/disk-requests.ts';
 import type { Scenario } from '../scenario.ts';
 import { describeRestore } from './disk-effects.ts';
+import { followEncryption } from './encryption.ts';
 import { isRunning, restartFor } from './instance-effects.ts';
 
 /** `before` is absent for a new object. */
@@ -26,6 +27,15 @@ export function followRequests(scenario: Scenario): void {
   follow(storageVolumes, followVolume);
   follow(instances, followRename);
   follow(clusters, followUpgrade);
+  follow(clusters, followShutdown);
+  follow(clusters, followEncryption);
+}
+
+function followShutdown(scenario: Scenario, after: Cluster, before: Cluster | undefined): void {
+  const { request } = after.spec?.shutdown ?? {};
+  if ([undefined, before?.spec?.shutdown?.request, before?.status?.shutdown?.request].includes(request))
+    return;
+  scenario.note(after, { type: 'Stop', message: 'a shutdown stops all instances of the cluster' });
 }
 
 function followUpgrade(scenario: Scenario, after: Cluster, before: Cluster | undefined): void {

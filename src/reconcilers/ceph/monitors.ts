@@ -26,6 +26,7 @@ export const monitors: Step<Draft<CephCluster>, CephDeps> = {
     const report = findReport(draft);
     if (report !== undefined) status.founded = true;
     const seats = status.monitors ?? [];
+    status.awaitsMembers = members.some(isLate) || undefined;
     if (status.founded !== true) {
       const founders = seats.filter((seat) => !isLeaving(seat, members));
       status.monitors = founders.length > 0 ? founders : listSpares(seats, members).slice(0, 1);
@@ -47,13 +48,20 @@ function changeOne(seats: Seat[], members: readonly Member[], nowMs: number): Se
   const countIn = (some: readonly Seat[]): number =>
     some.filter((seat) => seat.outSince === undefined).length;
   const isLost = ({ outSince }: Seat): boolean =>
-    spare !== undefined && outSince !== undefined && nowMs - Date.parse(outSince) > patienceMs;
+    spare !== undefined &&
+    !members.some(isLate) &&
+    outSince !== undefined &&
+    nowMs - Date.parse(outSince) > patienceMs;
   for (const leaving of seats.filter((seat) => isLeaving(seat, members) || isLost(seat))) {
     const rest = seats.filter((seat) => seat !== leaving);
     if (isMajority(countIn(rest), rest.length)) return rest;
   }
   const mayGrow = seats.length < maxSeats && countIn(seats) === seats.length;
   return mayGrow && spare !== undefined ? [...seats, { ...spare, outSince: formatTimestamp(nowMs) }] : seats;
+}
+
+function isLate(member: Member): boolean {
+  return member.status?.awaitedSince !== undefined && !isOnline(member);
 }
 
 function isLeaving({ member: name, address }: Seat, members: readonly Member[]): boolean {

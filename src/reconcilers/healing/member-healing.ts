@@ -65,6 +65,8 @@ function findDelay(
 ): string | undefined {
   if (!hasHealables) return 'it has no healable instances';
   if (member.status?.shutDownAt !== undefined) return `it was shut down on purpose; ${adviseFencing(member)}`;
+  if (member.status?.awaitedSince !== undefined)
+    return `it may still be starting after all hosts were off; ${adviseFencing(member)}`;
   if (silentMs < settings.thresholdMs)
     return `healing begins after ${settings.thresholdMs / 1_000} s without a heartbeat`;
   const others = listOthers();

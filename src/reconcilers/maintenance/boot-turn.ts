@@ -1,6 +1,6 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { bootsBefore, isDelaying } from '../../api/instance/boot-sequence.ts';
-import { isHeld, isParked } from '../../api/placement/evacuation.ts';
+import { isHeldForEvacuation, isParked } from '../../api/placement/evacuation.ts';
 import type { Entry, MaintenanceDeps } from './plan.ts';
 
 export interface BootTurn {
@@ -21,7 +21,9 @@ export function findPredecessor(
   if (action === 'Stop' || action === 'Save')
     return concerned.find(
       (other) =>
-        bootsBefore(instance, other, bootOf) && !isParked(other) && (isHeld(other) || isToStop(other)),
+        bootsBefore(instance, other, bootOf) &&
+        !isParked(other) &&
+        (isHeldForEvacuation(other) || isToStop(other)),
     );
   if (action !== 'Move') return undefined;
   const moving = decided.filter((entry) => entry.action === 'Move').map((entry) => entry.instance);

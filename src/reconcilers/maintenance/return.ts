@@ -2,7 +2,7 @@ import { findCondition } from '../../api/conditions.ts';
 import type { Instance, InstanceStatusEvacuation } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { findActiveMove, describeClaim, findClaim, isFinalClaim } from '../../api/instance/claim.ts';
-import { evacuatedReason, isCordoned, isHeld } from '../../api/placement/evacuation.ts';
+import { evacuatedReason, isCordoned, isHeldForEvacuation } from '../../api/placement/evacuation.ts';
 import { isHandedOver } from '../../api/placement/move.ts';
 import { isRequested } from '../instance/desired-member.ts';
 import { isOnline, unavailability } from '../member/availability.ts';
@@ -91,7 +91,7 @@ function trimNote(
     const member = getMember(name);
     return member !== undefined && isCordoned(member);
   });
-  return isHeld(instance) || lasting.length < evictedFrom.length
+  return isHeldForEvacuation(instance) || lasting.length < evictedFrom.length
     ? { evacuation: { from, evictedFrom: lasting } }
     : undefined;
 }

@@ -78,7 +78,8 @@ function listNodes(network: Draft<Network>, deps: JoinedDeps): NetworkStatusNode
     .map((member) => {
       const { name } = member.metadata;
       const { hwaddr = nodeHwaddr(uid, member), ipv4Address: held } = known.get(name) ?? {};
-      const tunnelAddress = hasTunnels(network) ? findTunnelAddress(network, member) : undefined;
+      const given = network.spec.members?.find((part) => part.name === name)?.tunnelAddress;
+      const tunnelAddress = hasTunnels(network) ? findTunnelAddress(member, given) : undefined;
       const block =
         bridge.mode === 'fan' && subnet !== undefined ? findFanBlock(subnet, tunnelAddress) : undefined;
       const ipv4Address = fits(held)
@@ -96,8 +97,7 @@ function nodeHwaddr(networkUid: string, { metadata }: Member): string {
 }
 
 /** Returns the member's tunnel endpoint. A member that has a host name and several addresses needs an explicit one. */
-function findTunnelAddress({ spec }: Network, member: Member): string | undefined {
-  const given = spec.members?.find(({ name }) => name === member.metadata.name)?.tunnelAddress;
+export function findTunnelAddress(member: Member, given: string | undefined): string | undefined {
   const host = withoutPort(member.status?.address ?? member.spec.address);
   const ipv4 = member.status?.addresses?.filter((address) => isIP(address) === 4) ?? [];
   const address = given ?? (isIP(host) === 0 ? (ipv4.length === 1 ? ipv4[0] : undefined) : host);

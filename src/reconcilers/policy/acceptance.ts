@@ -106,7 +106,11 @@ function findApiPort({ spec }: NetworkForward, deps: AcceptanceDeps): number | u
 
 /** The ports that no forward may take, even if still unused. A forward on a tunnel port would get all its networks' packets. */
 function listClusterPorts(api: number, deps: AcceptanceDeps): readonly ForwardedPorts[] {
-  const tunnels = deps.listNetworks().map((network) => networkSettings(network).bridge.tunnelPort);
+  const tunnels = deps
+    .listNetworks()
+    .flatMap((network) =>
+      [networkSettings(network).bridge.tunnelPort, network.status?.wireGuardPort ?? []].flat(),
+    );
   const databases = Object.values(ovnDatabases).flatMap(({ port, raftPort }) => [port, raftPort]);
   const of = (protocol: ForwardedPorts['protocol'], ports: readonly number[]) =>
     [...new Set(ports)].map((port) => ({ protocol, first: port, last: port }));

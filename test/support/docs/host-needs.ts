@@ -26,9 +26,9 @@ export function moveToFirstHost({ cluster, places }: Stage): Promise<void> {
   return Promise.resolve();
 }
 
-/** The next one, which is no member yet. */
-export async function addSpareHost({ cluster: { lab }, places }: Stage): Promise<void> {
-  const host = lab.member((await lab.listMembers()).length + 1);
+/** The next one, or a later one, which is no member yet. */
+export async function addSpareHost({ cluster: { lab }, places }: Stage, skipped = 0): Promise<void> {
+  const host = lab.member((await lab.listMembers()).length + 1 + skipped);
   await ensureMemberNetwork(lab.spec, host);
   places.set(host.name, describeHost(host));
 }

@@ -30,6 +30,7 @@ export const pageNeeds: ReadonlyMap<string, (stage: Stage) => Promise<void>> = n
   ['checkout', linkCheckout],
   ['prompt on n1', moveToFirstHost],
   ['spare host', addSpareHost],
+  ['spare hosts', (stage: Stage) => addSpareHost(stage, 1).then(() => addSpareHost(stage))],
   ['second cluster', startSecondCluster],
   ['link', startLinkedCluster],
   ['Ceph', serveCeph],

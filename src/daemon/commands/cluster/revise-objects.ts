@@ -33,7 +33,7 @@ export function reviseObjects(
     ...revise(replicators, holdBack),
     ...revise(cephClusters, doubtReport),
     ...revise(images, forgetCopies),
-    ...revise(clusters, endUpgrade),
+    ...revise(clusters, endRequests),
     ...abandonOperations(revise, 'restored', nowMs),
     // An unfinished BackupRestore would resume, and reassign the instances of members that have not rejoined yet.
     ...entries
@@ -78,6 +78,6 @@ function forgetCopies(image: Image): Image {
   return { ...image, status: { ...image.status, members: undefined } };
 }
 
-function endUpgrade(cluster: Cluster): Cluster {
-  return { ...cluster, spec: { ...cluster.spec, upgrade: undefined } };
+function endRequests(cluster: Cluster): Cluster {
+  return { ...cluster, spec: { ...cluster.spec, shutdown: undefined, upgrade: undefined } };
 }

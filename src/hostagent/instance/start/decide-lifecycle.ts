@@ -22,13 +22,15 @@ export interface LifecycleFacts {
 
 /** Idempotent: deciding again after the result is applied gives the same result, so a lost status write is harmless. */
 export function decideLifecycle(instance: Instance, facts: LifecycleFacts): Lifecycle {
-  const { spec, status: { epoch = 0, hostBoot } = {} } = instance;
+  const { spec, status: { epoch = 0, heldForShutdown, hostBoot } = {} } = instance;
   const { bootId, settings } = facts;
   // As in LXD, a reboot of the host does not trigger `boot.autostart` or end an ephemeral instance while an evacuation or a
   // hold keeps the instance stopped.
   const isKeptStopped = facts.isOnHold || isHeld(instance);
   const hasRebooted = hostBoot?.epoch === epoch && hostBoot.id !== bootId && !isKeptStopped;
-  const isTracked = settings.boot.autostart !== undefined || spec.ephemeral === true;
+  // The boot is forgotten during a shutdown of the cluster, because the hold may be released before the host is back.
+  const isTracked =
+    (settings.boot.autostart !== undefined || spec.ephemeral === true) && heldForShutdown !== true;
   return {
     hostBoot: isTracked ? { id: bootId, epoch } : undefined,
     autostart: decideAutostart(instance, facts, hasRebooted),

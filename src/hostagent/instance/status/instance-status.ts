@@ -1,4 +1,5 @@
-import { evacuatedReason, readStay } from '../../../api/placement/evacuation.ts';
+import { shutdownReason } from '../../../api/cluster/shutdown.ts';
+import { evacuatedReason, isHeld, readStay } from '../../../api/placement/evacuation.ts';
 import type { Instance, InstanceStatus, InstanceStatusAddress } from '../../../api/generated/instance.ts';
 import { heldReason } from '../../../api/link/replica.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
@@ -42,15 +43,16 @@ export function reportInstance(facts: InstanceFacts): InstanceReport {
 export function explainHold(stored: Instance, report: InstanceReport): InstanceReport {
   const { hold, message = '' } = readStay(stored);
   if (
-    hold === undefined ||
+    !isHeld(stored) ||
     report.running.reason !== 'Stopped' ||
     !shouldRun({ ...stored, spec: { ...stored.spec, hold: undefined } })
   )
     return report;
   const held: ConditionText = {
     status: 'False',
-    reason: evacuatedReason,
-    message: `stopped until its member is in service again: ${message}`,
+    ...(hold === undefined
+      ? { reason: shutdownReason, message: 'stopped until the shutdown of the cluster ends' }
+      : { reason: evacuatedReason, message: `stopped until its member is in service again: ${message}` }),
   };
   return { ...report, running: held, ready: held };
 }

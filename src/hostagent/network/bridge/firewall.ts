@@ -1,6 +1,7 @@
 import { hostOfCidr } from '../../../base/net/subnets.ts';
 import type { NetworkSpec, SubnetSpec, TunnelSpec } from '../driver.ts';
 import { bridgeGroup, digestChainPrefix, replaceTable } from '../nft-table.ts';
+import { wireGuardPrefix } from '../names.ts';
 
 export function firewallTable(networkInterface: string): string {
   return `muster.${networkInterface}`;
@@ -29,6 +30,9 @@ export function buildFirewall(spec: NetworkSpec, digest: string): string {
       ...tunnel.forward,
       ...forwardRules(spec),
     ],
+    ...(tunnel.output.length > 0 && {
+      output: ['type filter hook output priority filter; policy accept;', ...tunnel.output],
+    }),
     postrouting: ['type nat hook postrouting priority srcnat; policy accept;', ...natRules(spec)],
   });
 }
@@ -76,11 +80,21 @@ function natRules(spec: NetworkSpec): readonly string[] {
  */
 function guardTunnel(
   tunnel: TunnelSpec | undefined,
-): Readonly<Record<'forward' | 'input', readonly string[]>> {
-  if (tunnel === undefined) return { input: [], forward: [] };
+): Readonly<Record<'forward' | 'input' | 'output', readonly string[]>> {
+  if (tunnel === undefined) return { input: [], forward: [], output: [] };
   const { id, local, port, protocol, remotes } = tunnel;
   const family = local.includes(':') ? 'ip6' : 'ip';
   const packets = protocol === 'gre' ? 'meta l4proto gre' : `udp dport ${port} @th,96,24 ${id}`;
+  if (tunnel.isEncrypted === true) {
+    const device = `"${wireGuardPrefix}*"`;
+    // Other GRE tunnels of the host are told apart by their addresses.
+    const only = (side: string): string => (protocol === 'gre' ? `ip ${side} ${local} ` : '');
+    return {
+      input: [`iifname != ${device} ${only('daddr')}${packets} drop`],
+      forward: [],
+      output: [`oifname != ${device} ${only('saddr')}${packets} drop`],
+    };
+  }
   const fromInstances = `iifgroup ${bridgeGroup} ${packets} ${family} daddr ${local} drop`;
   const fromMembers =
     remotes.length === 0
@@ -90,6 +104,7 @@ function guardTunnel(
     // The kernel itself restricts each GRE tunnel to its two endpoints.
     input: [fromInstances, ...(protocol === 'gre' ? [] : [...fromMembers, `${packets} drop`])],
     forward: remotes.length === 0 ? [] : [`${packets} ${family} daddr ${setOf(remotes)} drop`],
+    output: [],
   };
 }
 

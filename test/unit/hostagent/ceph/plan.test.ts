@@ -4,6 +4,7 @@ import {
   chooseLayout,
   listLeaving,
   planDefaults,
+  planNoout,
   planPools,
   planRule,
   planScrubs,
@@ -167,5 +168,21 @@ describe('hostagent/ceph: the orders of the keeper', () => {
   ] as const)
     it(`tells whether it is at rest when ${what} is missing`, () => {
       assert.deepEqual([isAtRest(state), summarize(state).data], want);
+    });
+});
+
+describe('hostagent/ceph: the noout flag', () => {
+  for (const [what, awaitsMembers, isOwned, flags, orders, owns] of [
+    ['is claimed before it is set', true, false, '', [], true],
+    ['is set while a member is late', true, true, 'sortbitwise', ['osd set noout'], true],
+    ['is unset before it is given up', false, true, 'noout,sortbitwise', ['osd unset noout'], true],
+    ['is given up afterwards', false, true, '', [], undefined],
+    ['is not taken over from an operator', true, false, 'noout', [], undefined],
+    ['is not unset for an operator', false, false, 'noout', [], undefined],
+  ] as const)
+    it(what, () => {
+      const cluster = buildCeph({ status: { awaitsMembers, report: { by: 'a', ownsNoout: isOwned } } });
+      const plan = planNoout(cluster, stateOf('a1', { osdmap: { osds: [], pools: [], flags } }));
+      assert.deepEqual([spell(plan.orders), plan.ownsNoout], [orders, owns]);
     });
 });

@@ -1,0 +1,79 @@
+import { ignoreReasons } from '../api/api-error.ts';
+import { findShutdown } from '../api/cluster/shutdown.ts';
+import type { Instance } from '../api/generated/instance.ts';
+import { clusters as resource, instances as instanceResource } from '../api/generated/resources.ts';
+import { clusterName, controllerComponent } from '../api/names.ts';
+import { planShutdown } from '../reconcilers/cluster/shutdown.ts';
+import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
+import { createWorkQueue } from '../runtime/work-queue.ts';
+import { commitDraft } from './commit-draft.ts';
+import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import { viewBoot } from './views/maintenance-view.ts';
+import type { World } from './views/world.ts';
+
+const name = 'shutdown';
+const recheckMs = 250;
+/** Bounds a pass, so that progress is reported, and a cancellation is seen, while thousands of instances are written. */
+const maxWrites = 200;
+
+/** Carries out the Cluster's `spec.shutdown`, and releases the instances when it has ended. */
+export function createShutdownController(
+  world: World,
+  isColdStart: boolean,
+  tools: ControllerTools,
+): Controller {
+  const { clusters, instances, members } = world.informers;
+  const { clock, clusterApi, events, logger, random } = tools;
+  const { bootOf } = viewBoot(world);
+  let atStart: { readonly request: string | undefined } | undefined;
+
+  async function mark(
+    { metadata }: Instance,
+    heldForShutdown: true | null,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const options = { subresource: 'status', fieldManager: controllerComponent } as const;
+    await clusterApi
+      .mergePatch(instanceResource, metadata, { status: { heldForShutdown } }, options, signal)
+      .catch(ignoreReasons('NotFound'));
+  }
+
+  const queue = createWorkQueue({
+    name,
+    workers: 1,
+    deadlineMs: 60_000,
+    clock,
+    random,
+    logger,
+    async handle(_key, signal) {
+      const stored = clusters.get(clusterName);
+      if (stored === undefined) return undefined;
+      atStart ??= { request: isColdStart ? stored.spec?.shutdown?.request : undefined };
+      const { status, hold, release } = planShutdown(stored, {
+        members: members.list(),
+        instances: instances.list(),
+        bootOf,
+        outdatedRequest: atStart.request,
+        nowMs: clock.now(),
+      });
+      await Promise.all(hold.slice(0, maxWrites).map((instance) => mark(instance, true, signal)));
+      // One at a time, so that a member never sees an instance released before one that boots earlier.
+      for (const instance of release.slice(0, maxWrites)) await mark(instance, null, signal);
+      const draft = { ...stored, status: { ...stored.status, shutdown: status } };
+      await commitDraft(clusterApi, { resource, stored, draft }, signal);
+      if (status !== undefined && status.state !== stored.status?.shutdown?.state)
+        events.record(stored, 'Normal', `Shutdown${status.state}`, status.message);
+      const isAtRest = findShutdown(stored) === undefined && findShutdown(draft) === undefined;
+      return isAtRest && release.length === 0 ? undefined : { recheckMs };
+    },
+  });
+  const keys = mergeKeys(
+    ownKeys(clusters, ({ before, after }) => before?.metadata.generation !== after?.metadata.generation),
+    // The cache may show a hold only after the shutdown has ended.
+    relatedKeys(instances, ({ after }) => (after?.status?.heldForShutdown === true ? [clusterName] : []), {
+      quietMs: recheckMs,
+      clock,
+    }),
+  );
+  return createQueueController(name, queue, keys);
+}

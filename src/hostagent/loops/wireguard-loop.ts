@@ -1,0 +1,71 @@
+import type { Cluster } from '../../api/generated/cluster.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { members as resource } from '../../api/generated/resources.ts';
+import { clusterName } from '../../api/names.ts';
+import { findWireGuardPort } from '../../api/network/encryption.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { differsIn } from '../../runtime/what-changed.ts';
+import type { WorkQueue } from '../../runtime/work-queue.ts';
+import { commitStatus } from '../agent-tools.ts';
+import type { HostAgentDeps } from '../host-agent-deps.ts';
+import type { AgentInformers } from '../informers.ts';
+import { renderWireGuard } from '../network/wireguard/render-wireguard.ts';
+import { queueOf } from './loop.ts';
+
+export interface WireGuardLoop {
+  readonly queue: WorkQueue;
+  readonly keys: KeyStream;
+  /** Returns why this member's encrypted tunnels do not work. */
+  readonly findProblem: () => string | undefined;
+}
+
+// Polled, because wireguard-go may exit.
+const recheckMs = 5_000;
+
+export const isOtherEncryption = differsIn((cluster: Cluster) => [
+  findWireGuardPort(cluster),
+  cluster.status?.wireGuardPeers,
+]);
+const isOtherMtu = differsIn(({ spec, status }: Network) => [
+  spec.bridge,
+  status?.wireGuardPort,
+  status?.nodes,
+]);
+
+/** Keeps this member's WireGuard interface, and reports its public key. */
+export function createWireGuardLoop(
+  deps: HostAgentDeps,
+  { clusters, members, networks }: AgentInformers,
+  onProblemChange: () => void,
+): WireGuardLoop {
+  const { host, memberName } = deps;
+  let problem: string | undefined;
+  const queue = queueOf(deps, 'WireGuard', 1, async (_key, signal) => {
+    const [cluster, member, device] = [clusters.get(clusterName), members.get(memberName), host.wireGuard];
+    // A member that has lost its objects must not fall back to clear text, nor lose its key.
+    if (cluster === undefined || member === undefined || device === undefined) return undefined;
+    const isOn = findWireGuardPort(cluster) !== undefined;
+    const spec = renderWireGuard(cluster, networks.list(), memberName);
+    const before = problem;
+    try {
+      if (!isOn) await device.remove(signal);
+      else if (spec !== undefined) await device.ensure(spec, signal);
+      problem = undefined;
+    } catch (error) {
+      signal.throwIfAborted();
+      problem = describeError(error);
+    }
+    if (problem !== before) onProblemChange();
+    const wireGuardKey = isOn ? await device.readPublicKey() : undefined;
+    await commitStatus(deps, resource, members.get(memberName) ?? member, { wireGuardKey }, signal);
+    return isOn || problem !== undefined ? { recheckMs } : undefined;
+  });
+  queue.add(memberName);
+  const keys = mergeKeys(
+    relatedKeys(clusters, (change) => (isOtherEncryption(change) ? [memberName] : [])),
+    relatedKeys(networks, (change) => (isOtherMtu(change) ? [memberName] : [])),
+    relatedKeys(members, ({ before }) => (before === undefined ? [memberName] : [])),
+  );
+  return { queue, keys, findProblem: () => problem };
+}

@@ -1,0 +1,65 @@
+import { networkSettings, tunnelBytes } from '../../../api/defaults.ts';
+import type { Cluster } from '../../../api/generated/cluster.ts';
+import type { Network } from '../../../api/generated/network.ts';
+import { findWireGuardPort } from '../../../api/network/encryption.ts';
+import { wireGuardPrefix } from '../names.ts';
+import { replaceTable } from '../nft-table.ts';
+
+export const wireGuardTable = 'inet muster_wg';
+
+export interface WireGuardSpec {
+  /** This member's address inside the tunnels. */
+  readonly address: string;
+  readonly mtu: number;
+  /** The configuration for `wg`, without the private key. */
+  readonly config: string;
+}
+
+const ipv4HeaderBytes = 20;
+const minMtu = 1_280;
+// Also makes a member that has restarted begin its handshakes at once.
+const keepaliveSeconds = 25;
+
+/** The tunnels end on the members. Traffic that was routed into them would pass for a member's own. */
+export const wireGuardRules = replaceTable(wireGuardTable, {
+  forward: [
+    'type filter hook forward priority filter; policy accept;',
+    `iifname "${wireGuardPrefix}*" drop`,
+    `oifname "${wireGuardPrefix}*" drop`,
+  ],
+});
+
+/** Returns undefined if tunnels are not encrypted, or this member has no address yet. */
+export function renderWireGuard(
+  cluster: Cluster | undefined,
+  networks: readonly Network[],
+  memberName: string,
+): WireGuardSpec | undefined {
+  const [port, all] = [findWireGuardPort(cluster), cluster?.status?.wireGuardPeers ?? []];
+  const own = all.find(({ member }) => member === memberName);
+  if (port === undefined || own === undefined) return undefined;
+  const peers = all.flatMap(({ address, endpoint, member, publicKey }) =>
+    member === memberName || publicKey === undefined
+      ? []
+      : [
+          '[Peer]',
+          `PublicKey = ${publicKey}`,
+          `AllowedIPs = ${address}/32`,
+          `PersistentKeepalive = ${keepaliveSeconds}`,
+          ...(endpoint === undefined
+            ? []
+            : [`Endpoint = ${endpoint.includes(':') ? `[${endpoint}]` : endpoint}:${port}`]),
+        ],
+  );
+  // No larger than needed, because WireGuard pads packets up to its MTU.
+  const sizes = networks.flatMap((network) => {
+    const { mode, mtu } = networkSettings(network).bridge;
+    const ownBytes = tunnelBytes[mode];
+    return ownBytes === undefined ? [] : mtu + ownBytes + ipv4HeaderBytes;
+  });
+  return {
+    address: own.address,
+    mtu: Math.max(minMtu, ...sizes),
+    config: [`ListenPort = ${port}`, ...peers, ''].join('\n'),
+  };
+}

@@ -1,0 +1,113 @@
+import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isThere } from '../../../base/is-there.ts';
+import { sha256Hex } from '../../../base/sha256-hex.ts';
+import type { CommandRunner } from '../../exec/command.ts';
+import { findProgram } from '../../exec/find-program.ts';
+import { HostError, isHostError } from '../../exec/host-error.ts';
+import { readText } from '../../exec/read-text.ts';
+import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
+import type { Link } from '../list-links.ts';
+import { wireGuardPrefix } from '../names.ts';
+import { dropTable, loadRules } from '../nft-table.ts';
+import { wireGuardRules, wireGuardTable, type WireGuardSpec } from './render-wireguard.ts';
+
+/** This member's WireGuard interface and its key. The interface outlives musterd. */
+export class WireGuardDevice {
+  readonly #commands: CommandRunner;
+  readonly #directory: string;
+  readonly #name: string;
+
+  constructor(commands: CommandRunner, directory: string) {
+    this.#commands = commands;
+    this.#directory = directory;
+    // wireguard-go names its socket in /run after the interface, and members in network namespaces share that directory.
+    this.#name = wireGuardPrefix + sha256Hex(directory).slice(0, 6);
+  }
+
+  async isInstalled(signal: AbortSignal): Promise<boolean> {
+    if ((await findProgram('wg')) === undefined) return false;
+    if ((await findProgram('wireguard-go')) !== undefined || (await isThere('/sys/module/wireguard')))
+      return true;
+    return (await this.#attempt('modinfo', ['wireguard'], signal)) !== undefined;
+  }
+
+  /** Creates the key on first use. */
+  async readPublicKey(): Promise<string> {
+    return (await this.#readKey()).publicKey;
+  }
+
+  /** The rules are loaded on each call, because another firewall may have flushed them. */
+  async ensure(spec: WireGuardSpec, signal: AbortSignal): Promise<void> {
+    const config = `[Interface]\nPrivateKey = ${(await this.#readKey()).privateKey}\n${spec.config}`;
+    const alias = `muster-wireguard:${sha256Hex(`${spec.address} ${config}`).slice(0, 16)}`;
+    await loadRules(this.#commands, wireGuardRules, signal);
+    const link = await this.#findLink(signal);
+    const held = link?.addr_info?.map(({ local }) => local) ?? [];
+    const isWhole = link?.flags.includes('UP') === true && held.includes(spec.address);
+    if (isWhole && link.ifalias === alias && link.mtu === spec.mtu) return;
+    if (link === undefined) await this.#create(signal);
+    const [name, file] = [this.#name, join(this.#directory, 'wg.conf')];
+    await writeFileAtomic(file, config, 0o600);
+    // Unlike `setconf`, this keeps the sessions of the peers that have not changed.
+    await this.#commands.run({ program: 'wg', args: ['syncconf', name, file] }, signal);
+    const lines = [
+      ...(held.includes(spec.address)
+        ? []
+        : [`addr flush dev ${name}`, `addr add ${spec.address}/20 dev ${name} scope link`]),
+      `link set dev ${name} mtu ${spec.mtu} up`,
+      `link set dev ${name} alias ${alias}`,
+    ];
+    const input = { kind: 'text', text: `${lines.join('\n')}\n` } as const;
+    await this.#commands.run({ program: 'ip', args: ['-batch', '-'], input }, signal);
+  }
+
+  /** Also deletes the key. wireguard-go exits when its interface is deleted. */
+  async remove(signal: AbortSignal): Promise<void> {
+    if (!(await isThere(this.#directory))) return;
+    if ((await this.#findLink(signal)) !== undefined)
+      await this.#commands.run({ program: 'ip', args: ['link', 'delete', 'dev', this.#name] }, signal);
+    await loadRules(this.#commands, dropTable(wireGuardTable), signal);
+    await rm(this.#directory, { recursive: true, force: true });
+  }
+
+  async #create(signal: AbortSignal): Promise<void> {
+    if (!(await this.isInstalled(signal)))
+      throw new HostError(
+        'NotSupported',
+        'install wireguard-tools, and wireguard-go if the kernel lacks WireGuard',
+      );
+    const args = ['link', 'add', 'dev', this.#name, 'type', 'wireguard'];
+    if ((await this.#attempt('ip', args, signal)) === undefined)
+      await this.#commands.run({ program: 'setsid', args: ['--wait', 'wireguard-go', this.#name] }, signal);
+    // The tunnels need no IPv6 address, and the host would send router solicitations into them.
+    await this.#attempt('ip', ['link', 'set', 'dev', this.#name, 'addrgenmode', 'none'], signal);
+  }
+
+  async #findLink(signal: AbortSignal): Promise<Link | undefined> {
+    const text = await this.#attempt('ip', ['-json', '-details', 'addr', 'show', 'dev', this.#name], signal);
+    return (JSON.parse(text ?? '[]') as readonly Link[])[0]; // iproute2's format
+  }
+
+  async #readKey(): Promise<Readonly<Record<'privateKey' | 'publicKey', string>>> {
+    const file = join(this.#directory, 'private.pem');
+    let pem = await readText(file);
+    if (pem === '') {
+      pem = generateKeyPairSync('x25519').privateKey.export({ format: 'pem', type: 'pkcs8' }).toString();
+      await mkdir(this.#directory, { recursive: true, mode: 0o700 });
+      await writeFileAtomic(file, pem, 0o600);
+    }
+    const { d = '', x = '' } = createPrivateKey(pem).export({ format: 'jwk' });
+    const toBase64 = (text: string): string => Buffer.from(text, 'base64url').toString('base64');
+    return { privateKey: toBase64(d), publicKey: toBase64(x) };
+  }
+
+  /** Returns undefined if the command fails. */
+  #attempt(program: string, args: readonly string[], signal: AbortSignal): Promise<string | undefined> {
+    return this.#commands.run({ program, args }, signal).catch((error: unknown) => {
+      if (!isHostError(error, 'CommandFailed', 'NotFound', 'NotSupported')) throw error;
+      return undefined;
+    });
+  }
+}

@@ -1,0 +1,149 @@
+import { defaultKillAfterSeconds, findShutdown } from '../../api/cluster/shutdown.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import type { Cluster, ClusterStatusShutdown } from '../../api/generated/cluster.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import type { Member, MemberStatusShutdown } from '../../api/generated/member.ts';
+import type { BootOf } from '../../api/instance/boot-sequence.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
+import { keyOf } from '../../api/resource.ts';
+import { isOnline } from '../member/availability.ts';
+
+type Shutdown = ClusterStatusShutdown;
+
+export interface ShutdownFacts {
+  readonly members: readonly Member[];
+  readonly instances: readonly Instance[];
+  readonly bootOf: BootOf;
+  /** The request that was stored when the cluster started after all hosts were off. */
+  readonly outdatedRequest: string | undefined;
+  readonly nowMs: number;
+}
+
+export interface ShutdownPlan {
+  readonly status: Shutdown | undefined;
+  readonly hold: readonly Instance[];
+  /** In boot order. */
+  readonly release: readonly Instance[];
+}
+
+interface HostStep {
+  readonly done: MemberStatusShutdown['state'];
+  readonly next: Shutdown['state'];
+  readonly action: string;
+}
+
+const hostSteps = {
+  ClosingPools: { done: 'PoolsClosed', next: 'StoppingCeph', action: 'close its shared pools' },
+  StoppingCeph: { done: 'CephStopped', next: 'Down', action: 'stop Ceph' },
+} as const satisfies Record<string, HostStep>;
+
+/** Above a host's own limits for a step, except for a VM that saves its memory. */
+const hostStepMs = 5 * 60_000;
+const maxProblems = 100;
+
+/** Decides the next step of `spec.shutdown`. A new state is stored before it is acted on. */
+export function planShutdown(cluster: Cluster, facts: ShutdownFacts): ShutdownPlan {
+  const { request, killAfterSeconds = defaultKillAfterSeconds } = cluster.spec?.shutdown ?? {};
+  const [stored, current] = [cluster.status?.shutdown, findShutdown(cluster)];
+  const since = formatTimestamp(facts.nowMs);
+  const only = (status: Shutdown): ShutdownPlan => ({ status, hold: [], release: [] });
+  if (request !== undefined && request !== stored?.request) {
+    // The hosts keep following a shutdown that only gets a new name, so nothing starts in between.
+    if (current !== undefined) return only({ ...current, request });
+    return only({ request, state: 'StoppingInstances', since, message: 'stopping the instances' });
+  }
+  if (current === undefined) return { status: stored, hold: [], release: listHeld(facts) };
+  const message = request === undefined ? 'it was cancelled' : findReturn(current, facts);
+  if (message !== undefined) return only({ ...current, state: 'Ended', since, message });
+  const elapsedMs = facts.nowMs - Date.parse(current.since);
+  if (current.state === 'StoppingInstances')
+    return stopInstances(current, elapsedMs / (killAfterSeconds * 1_000), facts);
+  const step = current.state === 'Down' || current.state === 'Ended' ? undefined : hostSteps[current.state];
+  return {
+    status: step === undefined ? current : awaitHosts(current, step, elapsedMs >= hostStepMs, facts),
+    hold: facts.instances.filter(needsHold),
+    release: [],
+  };
+}
+
+function findReturn({ request }: Shutdown, { members, outdatedRequest }: ShutdownFacts): string | undefined {
+  if (request === outdatedRequest) return 'the cluster has started again';
+  const back = members.find(
+    ({ status }) => status?.shutdown?.request === request && status.shutdown.state === 'Restarted',
+  );
+  return back && `member ${back.metadata.name} has started again`;
+}
+
+function listHeld({ instances, bootOf }: ShutdownFacts): readonly Instance[] {
+  return instances
+    .filter(({ status }) => status?.heldForShutdown === true)
+    .map((instance) => ({ instance, priority: bootOf(instance).priority }))
+    .toSorted((a, b) => b.priority - a.priority)
+    .map(({ instance }) => instance);
+}
+
+function needsHold(instance: Instance): boolean {
+  const { heldForShutdown, member, pid } = instance.status ?? {};
+  return heldForShutdown !== true && member !== undefined && (pid !== undefined || shouldRun(instance));
+}
+
+/** Each namespace has its own order, so that no tenant uses up another's time. `elapsed` is a share of the time limit. */
+function stopInstances(current: Shutdown, elapsed: number, facts: ShutdownFacts): ShutdownPlan {
+  const { bootOf, instances, members } = facts;
+  const online = new Set(members.filter(isOnline).map(({ metadata }) => metadata.name));
+  const running = instances.filter(
+    ({ status }) => status?.pid !== undefined && online.has(status.member ?? ''),
+  );
+  const waiting = new Set<Instance>();
+  for (const own of elapsed < 0.5
+    ? Map.groupBy(running, ({ metadata }) => metadata.namespace).values()
+    : []) {
+    const turns = [...Map.groupBy(own, (instance) => bootOf(instance).priority)].toSorted(
+      ([a], [b]) => a - b,
+    );
+    for (const instance of turns.slice(1).flatMap(([, later]) => later)) waiting.add(instance);
+  }
+  const hold = instances.filter((instance) => needsHold(instance) && !waiting.has(instance));
+  const first = running.find((instance) => !waiting.has(instance));
+  if (first !== undefined && elapsed < 1) {
+    const message = `waiting for ${keyOf(first)} to stop; running instances: ${running.length}`;
+    return { status: { ...current, message }, hold, release: [] };
+  }
+  if (hold.length > 0) return { status: current, hold, release: [] };
+  const problems = running.map((instance) => `${keyOf(instance)} did not stop in time, and is killed`);
+  return { status: enter(current, 'ClosingPools', problems, facts), hold, release: [] };
+}
+
+function awaitHosts(current: Shutdown, step: HostStep, isLate: boolean, facts: ShutdownFacts): Shutdown {
+  const reportOf = ({ status }: Member): MemberStatusShutdown | undefined =>
+    status?.shutdown?.request === current.request && status.shutdown.state === step.done
+      ? status.shutdown
+      : undefined;
+  const busy = facts.members.find((member) => isOnline(member) && reportOf(member) === undefined);
+  if (busy !== undefined && !isLate)
+    return { ...current, message: `waiting for member ${busy.metadata.name} to ${step.action}` };
+  const problems = facts.members.flatMap((member) => {
+    const [{ name }, report] = [member.metadata, reportOf(member)];
+    if (report?.failed === true) return `member ${name} failed to ${step.action}: see its log`;
+    if (report !== undefined || member.status?.id === undefined) return [];
+    if (isOnline(member)) return `member ${name} did not ${step.action} in time`;
+    return member.spec.evacuated === true ? [] : `member ${name} is offline, so its instances may still run`;
+  });
+  return enter(current, step.next, problems, facts);
+}
+
+function enter(
+  current: Shutdown,
+  state: Shutdown['state'],
+  found: readonly string[],
+  { nowMs }: ShutdownFacts,
+): Shutdown {
+  const problems = [...new Set([...(current.problems ?? []), ...found])].slice(0, maxProblems);
+  return {
+    request: current.request,
+    state,
+    since: formatTimestamp(nowMs),
+    message: state === 'Down' ? 'the hosts may be powered off' : 'waiting for the members',
+    ...(problems.length > 0 && { problems }),
+  };
+}

@@ -1,0 +1,65 @@
+import { createHash } from 'node:crypto';
+import type { Cluster } from '../../api/generated/cluster.ts';
+import type { Member } from '../../api/generated/member.ts';
+import type { Network } from '../../api/generated/network.ts';
+import { findWireGuardPort, listGivenEndpoints } from '../../api/network/encryption.ts';
+import { hasTunnels } from '../../api/network/network.ts';
+import type { Draft } from '../draft.ts';
+import { blocked, settled, type Step } from '../step.ts';
+import { findTunnelAddress } from './joined.ts';
+
+export interface WireGuardPeersDeps {
+  readonly listMembers: () => readonly Member[];
+  readonly listNetworks: () => readonly Network[];
+}
+
+export interface EncryptedDeps {
+  readonly getCluster: () => Cluster | undefined;
+}
+
+/** The number of host addresses in 169.254.112.0/20, which no router forwards and no known metadata service uses. */
+const addressCount = 4_094;
+
+/** Publishes each member's key and addresses. A member keeps its address, because its tunnels must work while its musterd is stopped. */
+export const wireGuardPeers: Step<Draft<Cluster>, WireGuardPeersDeps> = {
+  run(draft, { listMembers, listNetworks }) {
+    const held = new Map(draft.status.wireGuardPeers?.map(({ member, address }) => [member, address]));
+    draft.status.wireGuardPeers = undefined;
+    if (findWireGuardPort(draft) === undefined) return settled;
+    const given = new Map(listGivenEndpoints(listNetworks()));
+    const used = new Set(held.values());
+    draft.status.wireGuardPeers = listMembers()
+      .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
+      .map((member) => {
+        const { name, uid = '' } = member.metadata;
+        const address = held.get(name) ?? chooseAddress(uid, used);
+        used.add(address);
+        const endpoint = findTunnelAddress(member, given.get(name));
+        return { member: name, address, endpoint, publicKey: member.status?.wireGuardKey };
+      });
+    return settled;
+  },
+};
+
+/** Starts at a hash, so that a new member is unlikely to get the address of a removed one. */
+function chooseAddress(uid: string, used: ReadonlySet<string>): string {
+  const first = createHash('sha256').update(uid).digest().readUInt32BE();
+  for (let step = 0; step < addressCount; step += 1) {
+    const host = 1 + ((first + step) % addressCount);
+    const address = `169.254.${112 + (host >> 8)}.${host & 255}`;
+    if (!used.has(address)) return address;
+  }
+  throw new Error(`tunnels can be encrypted for at most ${addressCount} members`);
+}
+
+/** Records the encryption in the network, whose default MTU follows it. */
+export const encrypted: Step<Draft<Network>, EncryptedDeps> = {
+  run(draft, { getCluster }) {
+    const port = findWireGuardPort(getCluster());
+    draft.status.wireGuardPort = hasTunnels(draft) ? port : undefined;
+    // Admission refuses this, unless the network was created while encryption was being turned on.
+    return port !== undefined && draft.spec.type === 'ovn'
+      ? blocked('NotEncrypted', 'the Cluster has spec.tunnelEncryption, which OVN does not support', true)
+      : settled;
+  },
+};

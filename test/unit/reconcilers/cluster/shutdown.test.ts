@@ -1,0 +1,136 @@
+import assert from 'node:assert/strict';
+import { bootSettings } from '../../../../src/api/defaults.ts';
+import { formatTimestamp } from '../../../../src/api/formats/timestamp.ts';
+import type { Cluster, ClusterStatusShutdown } from '../../../../src/api/generated/cluster.ts';
+import type { InstanceStatus } from '../../../../src/api/generated/instance.ts';
+import type { MemberStatus } from '../../../../src/api/generated/member.ts';
+import { musterApiVersion as apiVersion } from '../../../../src/api/meta.ts';
+import { planShutdown, type ShutdownFacts } from '../../../../src/reconcilers/cluster/shutdown.ts';
+import { awaited } from '../../../../src/reconcilers/member/awaited.ts';
+import { buildCondition, buildInstance, buildMember, neverAborted } from '../../../support/build-objects.ts';
+
+const offline = { conditions: [buildCondition('Online', { status: 'False' })] };
+const member = (name: string, status: MemberStatus = {}) =>
+  buildMember(name, { status: { id: name, conditions: [buildCondition('Online')], ...status } });
+
+describe('a shutdown of the cluster', () => {
+  const instance = (name: string, priority: number, status: InstanceStatus = {}, namespace = 'default') => {
+    const built = buildInstance(name, {
+      spec: { boot: { priority } },
+      status: { member: 'a', pid: 7, ...status },
+    });
+    return { ...built, metadata: { ...built.metadata, namespace } };
+  };
+  function plan(
+    state: ClusterStatusShutdown['state'],
+    facts: Partial<ShutdownFacts>,
+    spec: Cluster['spec'] = { shutdown: { request: 'r' } },
+  ) {
+    const shutdown = { request: 'r', state, since: formatTimestamp(0), message: '' };
+    const cluster = {
+      apiVersion,
+      kind: 'Cluster',
+      metadata: { name: 'cluster' },
+      spec,
+      status: { shutdown },
+    } as const;
+    const { status, hold, release } = planShutdown(cluster, {
+      members: [member('a')],
+      instances: [],
+      bootOf: ({ spec }) => bootSettings(spec.boot ?? {}),
+      outdatedRequest: undefined,
+      nowMs: 0,
+      ...facts,
+    });
+    const names = (some: typeof hold) => some.map(({ metadata }) => metadata.name).join();
+    return { state: status?.state, problems: status?.problems, hold: names(hold), release: names(release) };
+  }
+  const instances = [instance('db', 2), instance('app', 1), instance('theirs', 5, {}, 'other')];
+
+  it('stops the lowest priority of each namespace first, and holds what has not started', () => {
+    const waiting = instance('waiting', 9, { pid: undefined });
+    assert.equal(
+      plan('StoppingInstances', { instances: [...instances, waiting] }).hold,
+      'app,theirs,waiting',
+    );
+  });
+
+  it('does not wait for the instances of an offline member, and reports that member', () => {
+    const members = [member('a', { shutdown: { request: 'r', state: 'PoolsClosed' } }), member('b', offline)];
+    const lost = [instance('db', 2), instance('app', 1, { member: 'b' })];
+    assert.equal(plan('StoppingInstances', { members, instances: lost }).hold, 'db,app');
+    const { state, problems } = plan('ClosingPools', { members });
+    assert.deepEqual(
+      [state, problems],
+      ['StoppingCeph', ['member b is offline, so its instances may still run']],
+    );
+  });
+
+  it('gives up the order after half of the time, and the instances after all of it', () => {
+    assert.equal(plan('StoppingInstances', { instances, nowMs: 300_000 }).hold, 'db,app,theirs');
+    const stuck = [instance('db', 2, { heldForShutdown: true })];
+    assert.equal(plan('StoppingInstances', { instances: stuck, nowMs: 599_000 }).state, 'StoppingInstances');
+    const { state, problems } = plan('StoppingInstances', { instances: stuck, nowMs: 600_000 });
+    assert.deepEqual([state, problems], ['ClosingPools', ['default/db did not stop in time, and is killed']]);
+  });
+
+  it('stops Ceph only when every member has closed its pools for this request', () => {
+    const members = ['r', 'earlier'].map((request) =>
+      member(request, { shutdown: { request, state: 'PoolsClosed' } }),
+    );
+    assert.equal(plan('ClosingPools', { members }).state, 'ClosingPools');
+    assert.equal(plan('ClosingPools', { members, nowMs: 300_000 }).state, 'StoppingCeph');
+  });
+
+  it('ends when it is cancelled, a member is back, or the power failed in the middle of it', () => {
+    const members = [member('a', { shutdown: { request: 'r', state: 'Restarted' } })];
+    const ends = [
+      plan('Down', {}, {}),
+      plan('Down', { members }),
+      plan('StoppingInstances', { outdatedRequest: 'r' }),
+    ];
+    assert.deepEqual(new Set(ends.map(({ state }) => state)), new Set(['Ended']));
+    assert.equal(plan('Down', {}).state, 'Down');
+  });
+
+  it('releases the instances in boot order, and does not repeat a request that stays in the spec', () => {
+    const held = [
+      instance('app', 1, { heldForShutdown: true }),
+      instance('db', 2, { heldForShutdown: true }),
+    ];
+    const { state, release } = plan('Ended', { instances: held });
+    assert.deepEqual([state, release], ['Ended', 'db,app']);
+  });
+});
+
+describe('a member that is missing', () => {
+  async function isAwaited(
+    status: MemberStatus,
+    { ms = 30_000, isHeard = false, isColdStart = true, isShuttingDown = false },
+  ) {
+    const draft = member('a', status);
+    const times = { nowMs: () => 0, offlineThresholdMs: () => 20_000, coldStartMs: () => 600_000 };
+    const deps = {
+      ...times,
+      silenceOf: () => ({ ms, isHeard }),
+      isColdStart,
+      isShuttingDown: () => isShuttingDown,
+    };
+    await awaited.run(draft, deps, neverAborted);
+    return draft.status.awaitedSince !== undefined;
+  }
+  const marked = { ...offline, awaitedSince: formatTimestamp(0) };
+
+  it('is awaited after a cold start, also by the next leader, and during a shutdown', async () => {
+    assert(await isAwaited({}, {}));
+    assert(await isAwaited(marked, { isColdStart: false }));
+    assert(await isAwaited({}, { isHeard: true, isColdStart: false, isShuttingDown: true, ms: 900_000 }));
+  });
+
+  it('is not awaited after an election, if it failed before or after the power cut, or for longer than the limit', async () => {
+    assert(!(await isAwaited({}, { isColdStart: false })));
+    assert(!(await isAwaited(offline, {})));
+    assert(!(await isAwaited({}, { isHeard: true })));
+    assert(!(await isAwaited(marked, { ms: 600_000 })));
+  });
+});
