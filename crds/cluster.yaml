@@ -675,6 +675,7 @@ spec:
                   description: >-
                     Prepares all hosts to be powered off: stops the instances in order, closes the shared pools, and stops Ceph.
                     The shutdown ends, and the instances start again, when a host is back or when this field is removed.
+                    The cluster removes it when the shutdown has ended.
                   type: object
                   required: [request]
                   properties:
@@ -975,6 +976,13 @@ spec:
                     message:
                       description: What the shutdown is waiting for, or why it ended.
                       type: string
+                    members:
+                      description: The members that were in service when it began. The restart of one of them ends it.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of a Member.
+                        type: string
                     problems:
                       description: What did not stop cleanly, in at most 100 entries.
                       type: array

@@ -501,6 +501,9 @@ spec:
                     instances are not healed meanwhile. See healing.coldStartSeconds of the Cluster.
                   type: string
                   format: date-time
+                restartedDuring:
+                  description: Internal. The request of the last shutdown of the cluster during which its musterd started.
+                  type: string
                 shutdown:
                   description: Internal. The member's part in the Cluster's spec.shutdown.
                   type: object
@@ -510,9 +513,9 @@ spec:
                       description: The spec.shutdown.request that this status refers to.
                       type: string
                     state:
-                      description: The last step that it has completed. Restarted means that musterd has started since.
+                      description: The last step that it has completed.
                       type: string
-                      enum: [PoolsClosed, CephStopped, Restarted]
+                      enum: [PoolsClosed, CephStopped]
                     failed:
                       description: Whether the step failed. The member's log has the cause.
                       type: boolean

@@ -128,7 +128,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createPlacementGroupController(world, tools),
     createRestrictionController(world, tools),
     createInstanceController(world, tools),
-    createInstanceSetController(world, clusterApi, tools),
+    createInstanceSetController(world, clusterApi, tools, isColdStart),
     createEphemeralInstancesController(informers.instances, clusterApi, tools),
     createRenameController(world, clusterApi, tools),
     createClaimController(world, tools),

@@ -30,8 +30,10 @@ export function createInstanceSetController(
   { informers, indexes }: World,
   clusterApi: Writer,
   tools: ControllerTools,
+  isColdStart: boolean,
 ): Controller {
   const { clock } = tools;
+  const coldStartedMs = isColdStart ? clock.now() : undefined;
   const depsFor = (set: InstanceSet): ReplicasDeps => ({
     listOwned: () =>
       indexes.instancesBySet.of(keyOf(set)).filter((one) => findOwningSet(one)?.uid === set.metadata.uid),
@@ -49,6 +51,7 @@ export function createInstanceSetController(
       indexes.snapshotsBySource.of(keyBeside(set, name)).filter(({ spec }) => spec.of.kind === 'Instance'),
     getOperation: (name) => informers.operations.get(keyBeside(set, name)),
     nowMs: () => clock.now(),
+    coldStartedMs,
     // These errors mean that the cache is stale. The missing change requeues the key when it arrives.
     write: (write, signal) =>
       send(clusterApi, write, set.status?.requestedBy, signal).catch(

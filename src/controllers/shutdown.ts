@@ -60,7 +60,12 @@ export function createShutdownController(
       // One at a time, so that a member never sees an instance released before one that boots earlier.
       for (const instance of release.slice(0, maxWrites)) await mark(instance, null, signal);
       const draft = { ...stored, status: { ...stored.status, shutdown: status } };
-      await commitDraft(clusterApi, { resource, stored, draft }, signal);
+      const written = await commitDraft(clusterApi, { resource, stored, draft }, signal);
+      // Otherwise a copy of the Cluster that is saved now, and applied after a later shutdown, would start another one.
+      if (status?.state === 'Ended' && findShutdown(stored) !== undefined) {
+        const cleared = { ...written, spec: { ...written.spec, shutdown: undefined } };
+        await commitDraft(clusterApi, { resource, stored: written, draft: cleared }, signal);
+      }
       if (status !== undefined && status.state !== stored.status?.shutdown?.state)
         events.record(stored, 'Normal', `Shutdown${status.state}`, status.message);
       const isAtRest = findShutdown(stored) === undefined && findShutdown(draft) === undefined;

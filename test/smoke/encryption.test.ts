@@ -87,7 +87,15 @@ describe('smoke: encrypted tunnels', function () {
       (await attempt('plan -f -', JSON.stringify(object))).stdout,
       /network fabric is interrupted.*1450 to 1390/,
     );
+    // A tunnel of a network that the cluster does not know.
+    await onHost(
+      1,
+      'ip link add mtunknown type vxlan id 7 dstport 4789; ip link set mtunknown alias muster-tunnel:0',
+    );
     await muster('cluster set cluster.tunnel_encryption=wireguard');
+    await eventually('its removal', 60_000, async () =>
+      assert.doesNotMatch(await onHost(1, 'ip link'), /mtunknown/),
+    );
     for (const guest of [web, db])
       await eventually('the MTU', 60_000, async () =>
         assert.match((await guest.run('ip link show eth0')).stdout, /mtu 1390/),
@@ -127,6 +135,7 @@ describe('smoke: encrypted tunnels', function () {
         `python3 -c "import socket; socket.socket(2, 2).sendto(bytes.fromhex('${frame}'), ('${address}', 4789))"`,
       );
     const hasLearned = async () => (await onHost(2, 'bridge fdb show')).includes('02:00:00:00:00:77');
+    await assert.rejects(sendTo(cluster().lab.member(2).ipAddress), /Operation not permitted/);
     await onHost(3, 'nft flush chain inet muster.fabric output');
     await sendTo(cluster().lab.member(2).ipAddress);
     await untilReaches(web, db.address);

@@ -420,7 +420,7 @@ export interface ClusterOvn {
   southbound: string[];
 }
 /**
- * Prepares all hosts to be powered off: stops the instances in order, closes the shared pools, and stops Ceph. The shutdown ends, and the instances start again, when a host is back or when this field is removed.
+ * Prepares all hosts to be powered off: stops the instances in order, closes the shared pools, and stops Ceph. The shutdown ends, and the instances start again, when a host is back or when this field is removed. The cluster removes it when the shutdown has ended.
  */
 export interface ClusterShutdown {
   /**
@@ -673,6 +673,10 @@ export interface ClusterStatusShutdown {
    * What the shutdown is waiting for, or why it ended.
    */
   message: string;
+  /**
+   * The members that were in service when it began. The restart of one of them ends it.
+   */
+  members?: string[] | undefined;
   /**
    * What did not stop cleanly, in at most 100 entries.
    */

@@ -191,6 +191,10 @@ export interface MemberStatus {
    * Present while the member is missing during a shutdown of the cluster, or late after all hosts were off. Its instances are not healed meanwhile. See healing.coldStartSeconds of the Cluster.
    */
   awaitedSince?: string | undefined;
+  /**
+   * Internal. The request of the last shutdown of the cluster during which its musterd started.
+   */
+  restartedDuring?: string | undefined;
   shutdown?: MemberStatusShutdown | undefined;
   healing?: MemberStatusHealing | undefined;
   /**
@@ -435,9 +439,9 @@ export interface MemberStatusShutdown {
    */
   request: string;
   /**
-   * The last step that it has completed. Restarted means that musterd has started since.
+   * The last step that it has completed.
    */
-  state: 'PoolsClosed' | 'CephStopped' | 'Restarted';
+  state: 'PoolsClosed' | 'CephStopped';
   /**
    * Whether the step failed. The member's log has the cause.
    */

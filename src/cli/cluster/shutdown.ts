@@ -41,11 +41,12 @@ async function follow(connection: ClusterConnection, request: string): Promise<v
   let shown = '';
   const problems = await watchUntil(connection, clusters, place, (cluster) => {
     const { spec, status: { shutdown } = {} } = cluster ?? {};
+    if (shutdown?.request === request && shutdown.state === 'Ended')
+      throw new Error(`the shutdown has ended: ${shutdown.message}`);
     if (spec?.shutdown === undefined) throw new Error('the shutdown was cancelled');
     // Another client's request at the same time continues this shutdown under its own name.
     if (shutdown === undefined || ![request, spec.shutdown.request].includes(shutdown.request))
       return undefined;
-    if (shutdown.state === 'Ended') throw new Error(`the shutdown has ended: ${shutdown.message}`);
     if (shutdown.state === 'Down') return shutdown.problems ?? [];
     if (shutdown.message !== shown) console.error((shown = shutdown.message));
     return undefined;

@@ -28,6 +28,7 @@ import { isSameMessage } from '../../api/shown-text.ts';
 /** These reads may be stale, so each write to an instance is conditional on its version. */
 export interface HealerDeps extends Pick<ControllerTools, 'clock' | 'clusterApi' | 'events'> {
   readonly settings: () => HealingSettings;
+  readonly isShuttingDown?: () => boolean;
   readonly listMembers: () => readonly Member[];
   readonly silentMsOf: (member: string) => number;
   readonly instancesOn: (member: string) => readonly Instance[];
@@ -142,6 +143,8 @@ export class Healer {
   /** Heals the instances that are due. Returns why others stay on the member, with one example instance per reason. */
   async #heal(member: Member, cases: readonly Case[], signal: AbortSignal): Promise<readonly string[]> {
     const { listBeingHealed, findPlace, settings } = this.#deps;
+    if (this.#deps.isShuttingDown?.() === true)
+      return ['its instances are healed after the shutdown of the cluster'];
     const notes = new Map<string, string>();
     const isDue = cases.some(({ takeover }) => takeover === 'Stopped');
     const underWay = isDue ? listBeingHealed() : [];

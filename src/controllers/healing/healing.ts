@@ -1,3 +1,4 @@
+import { findShutdown } from '../../api/cluster/shutdown.ts';
 import { healingSettings } from '../../api/defaults.ts';
 import type { FenceDevice } from '../../api/generated/fence-device.ts';
 import type { Instance } from '../../api/generated/instance.ts';
@@ -82,6 +83,7 @@ function viewWorld(
     assumed,
     findPlace,
     settings,
+    isShuttingDown: () => findShutdown(clusters.get(clusterName)) !== undefined,
     listMembers: () => members.list(),
     silentMsOf: (member) => database.silenceOf(member).ms,
     instancesOn: (member) =>

@@ -36,7 +36,7 @@ export function createNetworkLoop(
       createPolicyReconciler(deps, informers, host.networks),
     ),
     async remarkOn(stored, spec, signal) {
-      const problem = spec.tunnel?.isEncrypted && wireGuard.findProblem();
+      const problem = spec.tunnel?.outerRemotes && wireGuard.findProblem();
       if (problem !== undefined) throw new HostError('NotSupported', `encrypting the tunnels: ${problem}`);
       const firewall = stored.spec.type === 'bridge' ? await host.findObstacles?.(spec, signal) : undefined;
       const bgpPeers = bgp.sessionsOf(spec.name);

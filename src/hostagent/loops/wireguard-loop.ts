@@ -22,6 +22,8 @@ export interface WireGuardLoop {
 
 // Polled, because wireguard-go may exit.
 const recheckMs = 5_000;
+// Not every pass, because listing the interfaces of thousands of instances is slow.
+const sweepingPasses = 20;
 
 export const isOtherEncryption = differsIn((cluster: Cluster) => [
   findWireGuardPort(cluster),
@@ -37,10 +39,12 @@ const isOtherMtu = differsIn(({ spec, status }: Network) => [
 export function createWireGuardLoop(
   deps: HostAgentDeps,
   { clusters, members, networks }: AgentInformers,
-  onProblemChange: () => void,
+  wakeNetworks: () => void,
 ): WireGuardLoop {
   const { host, memberName } = deps;
   let problem: string | undefined;
+  /** The number of passes since encryption was turned on. A network that was being set up then may still add a tunnel. */
+  let passes = 0;
   const queue = queueOf(deps, 'WireGuard', 1, async (_key, signal) => {
     const [cluster, member, device] = [clusters.get(clusterName), members.get(memberName), host.wireGuard];
     // A member that has lost its objects must not fall back to clear text, nor lose its key.
@@ -48,7 +52,10 @@ export function createWireGuardLoop(
     const isOn = findWireGuardPort(cluster) !== undefined;
     const spec = renderWireGuard(cluster, networks.list(), memberName);
     const before = problem;
+    passes = isOn ? passes + 1 : 0;
     try {
+      if (isOn && passes <= sweepingPasses && (await device.removeClearTunnels(spec?.address, signal)))
+        wakeNetworks();
       if (!isOn) await device.remove(signal);
       else if (spec !== undefined) await device.ensure(spec, signal);
       problem = undefined;
@@ -56,7 +63,7 @@ export function createWireGuardLoop(
       signal.throwIfAborted();
       problem = describeError(error);
     }
-    if (problem !== before) onProblemChange();
+    if (problem !== before) wakeNetworks();
     const wireGuardKey = isOn ? await device.readPublicKey() : undefined;
     await commitStatus(deps, resource, members.get(memberName) ?? member, { wireGuardKey }, signal);
     return isOn || problem !== undefined ? { recheckMs } : undefined;

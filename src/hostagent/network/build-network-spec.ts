@@ -117,5 +117,5 @@ function encrypt(
   // Without an address, no tunnel is better than one in clear text.
   return local === undefined
     ? undefined
-    : { ...tunnel, local, remotes: remotes.toSorted(), isEncrypted: true };
+    : { ...tunnel, local, remotes: remotes.toSorted(), outerRemotes: tunnel.remotes };
 }

@@ -86,8 +86,8 @@ export interface TunnelSpec {
   readonly port: number;
   readonly local: string;
   readonly remotes: readonly string[];
-  /** The addresses are those inside WireGuard, and the packets may use no other interface. */
-  readonly isEncrypted?: true;
+  /** Present if `local` and `remotes` are inside WireGuard: the other members' addresses outside it. */
+  readonly outerRemotes?: readonly string[];
 }
 
 export interface RenderedText {

@@ -10,7 +10,7 @@ export interface Link {
   readonly mtu: number;
   readonly flags: readonly string[];
   readonly master?: string;
-  readonly linkinfo?: { readonly info_kind?: string };
+  readonly linkinfo?: { readonly info_kind?: string; readonly info_data?: { readonly local?: string } };
   readonly addr_info?: readonly {
     readonly local?: string;
     readonly prefixlen?: number;

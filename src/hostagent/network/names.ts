@@ -29,3 +29,6 @@ export function networkHwaddr(uid: string): string {
 
 /** Network names contain no underscore, so no bridge has this prefix. */
 export const wireGuardPrefix = 'muster_wg';
+
+/** The beginning of the alias of a VXLAN or GRE interface. */
+export const tunnelMark = 'muster-tunnel:';

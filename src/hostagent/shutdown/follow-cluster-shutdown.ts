@@ -1,6 +1,6 @@
 import { findShutdown } from '../../api/cluster/shutdown.ts';
 import type { ClusterStatusShutdown } from '../../api/generated/cluster.ts';
-import type { MemberStatusShutdown } from '../../api/generated/member.ts';
+import type { MemberStatus, MemberStatusShutdown } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { createDeadline } from '../../base/deadline.ts';
@@ -8,7 +8,6 @@ import { pause } from '../../runtime/backoff.ts';
 import { stopInTime } from '../../runtime/stop-in-time.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
-import { hostNameOf } from '../instance/names.ts';
 import { correctStaleReports } from '../instance/status/correct-stale-reports.ts';
 import { announceShutdown } from '../lease/lease-agent.ts';
 import { closeSharedPools, stopCeph, stopHostInstances } from './shut-down-host.ts';
@@ -29,9 +28,10 @@ export async function runBetweenShutdowns(
   runLoops: (until: AbortSignal) => Promise<void>,
   signal: AbortSignal,
 ): Promise<void> {
-  for (let hasRun = false; !signal.aborted;) {
+  await reportRestart(deps, informers, signal);
+  while (!signal.aborted) {
     if (findHostStep(informers) !== undefined) {
-      await followShutdown(deps, informers, hasRun, signal);
+      await followShutdown(deps, informers, signal);
       continue;
     }
     const due = new AbortController();
@@ -44,7 +44,6 @@ export async function runBetweenShutdowns(
     } finally {
       unsubscribe();
     }
-    hasRun = true;
   }
 }
 
@@ -53,15 +52,25 @@ function findHostStep({ clusters }: Watched): ClusterStatusShutdown | undefined 
   return shutdown?.state === 'StoppingInstances' ? undefined : shutdown;
 }
 
-/** Returns when the shutdown has ended. A process that starts after the last step stands for a host that is back. */
-async function followShutdown(
+/** A process that starts during a shutdown stands for a host that is back. The leader decides whether that ends the shutdown. */
+async function reportRestart(
   deps: HostAgentDeps,
-  informers: Watched,
-  hasRun: boolean,
+  { clusters, members }: Watched,
   signal: AbortSignal,
 ): Promise<void> {
-  const isBack = !hasRun && findHostStep(informers)?.state === 'Down';
-  let progress: Progress = isBack ? { state: 'Restarted' } : await closePools(deps, informers, signal);
+  const untilMs = deps.clock.monotonicMs() + reportMs;
+  do {
+    const { request } = findShutdown(clusters.get(clusterName)) ?? {};
+    if (request === undefined) return;
+    if (members.get(deps.memberName)?.status?.restartedDuring !== request)
+      await report(deps, { restartedDuring: request }, signal);
+    else if (deps.clock.monotonicMs() >= untilMs) return;
+  } while (await pause(deps.clock, recheckMs, signal));
+}
+
+/** Returns when the shutdown has ended. */
+async function followShutdown(deps: HostAgentDeps, informers: Watched, signal: AbortSignal): Promise<void> {
+  let progress = await closePools(deps, informers, signal);
   deps.onStatusVerified?.();
   do {
     const { request, state } = findHostStep(informers) ?? {};
@@ -70,7 +79,7 @@ async function followShutdown(
       progress = { state: 'CephStopped', failed: !(await stopCeph(deps)) };
     const reported = informers.members.get(deps.memberName)?.status?.shutdown;
     if (reported?.request !== request || reported.state !== progress.state)
-      await report(deps, { request, ...progress }, signal);
+      await report(deps, { shutdown: { request, ...progress } }, signal);
   } while (await pause(deps.clock, recheckMs, signal));
 }
 
@@ -80,9 +89,9 @@ async function closePools(
   signal: AbortSignal,
 ): Promise<Progress> {
   const { host, logger } = deps;
-  // The instances that the cluster knows have had their time. The others get their usual grace period.
-  const overdue = instances.list().map((one) => [hostNameOf(one), { priority: 0, graceMs: 0 }] as const);
-  const areStopped = await stopHostInstances(deps, (orders) => new Map([...orders, ...overdue]));
+  // The time is up, so orders and long grace periods no longer count. An instance that was never asked, as on a member that was
+  // offline until now, still gets the default grace period.
+  const areStopped = await stopHostInstances(deps, new Map());
   await correctStaleReports({ ...deps, driver: host.instances }, instances.list(), signal);
   await announceShutdown({ ...deps, guard: host.guard }).catch((error: unknown) => {
     logger.warn({ err: error }, 'cannot notify the cluster that this stop is planned');
@@ -93,11 +102,11 @@ async function closePools(
 /** The caller repeats a report that failed. */
 async function report(
   { clock, clusterApi, logger, memberName: name }: HostAgentDeps,
-  shutdown: MemberStatusShutdown,
+  status: MemberStatus,
   signal: AbortSignal,
 ): Promise<void> {
   using deadline = createDeadline(clock, reportMs, 'reporting a step of the shutdown', signal);
   await clusterApi
-    .mergePatch(members, { name }, { status: { shutdown } }, { subresource: 'status' }, deadline.signal)
+    .mergePatch(members, { name }, { status }, { subresource: 'status' }, deadline.signal)
     .catch((error: unknown) => logger.debug({ err: error }, 'cannot report a step of the shutdown'));
 }

@@ -52,12 +52,12 @@ export async function shutDownHost(deps: ShutdownDeps): Promise<boolean> {
 /** Like the other steps, logs a failure and returns false. */
 export function stopHostInstances(
   { host, clock, logger }: ShutdownDeps,
-  revise: (orders: StopOrders) => StopOrders = (orders) => orders,
+  given?: StopOrders,
 ): Promise<boolean> {
   return attempt(logger, 'stop the instances', async () => {
     const records = createInstanceRecords(host.places.records, logger);
-    const orders = (await readStopOrders(host.places.records)) ?? (await deriveStopOrders(records));
-    return stopInstances({ driver: host.instances, records, clock, logger }, revise(orders), neverAborted);
+    const orders = given ?? (await readStopOrders(host.places.records)) ?? (await deriveStopOrders(records));
+    return stopInstances({ driver: host.instances, records, clock, logger }, orders, neverAborted);
   });
 }
 

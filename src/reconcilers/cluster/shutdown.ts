@@ -37,8 +37,8 @@ const hostSteps = {
   StoppingCeph: { done: 'CephStopped', next: 'Down', action: 'stop Ceph' },
 } as const satisfies Record<string, HostStep>;
 
-/** Above a host's own limits for a step, except for a VM that saves its memory. */
-const hostStepMs = 5 * 60_000;
+/** Above a host's own limits, so that Ceph is not stopped under a VM that is still saving its memory. */
+const hostStepMs = 15 * 60_000;
 const maxProblems = 100;
 
 /** Decides the next step of `spec.shutdown`. A new state is stored before it is acted on. */
@@ -50,7 +50,11 @@ export function planShutdown(cluster: Cluster, facts: ShutdownFacts): ShutdownPl
   if (request !== undefined && request !== stored?.request) {
     // The hosts keep following a shutdown that only gets a new name, so nothing starts in between.
     if (current !== undefined) return only({ ...current, request });
-    return only({ request, state: 'StoppingInstances', since, message: 'stopping the instances' });
+    // A member that is out of service may be rebooting for another reason.
+    const members = facts.members
+      .filter((member) => isOnline(member) && member.spec.evacuated !== true)
+      .map(({ metadata }) => metadata.name);
+    return only({ request, members, state: 'StoppingInstances', since, message: 'stopping the instances' });
   }
   if (current === undefined) return { status: stored, hold: [], release: listHeld(facts) };
   const message = request === undefined ? 'it was cancelled' : findReturn(current, facts);
@@ -66,10 +70,11 @@ export function planShutdown(cluster: Cluster, facts: ShutdownFacts): ShutdownPl
   };
 }
 
-function findReturn({ request }: Shutdown, { members, outdatedRequest }: ShutdownFacts): string | undefined {
-  if (request === outdatedRequest) return 'the cluster has started again';
+function findReturn(current: Shutdown, { members, outdatedRequest }: ShutdownFacts): string | undefined {
+  if (current.request === outdatedRequest) return 'the cluster has started again';
   const back = members.find(
-    ({ status }) => status?.shutdown?.request === request && status.shutdown.state === 'Restarted',
+    ({ metadata, status }) =>
+      status?.restartedDuring === current.request && current.members?.includes(metadata.name) === true,
   );
   return back && `member ${back.metadata.name} has started again`;
 }
@@ -109,7 +114,7 @@ function stopInstances(current: Shutdown, elapsed: number, facts: ShutdownFacts)
     const message = `waiting for ${keyOf(first)} to stop; running instances: ${running.length}`;
     return { status: { ...current, message }, hold, release: [] };
   }
-  if (hold.length > 0) return { status: current, hold, release: [] };
+  if (hold.length > 0 && elapsed < 1) return { status: current, hold, release: [] };
   const problems = running.map((instance) => `${keyOf(instance)} did not stop in time, and is killed`);
   return { status: enter(current, 'ClosingPools', problems, facts), hold, release: [] };
 }
@@ -140,7 +145,7 @@ function enter(
 ): Shutdown {
   const problems = [...new Set([...(current.problems ?? []), ...found])].slice(0, maxProblems);
   return {
-    request: current.request,
+    ...current,
     state,
     since: formatTimestamp(nowMs),
     message: state === 'Down' ? 'the hosts may be powered off' : 'waiting for the members',

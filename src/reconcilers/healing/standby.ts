@@ -92,7 +92,7 @@ function chooseMember(instance: Instance, desired: InstanceStandby, facts: Stand
   if ((named ?? name) === name && isInGroups(keeper, facts.allowedGroups)) {
     if (away === undefined) return { standby };
     // The copy's member may only be restarting, which does not justify a full copy to another member.
-    if (facts.nowMs <= (findFreshUntilMs(instance) ?? 0))
+    if (keeper.status?.awaitedSince !== undefined || facts.nowMs <= (findFreshUntilMs(instance) ?? 0))
       return { standby, problem: `member ${name} ${away}` };
   }
   const other = chooseAgain(instance, named, facts);

@@ -59,10 +59,11 @@ export function findObstacle(replica: Instance): string | undefined {
 /** Whether the replica is down for a reason that is unrelated to its template, so that no progress deadline applies. */
 export function isInterrupted(replica: Instance): boolean {
   const { status } = replica;
-  const isOffline = findCondition(status, readyCondition)?.reason === 'MemberOffline';
+  const reason = findCondition(status, readyCondition)?.reason;
+  const isKeptDown = reason === 'MemberOffline' || reason === 'WaitingForDependency';
   // The shutdown before a restart runs with the replica's former spec, and has its own timeout.
   const isShuttingDown = status?.operation?.action === 'Restart' && status.state === 'Stopping';
-  return isOffline || isShuttingDown || isHeld(replica) || findOtherClaim(replica) !== undefined;
+  return isKeptDown || isShuttingDown || isHeld(replica) || findOtherClaim(replica) !== undefined;
 }
 
 /** Returns the disruption, such as a move, that has claimed the replica. Ignores restarts, which the rollout itself causes. */

@@ -142,12 +142,14 @@ export function findSnapshot(
 
 /** Starts the replica's progress deadline, keeps it running, or cancels it. */
 export function trackDeadline(
-  { nowMs }: Situation,
+  { coldStartedMs = 0, nowMs }: Situation,
   record: ReplicaRecord,
   isRunning: boolean,
 ): ReplicaRecord {
-  const { unreadySince = formatTimestamp(nowMs), ...rest } = record;
-  return isRunning ? { ...rest, unreadySince } : rest;
+  const { unreadySince: stored, ...rest } = record;
+  // The time in which all hosts were off does not count, because a rollback discards what the replicas have written.
+  const sinceMs = Math.max(stored === undefined ? nowMs : Date.parse(stored), coldStartedMs);
+  return isRunning ? { ...rest, unreadySince: formatTimestamp(sinceMs) } : rest;
 }
 
 export function isOverdue({ settings, nowMs }: Situation, { unreadySince }: ReplicaRecord): boolean {

@@ -17,6 +17,8 @@ export type Write =
 
 /** The cached objects in the set's namespace. */
 export interface Surroundings {
+  /** When the cluster started after all hosts were off, if this leader has seen that. */
+  readonly coldStartedMs?: number | undefined;
   readonly listOwned: () => readonly Instance[];
   readonly hasInstance: (name: string) => boolean;
   readonly hasVolume: (name: string) => boolean;

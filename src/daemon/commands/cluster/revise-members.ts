@@ -56,5 +56,8 @@ function strike(member: Member, nowMs: number): Member {
   const message = 'Not seen since the cluster was restored from a backup';
   setCondition(status, { type: 'Online', status: 'False', reason: 'NoHeartbeat', message }, nowMs);
   const shutDownAt = formatTimestamp(nowMs);
-  return { ...member, status: { ...status, state: 'Offline', message, roles: [], shutDownAt } };
+  return {
+    ...member,
+    status: { ...status, state: 'Offline', message, roles: [], shutDownAt, wireGuardKey: undefined },
+  };
 }

@@ -78,6 +78,11 @@ function forgetCopies(image: Image): Image {
   return { ...image, status: { ...image.status, members: undefined } };
 }
 
-function endRequests(cluster: Cluster): Cluster {
-  return { ...cluster, spec: { ...cluster.spec, shutdown: undefined, upgrade: undefined } };
+/** The keys of the tunnels go too, because a member may have been removed since the backup. */
+function endRequests({ spec, status, ...rest }: Cluster): Cluster {
+  return {
+    ...rest,
+    spec: { ...spec, shutdown: undefined, upgrade: undefined },
+    status: { ...status, wireGuardPeers: undefined },
+  };
 }

@@ -85,13 +85,18 @@ function guardTunnel(
   const { id, local, port, protocol, remotes } = tunnel;
   const family = local.includes(':') ? 'ip6' : 'ip';
   const packets = protocol === 'gre' ? 'meta l4proto gre' : `udp dport ${port} @th,96,24 ${id}`;
-  if (tunnel.isEncrypted === true) {
+  const dropTo = (members: readonly string[]): readonly string[] =>
+    members.length === 0
+      ? []
+      : [`${packets} ${members[0]?.includes(':') === true ? 'ip6' : 'ip'} daddr ${setOf(members)} drop`];
+  if (tunnel.outerRemotes !== undefined) {
     const device = `"${wireGuardPrefix}*"`;
     // Other GRE tunnels of the host are told apart by their addresses.
     const only = (side: string): string => (protocol === 'gre' ? `ip ${side} ${local} ` : '');
     return {
       input: [`iifname != ${device} ${only('daddr')}${packets} drop`],
-      forward: [],
+      // A member whose musterd is stopped may still accept clear text.
+      forward: dropTo(tunnel.outerRemotes),
       output: [`oifname != ${device} ${only('saddr')}${packets} drop`],
     };
   }
@@ -103,7 +108,7 @@ function guardTunnel(
   return {
     // The kernel itself restricts each GRE tunnel to its two endpoints.
     input: [fromInstances, ...(protocol === 'gre' ? [] : [...fromMembers, `${packets} drop`])],
-    forward: remotes.length === 0 ? [] : [`${packets} ${family} daddr ${setOf(remotes)} drop`],
+    forward: dropTo(remotes),
     output: [],
   };
 }

@@ -3,11 +3,11 @@ import type { CommandRunner } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import type { NetworkRef, NetworkSpec, Piece, TunnelSpec } from '../driver.ts';
 import type { Link } from '../list-links.ts';
+import { tunnelMark } from '../names.ts';
 
 /** The ID prefix of tunnel pieces. The interface name follows it. */
 export const tunnelPiece = 'tunnel/';
 
-const markPrefix = 'muster-tunnel:';
 const anybody = '00:00:00:00:00:00';
 
 /** The common prefix of a network's tunnel names, so that one rule can match them all. */
@@ -51,7 +51,7 @@ export function findTunnels(links: readonly Link[], network: NetworkRef): Readon
   return new Map(
     own.map(({ ifname, ifalias = '', master, flags }) => [
       tunnelPiece + ifname,
-      master === network.interface && flags.includes('UP') ? ifalias.slice(markPrefix.length) : 'loose',
+      master === network.interface && flags.includes('UP') ? ifalias.slice(tunnelMark.length) : 'loose',
     ]),
   );
 }
@@ -67,7 +67,7 @@ export async function putTunnel(commands: CommandRunner, piece: Piece, signal: A
   if (floods !== '') await runBatch('bridge', floods.trim());
   await runBatch(
     'ip',
-    `link set dev ${name} up\nlink set dev ${name} alias ${markPrefix}${piece.digest}`,
+    `link set dev ${name} up\nlink set dev ${name} alias ${tunnelMark}${piece.digest}`,
   ).catch(explain);
 }
 

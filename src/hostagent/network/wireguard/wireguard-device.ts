@@ -8,8 +8,8 @@ import { findProgram } from '../../exec/find-program.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { readText } from '../../exec/read-text.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
-import type { Link } from '../list-links.ts';
-import { wireGuardPrefix } from '../names.ts';
+import { listLinks, type Link } from '../list-links.ts';
+import { tunnelMark, wireGuardPrefix } from '../names.ts';
 import { dropTable, loadRules } from '../nft-table.ts';
 import { wireGuardRules, wireGuardTable, type WireGuardSpec } from './render-wireguard.ts';
 
@@ -61,6 +61,20 @@ export class WireGuardDevice {
     ];
     const input = { kind: 'text', text: `${lines.join('\n')}\n` } as const;
     await this.#commands.run({ program: 'ip', args: ['-batch', '-'], input }, signal);
+  }
+
+  /**
+   * Deletes the tunnels that do not end at this member's address inside WireGuard, and returns whether there were any. A network
+   * that fails to reconcile, or that the cluster does not know, would otherwise keep sending clear text.
+   */
+  async removeClearTunnels(address: string | undefined, signal: AbortSignal): Promise<boolean> {
+    const clear = [...(await listLinks(this.#commands, signal)).values()].filter(
+      ({ ifalias, linkinfo }) =>
+        ifalias?.startsWith(tunnelMark) === true &&
+        (address === undefined || linkinfo?.info_data?.local !== address),
+    );
+    for (const { ifname } of clear) await this.#attempt('ip', ['link', 'delete', 'dev', ifname], signal);
+    return clear.length > 0;
   }
 
   /** Also deletes the key. wireguard-go exits when its interface is deleted. */

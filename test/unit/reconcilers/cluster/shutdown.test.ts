@@ -26,7 +26,7 @@ describe('a shutdown of the cluster', () => {
     facts: Partial<ShutdownFacts>,
     spec: Cluster['spec'] = { shutdown: { request: 'r' } },
   ) {
-    const shutdown = { request: 'r', state, since: formatTimestamp(0), message: '' };
+    const shutdown = { request: 'r', state, since: formatTimestamp(0), message: '', members: ['a'] };
     const cluster = {
       apiVersion,
       kind: 'Cluster',
@@ -74,23 +74,28 @@ describe('a shutdown of the cluster', () => {
     assert.deepEqual([state, problems], ['ClosingPools', ['default/db did not stop in time, and is killed']]);
   });
 
+  it('is not delayed beyond its limit by instances that keep being created', () => {
+    const created = [instance('new', 0, { pid: undefined })];
+    assert.equal(plan('StoppingInstances', { instances: created, nowMs: 600_000 }).state, 'ClosingPools');
+  });
+
   it('stops Ceph only when every member has closed its pools for this request', () => {
     const members = ['r', 'earlier'].map((request) =>
       member(request, { shutdown: { request, state: 'PoolsClosed' } }),
     );
     assert.equal(plan('ClosingPools', { members }).state, 'ClosingPools');
-    assert.equal(plan('ClosingPools', { members, nowMs: 300_000 }).state, 'StoppingCeph');
+    assert.equal(plan('ClosingPools', { members, nowMs: 900_000 }).state, 'StoppingCeph');
   });
 
   it('ends when it is cancelled, a member is back, or the power failed in the middle of it', () => {
-    const members = [member('a', { shutdown: { request: 'r', state: 'Restarted' } })];
+    const members = [member('a', { restartedDuring: 'r' })];
     const ends = [
       plan('Down', {}, {}),
       plan('Down', { members }),
       plan('StoppingInstances', { outdatedRequest: 'r' }),
     ];
     assert.deepEqual(new Set(ends.map(({ state }) => state)), new Set(['Ended']));
-    assert.equal(plan('Down', {}).state, 'Down');
+    assert.equal(plan('Down', { members: [member('evacuated', { restartedDuring: 'r' })] }).state, 'Down');
   });
 
   it('releases the instances in boot order, and does not repeat a request that stays in the spec', () => {

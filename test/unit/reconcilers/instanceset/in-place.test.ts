@@ -22,6 +22,7 @@ class World {
   findTrouble: (name: string, release: string) => string | undefined = () => undefined;
   isRefused = false;
   nowMs = 0;
+  coldStartedMs = 0;
   passes = 0;
   reason = '';
   maxUnready = 0;
@@ -36,6 +37,7 @@ class World {
       this.nowMs += 1_000;
       this.set.metadata.resourceVersion = `${this.passes}`;
       const surroundings = {
+        coldStartedMs: this.coldStartedMs,
         listOwned: () => [...this.replicas.values()],
         listSnapshots: (name: string) =>
           [...this.snapshots.values()].filter(({ spec }) => spec.of.name === name),
@@ -145,6 +147,14 @@ describe('reconcilers/instanceset, in place', () => {
     world.set.spec.paused = false;
     assert.equal(world.run(3).reason, 'Updating');
     assert.equal(world.run(30).describe(), rolledBack);
+  });
+
+  it('does not count a power cut of all hosts, or the wait for a dependency, towards the deadline', () => {
+    const world = breakLast().run(12);
+    world.coldStartedMs = world.nowMs += 3_600_000;
+    assert.equal(world.run(3).reason, 'Updating');
+    assert.equal(world.run(30).describe(), rolledBack);
+    assert.equal(breakLast('WaitingForDependency').run(60).reason, 'Updating');
   });
 
   it('does not count the shutdown for a restart towards the deadline', () => {
