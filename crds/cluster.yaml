@@ -1052,7 +1052,7 @@ spec:
                   format: int32
                 conditions:
                   description: >-
-                    Ready is True when the cluster has as many voters and stand-bys as the settings require and its size allows.
+                    The state of cluster-wide work, such as obtaining certificates. A Cluster has no Ready condition.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

@@ -5,7 +5,7 @@ import type { LabMember } from '../../scripts/lab/spec.ts';
 import { waitUntilServing } from '../../scripts/lab/wait-until-serving.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import type { InstanceSpec } from '../../src/api/generated/instance.ts';
-import { instances, instanceSets, members } from '../../src/api/generated/resources.ts';
+import { clusters, instances, instanceSets, members } from '../../src/api/generated/resources.ts';
 import { allocatableOf } from '../../src/api/placement/allocatable.ts';
 import type { Plan } from '../../src/api/plan.ts';
 import { runMuster, tryMuster } from '../support/clients/run-muster.ts';
@@ -164,6 +164,27 @@ describe('smoke: what the cluster survives', function () {
     assert.match(`${code} ${stdout}`, /^0 The cluster is shut down/, stderr);
     await untilSays('db', 'Ready', /^False ClusterShutdown/);
     assert.match((await attempt('doctor')).stdout, /shutdown +the hosts may be powered off/);
+    const { shutdown } = (await cluster().get(clusters, 'cluster')).spec ?? {};
+    await muster('cluster shutdown --cancel');
+    await untilInOrder();
+    const again = [
+      'patch',
+      'cluster',
+      'cluster',
+      '--type=merge',
+      '-p',
+      JSON.stringify({ spec: { shutdown } }),
+    ];
+    await assert.rejects(cluster().kubectl(again), /each one needs a new value/);
+  });
+
+  it('reports a member that is missing in a shutdown, and stops its instances when it is back', async () => {
+    await cluster().kill(cluster().lab.member(3));
+    const { code, stderr } = await attempt('cluster shutdown --yes');
+    assert.match(`${code} ${stderr}`, /^3 .*member n3 is offline, so its instances may still run/s);
+    await cluster().lab.start(cluster().lab.member(3));
+    await untilSays('proxy', 'Ready', /^False ClusterShutdown/);
+    await eventually('a clean shutdown', 30_000, () => muster('cluster shutdown --yes'));
     await muster('cluster shutdown --cancel');
     await untilInOrder();
   });

@@ -3,6 +3,12 @@ import type { Cluster, ClusterStatusShutdown } from '../generated/cluster.ts';
 /** The condition reason of an instance that a shutdown of the cluster keeps stopped. */
 export const shutdownReason = 'ClusterShutdown';
 
+export const shutdownHold = {
+  status: 'False',
+  reason: shutdownReason,
+  message: 'stopped until the shutdown of the cluster ends',
+} as const;
+
 export const defaultKillAfterSeconds = 600;
 
 /** Returns the shutdown that has begun and has not ended. */

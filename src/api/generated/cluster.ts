@@ -578,7 +578,7 @@ export interface ClusterStatus {
    */
   voterCount?: number | undefined;
   /**
-   * Ready is True when the cluster has as many voters and stand-bys as the settings require and its size allows.
+   * The state of cluster-wide work, such as obtaining certificates. A Cluster has no Ready condition.
    */
   conditions?: Condition[] | undefined;
 }

@@ -52,6 +52,7 @@ import { admitVolumeMove } from './volume-move.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 import { admitBootAfter } from './boot-cycle.ts';
 import { admitEncryption } from './encryption.ts';
+import { admitShutdown } from './shutdown.ts';
 
 /** The Cluster object holds all cluster settings, such as the number of voters, so it cannot be deleted. */
 const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
@@ -110,6 +111,7 @@ const rules: readonly AdmissionRule[] = [
   admitInstanceSet,
   admitBootAfter,
   admitEncryption,
+  admitShutdown,
   admitDevices,
   admitAcl,
   admitSharedAcl,

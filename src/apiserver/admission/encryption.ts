@@ -42,6 +42,7 @@ export const admitEncryption: AdmissionRule = ({ kind, object, place, stored }, 
     (lacking.length === 0
       ? undefined
       : `install wireguard-tools on ${lacking.join(', ')}, and wireguard-go if the kernel lacks WireGuard; a member notices them within a minute`);
-  if (problem !== undefined) throw refuse('spec.tunnelEncryption', problem);
+  if (problem !== undefined)
+    throw refuse(before === undefined ? 'spec.tunnelEncryption' : 'spec.wireGuardPort', problem);
   return undefined;
 };

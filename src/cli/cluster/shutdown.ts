@@ -15,6 +15,7 @@ interface ShutdownFlags {
   readonly yes?: boolean;
 }
 
+const uncleanCode = 3;
 const place = { name: clusterName };
 
 /** Begins a shutdown of the cluster, or follows the one that is in progress. */
@@ -22,7 +23,8 @@ export async function shutDownCluster(connection: ClusterConnection, flags: Shut
   const { clusterApi, signal } = connection;
   const ask = (shutdown: object | null): Promise<unknown> =>
     outlastElection(() => clusterApi.mergePatch(clusters, place, { spec: { shutdown } }, {}, signal));
-  const cluster = await outlastElection(() => clusterApi.get(clusters, place, signal));
+  // Not retried, so that a cluster without quorum does not keep a UPS daemon waiting.
+  const cluster = await clusterApi.get(clusters, place, signal);
   const current = findShutdown(cluster);
   if (flags.cancel === true) {
     await ask(null);
@@ -52,5 +54,6 @@ async function follow(connection: ClusterConnection, request: string): Promise<v
     return undefined;
   });
   console.log('The cluster is shut down, and its hosts may be powered off. It starts when they are back.');
-  if (problems.length > 0) throw new Error(`not everything stopped cleanly: ${problems.join('; ')}`);
+  for (const problem of problems) console.error(`muster: ${problem}`);
+  if (problems.length > 0) process.exitCode = uncleanCode;
 }

@@ -31,7 +31,7 @@ export function addMaintenanceCommands(cluster: Command): void {
     .description('stop all instances in order, and then Ceph, so that all hosts can be powered off')
     .option(
       '--kill-after <seconds>',
-      'kill the instances that still run after this time (default: 600)',
+      'kill the instances that still run after this time, 10 to 3600 (default: 600)',
       readNumber(10, 3_600),
     )
     .addOption(new Option('--cancel', 'end a shutdown, and start the instances again').conflicts('killAfter'))

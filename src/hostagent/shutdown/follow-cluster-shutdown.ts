@@ -2,13 +2,14 @@ import { findShutdown } from '../../api/cluster/shutdown.ts';
 import type { ClusterStatusShutdown } from '../../api/generated/cluster.ts';
 import type { MemberStatus, MemberStatusShutdown } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
+import { isUnheard } from '../../api/healing/is-unheard.ts';
 import { clusterName } from '../../api/names.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { pause } from '../../runtime/backoff.ts';
 import { stopInTime } from '../../runtime/stop-in-time.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
-import { correctStaleReports } from '../instance/status/correct-stale-reports.ts';
+import { reportStopped } from './report-stopped.ts';
 import { announceShutdown } from '../lease/lease-agent.ts';
 import { closeSharedPools, stopCeph, stopHostInstances } from './shut-down-host.ts';
 
@@ -70,29 +71,26 @@ async function reportRestart(
 
 /** Returns when the shutdown has ended. */
 async function followShutdown(deps: HostAgentDeps, informers: Watched, signal: AbortSignal): Promise<void> {
-  let progress = await closePools(deps, informers, signal);
+  let progress = await closePools(deps);
   deps.onStatusVerified?.();
   do {
     const { request, state } = findHostStep(informers) ?? {};
     if (request === undefined) return;
     if (progress.state === 'PoolsClosed' && state !== 'ClosingPools')
       progress = { state: 'CephStopped', failed: !(await stopCeph(deps)) };
+    if (!isUnheard(informers.members.get(deps.memberName)))
+      await reportStopped(deps, informers.instances.list(), signal);
     const reported = informers.members.get(deps.memberName)?.status?.shutdown;
     if (reported?.request !== request || reported.state !== progress.state)
       await report(deps, { shutdown: { request, ...progress } }, signal);
   } while (await pause(deps.clock, recheckMs, signal));
 }
 
-async function closePools(
-  deps: HostAgentDeps,
-  { instances }: Watched,
-  signal: AbortSignal,
-): Promise<Progress> {
+async function closePools(deps: HostAgentDeps): Promise<Progress> {
   const { host, logger } = deps;
   // The time is up, so orders and long grace periods no longer count. An instance that was never asked, as on a member that was
   // offline until now, still gets the default grace period.
   const areStopped = await stopHostInstances(deps, new Map());
-  await correctStaleReports({ ...deps, driver: host.instances }, instances.list(), signal);
   await announceShutdown({ ...deps, guard: host.guard }).catch((error: unknown) => {
     logger.warn({ err: error }, 'cannot notify the cluster that this stop is planned');
   });

@@ -34,7 +34,7 @@ interface HostStep {
 
 const hostSteps = {
   ClosingPools: { done: 'PoolsClosed', next: 'StoppingCeph', action: 'close its shared pools' },
-  StoppingCeph: { done: 'CephStopped', next: 'Down', action: 'stop Ceph' },
+  StoppingCeph: { done: 'CephStopped', next: 'Down', action: 'stop its storage daemons' },
 } as const satisfies Record<string, HostStep>;
 
 /** Above a host's own limits, so that Ceph is not stopped under a VM that is still saving its memory. */
@@ -64,7 +64,10 @@ export function planShutdown(cluster: Cluster, facts: ShutdownFacts): ShutdownPl
     return stopInstances(current, elapsedMs / (killAfterSeconds * 1_000), facts);
   const step = current.state === 'Down' || current.state === 'Ended' ? undefined : hostSteps[current.state];
   return {
-    status: step === undefined ? current : awaitHosts(current, step, elapsedMs >= hostStepMs, facts),
+    status:
+      step === undefined
+        ? withoutReturned(current, facts)
+        : awaitHosts(current, step, elapsedMs >= hostStepMs, facts),
     hold: facts.instances.filter(needsHold),
     release: [],
   };
@@ -132,9 +135,27 @@ function awaitHosts(current: Shutdown, step: HostStep, isLate: boolean, facts: S
     if (report?.failed === true) return `member ${name} failed to ${step.action}: see its log`;
     if (report !== undefined || member.status?.id === undefined) return [];
     if (isOnline(member)) return `member ${name} did not ${step.action} in time`;
-    return member.spec.evacuated === true ? [] : `member ${name} is offline, so its instances may still run`;
+    return member.spec.evacuated === true ? [] : describeOffline(name);
   });
-  return enter(current, step.next, problems, facts);
+  // A member that has failed meanwhile must not start the cluster when it returns, while the hosts are being powered off.
+  const members = current.members?.filter((name) => !problems.includes(describeOffline(name)));
+  return enter({ ...current, members }, step.next, problems, facts);
+}
+
+function describeOffline(member: string): string {
+  return `member ${member} is offline, so its instances may still run`;
+}
+
+/** Drops the problem of each member that has caught up since. */
+function withoutReturned(current: Shutdown, { members }: ShutdownFacts): Shutdown {
+  const solved = members
+    .filter(
+      ({ status }) =>
+        status?.shutdown?.request === current.request && status.shutdown.state === 'CephStopped',
+    )
+    .map(({ metadata }) => describeOffline(metadata.name));
+  const problems = current.problems?.filter((problem) => !solved.includes(problem));
+  return { ...current, problems: problems?.length === 0 ? undefined : problems };
 }
 
 function enter(

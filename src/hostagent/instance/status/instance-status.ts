@@ -1,4 +1,4 @@
-import { shutdownReason } from '../../../api/cluster/shutdown.ts';
+import { shutdownHold } from '../../../api/cluster/shutdown.ts';
 import { evacuatedReason, isHeld, readStay } from '../../../api/placement/evacuation.ts';
 import type { Instance, InstanceStatus, InstanceStatusAddress } from '../../../api/generated/instance.ts';
 import { heldReason } from '../../../api/link/replica.ts';
@@ -48,12 +48,14 @@ export function explainHold(stored: Instance, report: InstanceReport): InstanceR
     !shouldRun({ ...stored, spec: { ...stored.spec, hold: undefined } })
   )
     return report;
-  const held: ConditionText = {
-    status: 'False',
-    ...(hold === undefined
-      ? { reason: shutdownReason, message: 'stopped until the shutdown of the cluster ends' }
-      : { reason: evacuatedReason, message: `stopped until its member is in service again: ${message}` }),
-  };
+  const held: ConditionText =
+    hold === undefined
+      ? shutdownHold
+      : {
+          status: 'False',
+          reason: evacuatedReason,
+          message: `stopped until its member is in service again: ${message}`,
+        };
   return { ...report, running: held, ready: held };
 }
 

@@ -43,7 +43,13 @@ describe('a shutdown of the cluster', () => {
       ...facts,
     });
     const names = (some: typeof hold) => some.map(({ metadata }) => metadata.name).join();
-    return { state: status?.state, problems: status?.problems, hold: names(hold), release: names(release) };
+    return {
+      members: status?.members,
+      state: status?.state,
+      problems: status?.problems,
+      hold: names(hold),
+      release: names(release),
+    };
   }
   const instances = [instance('db', 2), instance('app', 1), instance('theirs', 5, {}, 'other')];
 
@@ -64,6 +70,10 @@ describe('a shutdown of the cluster', () => {
       [state, problems],
       ['StoppingCeph', ['member b is offline, so its instances may still run']],
     );
+  });
+
+  it('is not ended by the return of a member that has failed during it', () => {
+    assert.deepEqual(plan('ClosingPools', { members: [member('a', offline)] }).members, []);
   });
 
   it('gives up the order after half of the time, and the instances after all of it', () => {
