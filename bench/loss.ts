@@ -78,7 +78,9 @@ async function addInstances(): Promise<void> {
   await eventually('the instances', 900_000, async () => {
     await sleep(instanceCount / 2);
     const { items } = await api.list(kinds.instances, {}, signal);
-    assert.equal(items.filter(({ status }) => isTrue(status, 'Healable')).length, instanceCount);
+    const { length } = items.filter(({ status }) => isTrue(status, 'Healable'));
+    console.error(`placed: ${items.filter(({ status }) => status?.member).length}, healable: ${length}`);
+    assert.equal(length, instanceCount);
   });
 }
 

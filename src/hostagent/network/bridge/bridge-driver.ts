@@ -201,7 +201,7 @@ async function putPiece(
   piece: Piece,
   signal: AbortSignal,
 ): Promise<void> {
-  if (piece.id.startsWith(tunnelPiece)) return putTunnel(commands, piece, signal);
+  if (piece.id.startsWith(tunnelPiece)) return putTunnel(commands, network, piece, signal);
   switch (piece.id) {
     case pieceIds.link:
       await putLink(commands, network, signal);

@@ -8,6 +8,7 @@ import { tunnelMark } from '../names.ts';
 /** The ID prefix of tunnel pieces. The interface name follows it. */
 export const tunnelPiece = 'tunnel/';
 
+const groFlushNs = 100_000;
 const anybody = '00:00:00:00:00:00';
 
 /** The common prefix of a network's tunnel names, so that one rule can match them all. */
@@ -57,7 +58,12 @@ export function findTunnels(links: readonly Link[], network: NetworkRef): Readon
 }
 
 /** Recreates the tunnel on each change. That takes milliseconds, and drops the entries learned from a removed member. */
-export async function putTunnel(commands: CommandRunner, piece: Piece, signal: AbortSignal): Promise<void> {
+export async function putTunnel(
+  commands: CommandRunner,
+  { tunnel }: NetworkSpec,
+  piece: Piece,
+  signal: AbortSignal,
+): Promise<void> {
   const name = piece.id.slice(tunnelPiece.length);
   const [links = '', floods = ''] = `${piece.text}\n`.split('\n\n');
   const runBatch = (program: string, lines: string) =>
@@ -65,10 +71,21 @@ export async function putTunnel(commands: CommandRunner, piece: Piece, signal: A
   await removeTunnel(commands, piece.id, signal);
   await runBatch('ip', links).catch(explain);
   if (floods !== '') await runBatch('bridge', floods.trim());
+  if (tunnel?.outerRemotes !== undefined) await delayReceiveFlush(commands, name, signal);
   await runBatch(
     'ip',
     `link set dev ${name} up\nlink set dev ${name} alias ${tunnelMark}${piece.digest}`,
   ).catch(explain);
+}
+
+/**
+ * wireguard-go delivers packets one at a time, so GRO would merge none, and each would cross the bridge and be acknowledged on its
+ * own. Only speed depends on this. The setting exists only in /sys, which may show another network namespace.
+ */
+async function delayReceiveFlush(commands: CommandRunner, name: string, signal: AbortSignal): Promise<void> {
+  const script = `[ -e "$0" ] || mount -t sysfs sysfs /sys; echo ${groFlushNs} >"$0"`;
+  const args = ['--mount', 'sh', '-ec', script, `/sys/class/net/${name}/gro_flush_timeout`];
+  await commands.run({ program: 'unshare', args }, signal).catch(() => signal.throwIfAborted());
 }
 
 export async function removeTunnel(commands: CommandRunner, id: string, signal: AbortSignal): Promise<void> {
