@@ -45,6 +45,22 @@ const pictures: Readonly<Record<string, Picture>> = {
     },
   },
   new: { path: 'new/instances' },
+  set: { path: 'instancesets/default/shop' },
+  'set-form': { path: 'instancesets/default/shop/yaml' },
+  erasure: {
+    path: 'instancesets/default/shop',
+    async prepare(visit) {
+      await visit.find('button', 'Roll back to 1').click();
+      await visit.find('dialog').waitFor();
+    },
+  },
+  backups: { path: 'backups' },
+  schedule: { path: 'backupschedules/nightly' },
+  trash: { path: 'trashitems' },
+  operation: { path: 'operations/default/copy' },
+  audit: { path: 'audit?verb=patch&name=shop' },
+  limits: { path: '?ns=team' },
+  failure: { path: 'members/n1/failure' },
   members: { path: 'members' },
   member: { path: 'members/n1' },
   evacuate: { path: 'members/n2/evacuate' },
@@ -105,11 +121,13 @@ const [directory, docsDirectory] = [
 
 await using cleanUp = new AsyncDisposableStack();
 const cluster =
-  flags.kubeconfig === '' ? await startTestCluster({ name: 'shots', subnet: 169, members: 3 }) : undefined;
+  flags.kubeconfig === ''
+    ? await startTestCluster({ name: 'shots', subnet: 169, members: 3, hasTrash: true })
+    : undefined;
 cleanUp.defer(() => cluster?.remove());
 const env = cluster?.kubectlEnv ?? { ...process.env, KUBECONFIG: flags.kubeconfig };
 if (cluster !== undefined) {
-  await setScene(env);
+  await setScene(env, cluster.directory);
   console.log(`waiting ${flags.minutes} minutes for the charts to fill`);
   await sleep(Number(flags.minutes) * 60_000);
 }

@@ -1,3 +1,4 @@
+import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 
 import { kubectlPath } from '../../test/support/cluster.ts';
@@ -37,7 +38,7 @@ const work =
   'while :; do dd if=/dev/urandom of=/root/load bs=1M count=$((RANDOM % 40)) conv=fsync; ping -c $((RANDOM % 30 + 1)) -s 9000 db; sleep 20; done';
 
 /** The demo, and what else a cluster in use has: something stopped, something wrong, snapshots, a person. */
-export async function setScene(env: NodeJS.ProcessEnv): Promise<void> {
+export async function setScene(env: NodeJS.ProcessEnv, directory: string): Promise<void> {
   const kubectl = async (args: readonly string[], input = ''): Promise<void> => {
     const { code, stderr } = await tryCommand(kubectlPath, args, { env, input, timeoutMs: 200_000 });
     if (code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${stderr}`);
@@ -60,5 +61,39 @@ export async function setScene(env: NodeJS.ProcessEnv): Promise<void> {
       build('Snapshot', `db.${name}`, { of: { kind: 'Instance', name: 'db' } }),
     ),
   );
+  for (const memory of ['128MiB', '256MiB']) {
+    const template = { spec: { image: 'busybox', resources: { memory } } };
+    await apply([build('InstanceSet', 'shop', { replicas: 2, template })]);
+    await kubectl([
+      'wait',
+      '--for=jsonpath={.status.updatedReplicas}=2',
+      '--timeout=180s',
+      'instanceset/shop',
+    ]);
+    await kubectl(['wait', '--for=condition=Ready', '--timeout=180s', 'instanceset/shop']);
+  }
+  const to = path.join(directory, 'backups');
+  await mkdir(to);
+  const selector = { matchLabels: { backup: 'yes' } };
+  await kubectl(['label', 'instance', 'db', 'cache', 'backup=yes']);
+  await apply([
+    build('BackupSchedule', 'nightly', { to, member: 'n1', schedule: '0 3 * * *', selector, run: '1' }),
+  ]);
+  const inTeam = { name: 'limits', namespace: 'team' };
+  await kubectl(['create', 'namespace', 'team']);
+  await apply([
+    build('Operation', 'copy', {
+      action: 'Copy',
+      of: { kind: 'Instance', name: 'staging' },
+      to: { name: 'staging-2' },
+    }),
+    {
+      apiVersion: 'v1',
+      kind: 'ResourceQuota',
+      metadata: inTeam,
+      spec: { hard: { cpu: '8', memory: '16Gi' } },
+    },
+    { ...build('Restriction', 'default', { snapshots: true }), metadata: { ...inTeam, name: 'default' } },
+  ]);
   await kubectl(['exec', 'web-1', '--', 'sh', '-c', `setsid sh -c '${work}' >/dev/null 2>&1 </dev/null &`]);
 }

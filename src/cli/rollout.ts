@@ -1,7 +1,8 @@
 import { isApiError } from '../api/api-error.ts';
 import type { InstanceSet, InstanceSetStatusRevision } from '../api/generated/instance-set.ts';
 import { instanceSets } from '../api/generated/resources.ts';
-import { hashTemplate, retryAnnotation } from '../api/instance/instance-set.ts';
+import { hashTemplate } from '../api/instance/instance-set.ts';
+import { retryAnnotation } from '../api/instance/set-marks.ts';
 import { hasRolloutFailed, rolloutSettings, summarizeRollout } from '../api/instance/rollout.ts';
 import { systemClock } from '../base/clock.ts';
 import { createDeadline, DeadlineError } from '../base/deadline.ts';

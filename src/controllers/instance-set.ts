@@ -7,7 +7,8 @@ import {
   snapshots,
   storageVolumes,
 } from '../api/generated/resources.ts';
-import { findOwningSet, instanceSetLabel } from '../api/instance/instance-set.ts';
+import { findOwningSet } from '../api/instance/instance-set.ts';
+import { instanceSetLabel } from '../api/instance/set-marks.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { keyBeside, keyOf, type Resource } from '../api/resource.ts';
 import { replicas, type ReplicasDeps } from '../reconcilers/instanceset/replicas.ts';

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { resourceQuotas } from '../api/builtin.ts';
 import { instances, instanceSets, networks } from '../api/generated/resources.ts';
-import { retryAnnotation } from '../api/instance/instance-set.ts';
+import { retryAnnotation } from '../api/instance/set-marks.ts';
 import { musterGroup } from '../api/meta.ts';
 import type { Effect, EffectType } from '../api/plan.ts';
 import type { PendingWrite, WriteDeps } from '../apiserver/admission/admission-rule.ts';

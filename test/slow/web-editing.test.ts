@@ -151,6 +151,7 @@ describe('the web page: forms and YAML', function () {
     await visit.press('Save');
     await visit.see(visit.find('dialog', 'Save web and erase data?'), 'the root disk is rebuilt');
     assert.equal((await specOfWeb()).rebuild, undefined);
+    await visit.fill(/^Type/, 'web');
     await visit.press('Erase and save');
     await visit.see(visit.find('status', 'Messages'), 'Saved');
     assert.equal((await specOfWeb()).rebuild, 'now');
@@ -248,7 +249,7 @@ describe('the web page: forms and YAML', function () {
     });
     await visit.fill('Legs', '3');
     await visit.page.keyboard.press('Enter');
-    await visit.see(visit.find('region', 'About'), /colour\s*blue/);
+    await visit.see(visit.find('region', 'About'), /Colour\s*blue/);
     await visit.click(visit.find('link', 'Chairs'));
     await visit.see(visit.row('stool'), /stool\s*3/);
   });
@@ -405,7 +406,7 @@ describe('the web page: forms and YAML', function () {
       .getByLabel('File', { exact: true })
       .setInputFiles({ name: 'a.iso', mimeType: '', buffer });
     await visit.press('Upload');
-    await visit.see(visit.find('region', 'About'), /contentType\s*iso/);
+    await visit.see(visit.find('region', 'About'), /Content type\s*iso/);
   });
 
   flow('makes a network, and shows who has which address', 'networks', async (visit) => {

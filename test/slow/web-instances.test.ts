@@ -351,7 +351,7 @@ describe('the web page: instances', function () {
       ]);
       await runMuster(cluster(), ['backup', 'run', 'nightly']);
       const untilRestored = async (): Promise<void> => {
-        await visit.see(visit.find('region', 'Conditions'), 'Complete');
+        await visit.find('link', 'shop', visit.find('region', 'Result')).waitFor();
         await waitUntilReady(cluster(), ['shop']);
         assert.equal(await sh('shop', 'cat /root/state'), 'saved');
       };
@@ -363,6 +363,7 @@ describe('the web page: instances', function () {
       await untilRestored();
       await cluster().kubectl(['delete', 'instance/shop']);
       await visit.open('instances');
+      await visit.click(visit.find('link', 'Backups'));
       await visit.click(visit.find('link', 'Restore points'));
       await visit.click(visit.find('link', /^nightly-/));
       await visit.see(visit.find('region', 'Contents'), 'shop (deleted)');
@@ -388,6 +389,7 @@ describe('the web page: instances', function () {
     await visit.see(visit.find('alert'), 'Member n9 not found; available: n1, n2');
     await visit.fill('Target member', to);
     await visit.press('Move');
+    await visit.click(visit.find('button', 'Move', visit.find('dialog', 'Move db-copy?')));
     await visit.see(visit.find('region', `Placement on ${to}`), 'Moved here');
     await waitUntilReady(cluster(), ['db-copy']);
     assert.equal(await sh('db-copy', 'cat /root/state'), 'before');

@@ -94,9 +94,11 @@ const watchedForProblems: readonly AnyResource[] = [
   kinds.clusterLinks,
   kinds.gitRepositories,
   kinds.replicators,
+  kinds.backupSchedules,
   kinds.images,
   storageVolumes,
   instances,
+  kinds.instanceSets,
 ];
 
 export const problems = computed((): readonly Problem[] =>

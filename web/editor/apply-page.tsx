@@ -2,13 +2,16 @@ import { useSignal } from '@preact/signals';
 
 import { ignoreReasons, isApiError } from '../../src/api/api-error.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
-import type { Plan } from '../../src/api/plan.ts';
 import { valueAt, type JsonObject } from '../../src/base/json-object.ts';
 import { listServed } from '../api/discovery.ts';
 import { namespaceForNew } from '../api/namespace.ts';
 import { requestPlan } from '../api/plan.ts';
 import { describeError } from '../api/request.ts';
-import { readObject, serverSideApply } from '../api/write.ts';
+import { readObject } from '../api/read.ts';
+import { tryWrite } from '../api/write.ts';
+import type { Effects } from '../model/effects.ts';
+import { toApply, type Write } from '../model/writes.ts';
+import { approve } from '../objects/commit.tsx';
 import { editablePart, listFineChanges, withValue, type Change } from '../model/changes.ts';
 import { referTo, type AnyResource } from '../model/kinds.ts';
 import { listOwners, type FieldOwner } from '../model/owners.ts';
@@ -24,7 +27,7 @@ import { parseYaml, type Parsed } from './yaml.ts';
 
 interface Step extends Standing {
   readonly title: string;
-  readonly target?: { readonly resource: AnyResource; readonly object: KubernetesObject };
+  readonly target?: Write;
   readonly changes?: readonly Change[];
   readonly owners?: readonly FieldOwner[];
 }
@@ -35,7 +38,7 @@ interface Preview {
   readonly namespace: string;
   readonly steps: readonly Step[];
   /** Absent until all steps are previewed, and once they are applied. */
-  readonly effects?: Plan;
+  readonly effects?: Effects;
 }
 
 function whyNotRead(parsed: Parsed): string | undefined {
@@ -46,7 +49,7 @@ function whyNotRead(parsed: Parsed): string | undefined {
 function whyNotApply(steps: readonly Step[]): string | undefined {
   if (steps.length === 0) return 'Preview the changes first.';
   if (steps.some(({ tone }) => tone === 'bad')) return 'Fix the rejected documents first.';
-  return steps.some(({ tone }) => tone === 'busy' || tone === 'warn') ? undefined : 'No changes to apply.';
+  return steps.some(({ tone }) => isDue(tone)) ? undefined : 'No changes to apply.';
 }
 
 /** Applies any number of documents: shows the plan for all of them first, then one Apply button. */
@@ -79,14 +82,18 @@ export function ApplyPage() {
       [],
     );
     const { steps: previewed = [] } = plan.peek() ?? {};
-    const changes = previewed.flatMap(({ target }) =>
-      target ? ({ action: 'Apply', object: target.object } as const) : [],
-    );
+    const changes = previewed.flatMap(({ target }) => target ?? []);
     isBusy.value = true;
     // Clear the former preview, so that there is no Apply button until the new effects are known.
     plan.value = undefined;
     const effects = await requestPlan(changes).finally(() => (isBusy.value = false));
     plan.value = { ...subject, steps: previewed, effects };
+  };
+  const apply = async (): Promise<void> => {
+    const writes = steps.flatMap(({ target, tone }) => (target === undefined || !isDue(tone) ? [] : target));
+    // The plan is beside the button, so only an erasure needs a dialog.
+    const send = await approve(writes, { verb: 'Apply', accepted: 'disruption' });
+    await run(steps, (step) => applyStep(step, send), steps);
   };
   const notYet = isBusy.value ? 'In progress.' : whyNotRead(parsed);
   const drop = (event: DragEvent): void => {
@@ -104,12 +111,7 @@ export function ApplyPage() {
           whyNot={notYet ?? (served === undefined ? 'The resource types are still loading.' : undefined)}
           onPress={makePlan}
         />
-        <Button
-          label="Apply"
-          look="primary"
-          whyNot={notYet ?? whyNotApply(steps)}
-          onPress={() => run(steps, applyStep, steps)}
-        />
+        <Button label="Apply" look="primary" whyNot={notYet ?? whyNotApply(steps)} onPress={apply} />
       </PageHead>
       <div class="workbench">
         <CodeEditor
@@ -171,11 +173,10 @@ async function planStep(
   if (name === undefined) return refuse('metadata.name is required.');
   const home = resource.namespaced ? (given ?? namespace) : undefined;
   const object = withValue(document, ['metadata', 'namespace'], home) as unknown as KubernetesObject; // the API checks it
-  const target = { resource, object };
+  const target = toApply(resource, object);
   try {
     const before = await readObject(resource, object.metadata).catch(ignoreReasons('NotFound'));
-    // The apply is forced, because the plan already shows which managers' fields it takes over.
-    const after = await serverSideApply(resource, object, { force: true, isDryRun: true });
+    const after = await tryWrite(target);
     if (before === undefined) return { title, target, tone: 'busy', word: 'Create' };
     const changes = listFineChanges(editablePart(before), editablePart(after));
     if (changes.length === 0) return { title, target, tone: 'idle', word: 'Unchanged' };
@@ -195,11 +196,15 @@ async function planStep(
   }
 }
 
-async function applyStep(step: Step): Promise<Step> {
+function isDue(tone: Step['tone']): boolean {
+  return tone === 'busy' || tone === 'warn';
+}
+
+async function applyStep(step: Step, send: (write: Write) => Promise<unknown>): Promise<Step> {
   const { title, target, tone, word } = step;
-  if (target === undefined || tone === 'idle' || tone === 'good') return step;
+  if (target === undefined || !isDue(tone)) return step;
   try {
-    await serverSideApply(target.resource, target.object, { force: true });
+    await send(target);
     return { title, target, tone: 'good', word: `${word}d` };
   } catch (error) {
     return { title, tone: 'bad', word: 'Failed', reason: describeError(error) };

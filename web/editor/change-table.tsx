@@ -2,6 +2,7 @@ import { formatPath, type Change } from '../model/changes.ts';
 import { findManagers, type FieldOwner } from '../model/owners.ts';
 import { formatValue } from '../model/words.ts';
 import { SmallTable } from '../widgets/parts.tsx';
+import { summarize } from '../model/form-texts.ts';
 
 export function ChangeTable({
   changes,
@@ -19,8 +20,8 @@ export function ChangeTable({
           <p class="hint">Managed by {managers.join(', ')}, which may overwrite this change</p>
         )}
       </>,
-      before !== undefined && <del>{formatValue(before)}</del>,
-      after !== undefined && <ins>{formatValue(after)}</ins>,
+      before !== undefined && <del>{summarize(before, Infinity) || formatValue(before)}</del>,
+      after !== undefined && <ins>{summarize(after, Infinity) || formatValue(after)}</ins>,
     ];
   });
   return <SmallTable heads={['Field', 'Current', 'New']} rows={rows} empty="No changes." />;

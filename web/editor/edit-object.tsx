@@ -4,23 +4,20 @@ import { useEffect, useLayoutEffect } from 'preact/hooks';
 
 import { secrets } from '../../src/api/builtin.ts';
 import { gitRepositoryLabel } from '../../src/api/cluster/git.ts';
-import { clusters, instances } from '../../src/api/generated/resources.ts';
+import { clusters, instances, instanceSets } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
-import type { Plan } from '../../src/api/plan.ts';
-import { asObject, valueAt, type JsonObject } from '../../src/base/json-object.ts';
+import { valueAt } from '../../src/base/json-object.ts';
 import { schemaOf } from '../api/discovery.ts';
 import { requestPlan } from '../api/plan.ts';
 import { describeError } from '../api/request.ts';
 import { findObstacle } from '../api/rights.ts';
-import { mergePatch, readObject, writeChanges } from '../api/write.ts';
-import {
-  editablePart,
-  formatPath,
-  isSame,
-  listFineChanges,
-  toMergePatch,
-  type Change,
-} from '../model/changes.ts';
+import { readObject } from '../api/read.ts';
+import { tryWrite } from '../api/write.ts';
+import type { Effects } from '../model/effects.ts';
+import { toChange, type Write } from '../model/writes.ts';
+import { commit } from '../objects/commit.tsx';
+import { SetForm } from './set-form.tsx';
+import { editablePart, formatPath, isSame, listFineChanges, type Change } from '../model/changes.ts';
 import { afterSaving, beginDraft, listWrites, rebase, settleClash, type Draft } from '../model/draft.ts';
 import { isSameResource, referTo, type AnyResource } from '../model/kinds.ts';
 import { listOwners } from '../model/owners.ts';
@@ -28,7 +25,6 @@ import type { Schema } from '../model/schema.ts';
 import { formatValue } from '../model/words.ts';
 import { rememberUndo } from '../objects/change.ts';
 import { withOwners } from '../objects/history.tsx';
-import { ask } from '../widgets/ask.tsx';
 import { Button } from '../widgets/button.tsx';
 import { Loading } from '../widgets/lazy.tsx';
 import { Card, Notice } from '../widgets/parts.tsx';
@@ -44,6 +40,12 @@ interface EditProps {
   readonly resource: AnyResource;
   readonly object: KubernetesObject;
 }
+
+const forms = [
+  [instances, InstanceForm],
+  [instanceSets, SetForm],
+  [clusters, ClusterForm],
+] as const;
 
 export function EditObject({ resource, object }: EditProps) {
   const { value: schema, error } = schemaOf(resource);
@@ -78,48 +80,31 @@ function Editor({ resource, object, schema }: EditProps & { readonly schema: Sch
   const changes = listWrites(draft);
   const obstacle = findObstacle({ verb: 'patch', resource, name, namespace });
   const onEdit = (next: KubernetesObject): void => update((now) => ({ ...now, edited: next }));
+  const write = toChange(resource, object, changes);
   const save = async (): Promise<void> => {
-    const saved = await writeChanges(resource, object, changes);
+    const saved = await commit(write, { verb: 'Save' });
     takeSaved(saved, edited);
     // An undo has to compare against the values as the API stored them.
     const made = changes.map((change) => ({ ...change, after: valueAt(saved, change.path) }));
     report({
       text: `Saved ${name}.`,
-      undo: isSameResource(resource, secrets) ? undefined : rememberUndo(resource, saved, made),
+      undo: isSameResource(resource, secrets) ? undefined : rememberUndo(resource, new Map([[saved, made]])),
     });
   };
-  const { plan, updatePlan } = usePlan(object, changes, edited);
-  const confirmAndSave = async (): Promise<void> => {
-    // The displayed plan may be older than the last keystroke.
-    const latest = await updatePlan();
-    if (latest.counts.Erase === undefined) return save();
-    ask({
-      title: `Save ${name} and erase data?`,
-      text: <PlanEffects plan={latest} />,
-      confirm: 'Erase and save',
-      isDanger: true,
-      run: save,
-    });
-  };
-  const Form = isSameResource(resource, instances)
-    ? InstanceForm
-    : isSameResource(resource, clusters)
-      ? ClusterForm
-      : AllFields;
+  const { plan, updatePlan } = usePlan(write, edited);
+  const [, Form = AllFields] = forms.find(([one]) => isSameResource(one, resource)) ?? [];
   const unsettled = clashes.length > 0 ? 'Resolve the conflicts first.' : undefined;
   return (
     <Workbench
       {...{ edited, schema, theirs, onEdit }}
       drawForm={(help) => <Form {...{ edited, schema, help, onEdit }} />}
       dryRun={
-        changes.length === 0 || obstacle !== undefined
-          ? undefined
-          : () => mergePatch(resource, object, toMergePatch(changes), { isDryRun: true }).then(updatePlan)
+        changes.length === 0 || obstacle !== undefined ? undefined : () => tryWrite(write).then(updatePlan)
       }
       submit={{
         label: 'Save',
         whyNot: obstacle ?? unsettled ?? (changes.length === 0 ? 'No changes to save.' : undefined),
-        run: confirmAndSave,
+        run: save,
       }}
       onDiscard={changes.length === 0 ? undefined : () => update((now) => beginDraft(now.base))}
     >
@@ -143,22 +128,12 @@ function Editor({ resource, object, schema }: EditProps & { readonly schema: Sch
 }
 
 /** A plan is shown only for the edit that it was computed for. */
-function usePlan(object: KubernetesObject, changes: readonly Change[], edited: KubernetesObject) {
-  const known = useSignal<{ readonly plan: Plan; readonly edited: KubernetesObject } | undefined>(undefined);
-  const updatePlan = async (): Promise<Plan> => {
-    const { apiVersion, kind, metadata } = object;
-    const patch: JsonObject = { ...toMergePatch(changes) };
-    const named = {
-      ...asObject(patch['metadata']),
-      name: metadata.name,
-      ...(metadata.namespace && { namespace: metadata.namespace }),
-    };
-    const plan = await requestPlan([
-      { action: 'Patch', object: { ...patch, apiVersion, kind, metadata: named } },
-    ]);
-    known.value = { plan, edited };
-    return plan;
-  };
+function usePlan(write: Write, edited: KubernetesObject) {
+  const known = useSignal<{ readonly plan: Effects; readonly edited: KubernetesObject } | undefined>(
+    undefined,
+  );
+  const updatePlan = async (): Promise<void> =>
+    void (known.value = { plan: await requestPlan([write]), edited });
   return { plan: isSame(known.value?.edited, edited) ? known.value?.plan : undefined, updatePlan };
 }
 

@@ -5,7 +5,7 @@ import { imageType } from '../../src/api/defaults.ts';
 import { imageRemotes, images, networks, storagePools } from '../../src/api/generated/resources.ts';
 import { machineDefaults } from '../../src/api/instance/machines.ts';
 import { valueAt } from '../../src/base/json-object.ts';
-import { listNames, listObjects } from '../api/objects.ts';
+import { getObject, listNames, listObjects } from '../api/objects.ts';
 import { suggestRemoteImages } from '../api/remote-images.ts';
 import { withValue } from '../model/changes.ts';
 import { instanceLayout, spec } from '../model/form-layouts.ts';
@@ -16,25 +16,40 @@ import { Card, Facts } from '../widgets/parts.tsx';
 import { listProfilesOf } from './form-help.ts';
 import { FieldAt, Sections, SettingField, type FormProps } from './object-form.tsx';
 import { Field } from './schema-form.tsx';
+import { readLimits } from '../api/limits.ts';
+import { LimitsCard } from '../objects/limits-card.tsx';
 
 export const defaultRemoteImage = 'images:debian/13';
 
+interface InstanceFormProps extends FormProps {
+  readonly isNew?: boolean;
+  /** For the template of a set, which has no name, and whose image can change. */
+  readonly isTemplate?: boolean;
+}
+
 /** The common settings first, the rest in collapsed sections. */
-export function InstanceForm({ isNew = false, ...form }: FormProps & { readonly isNew?: boolean }) {
+export function InstanceForm({ isNew = false, isTemplate = false, ...form }: InstanceFormProps) {
   const { edited } = form;
   const type = valueAt(edited, ['spec', 'type']) ?? 'container';
   const isVm = type === 'virtual-machine';
-  const limit = (ofVm: string): string => (isVm ? ofVm : 'Unlimited');
+  const { namespace } = edited.metadata;
+  const { defaults } = readLimits(namespace);
+  const limit = (name: 'cpu' | 'memory', ofVm: string): string =>
+    defaults[name] ?? (isVm ? ofVm : 'Unlimited');
   const profiles = listProfilesOf(edited);
   const [disk, nic] = [
     findPrimaryDevice('disk', edited, profiles),
     findPrimaryDevice('nic', edited, profiles),
   ];
+  const pool = formatValue(valueAt(disk.own ?? disk.inherited, ['disk', 'pool']));
+  const { driver, dir } = getObject(storagePools, pool)?.spec ?? {};
+  const needsQuotas = !isVm && driver === 'dir' && dir?.optionalQuotas !== true;
   return (
     <>
-      <Card title="General">
+      <Card title={isTemplate ? 'Template' : 'General'}>
         <div class="setting-grid">
-          {isNew ? (
+          {isTemplate && <ImagePicker {...form} isLocalOnly />}
+          {isNew && (
             <>
               <FieldAt {...form} path={['metadata', 'name']} />
               <FieldAt {...form} path={['metadata', 'namespace']} />
@@ -42,12 +57,13 @@ export function InstanceForm({ isNew = false, ...form }: FormProps & { readonly 
               <SettingField {...form} setting={spec('type', 'Type', 'container', '')} />
               <SettingField {...form} setting={spec('running', 'Start after creation', true, '')} />
             </>
-          ) : (
+          )}
+          {!isNew && !isTemplate && (
             <Facts
               facts={[
                 ['Type', isVm ? 'Virtual machine' : 'Container'],
                 ['Image', formatValue(valueAt(edited, ['spec', 'image']))],
-                ['Storage pool', formatValue(valueAt(disk.own ?? disk.inherited, ['disk', 'pool']))],
+                ['Storage pool', pool],
               ]}
             />
           )}
@@ -60,14 +76,14 @@ export function InstanceForm({ isNew = false, ...form }: FormProps & { readonly 
         <div class="setting-grid">
           <SettingField
             {...form}
-            setting={spec('resources.cpus', 'CPUs', limit(`${machineDefaults.cpus}`), '')}
+            setting={spec('resources.cpus', 'CPUs', limit('cpu', `${machineDefaults.cpus}`), '')}
           />
           <SettingField
             {...form}
             setting={spec(
               'resources.memory',
               'Memory',
-              limit(formatBytes(machineDefaults.memoryBytes)),
+              limit('memory', formatBytes(machineDefaults.memoryBytes)),
               'Such as 512MiB or 4GiB.',
             )}
           />
@@ -76,10 +92,10 @@ export function InstanceForm({ isNew = false, ...form }: FormProps & { readonly 
             device={disk}
             field="size"
             label="Root disk size"
-            hint="Such as 20GiB."
+            hint={`Such as 20GiB.${needsQuotas ? ` Pool ${pool} needs project quotas for that; without them, leave it empty.` : ''}`}
             fallback="Pool default"
           />
-          {isNew && (
+          {(isNew || isTemplate) && (
             <DeviceField
               {...form}
               device={disk}
@@ -99,7 +115,14 @@ export function InstanceForm({ isNew = false, ...form }: FormProps & { readonly 
           {isNew && <SshKey {...form} />}
         </div>
       </Card>
-      <Sections {...form} layout={instanceLayout} isOffered={({ only = type }) => only === type} />
+      <LimitsCard namespace={namespace} />
+      <Sections
+        {...form}
+        layout={instanceLayout}
+        isOffered={({ only = type, path }) =>
+          only === type && !(isTemplate && path === 'metadata.annotations')
+        }
+      />
     </>
   );
 }
@@ -113,7 +136,12 @@ const imagePath = ['spec', 'image'];
 const other = ':';
 
 /** The images of the namespace, or a text field for any other. */
-function ImagePicker({ edited, help, onEdit }: FormProps) {
+function ImagePicker({
+  edited,
+  help,
+  onEdit,
+  isLocalOnly = false,
+}: FormProps & { readonly isLocalOnly?: boolean }) {
   const id = useId();
   const isTyping = useSignal(false);
   const local = listObjects(images, edited.metadata.namespace).items;
@@ -153,7 +181,7 @@ function ImagePicker({ edited, help, onEdit }: FormProps) {
                 .join(' · ')}
             </option>
           ))}
-          <option value={other}>Remote image…</option>
+          {(isOther || !isLocalOnly) && <option value={other}>Remote image…</option>}
           <option value="">No image (empty VM)</option>
         </select>
         {error !== undefined && <p class="field-error">{error}</p>}

@@ -9,7 +9,9 @@ import { valueAt } from '../../src/base/json-object.ts';
 import { readQuery } from '../api/address.ts';
 import { namespaceForNew } from '../api/namespace.ts';
 import { getObject, listObjects } from '../api/objects.ts';
-import { create } from '../api/write.ts';
+import { tryWrite } from '../api/write.ts';
+import { toCreate } from '../model/writes.ts';
+import { create } from '../objects/commit.tsx';
 import { withValue } from '../model/changes.ts';
 import { standingOf } from '../model/standing.ts';
 import { defaultRemoteImage } from './instance-form.tsx';
@@ -45,11 +47,14 @@ export function proposeInstance(): Instance | undefined {
 export async function createInstance(edited: KubernetesObject, isDryRun: boolean): Promise<KubernetesObject> {
   const [given, type] = ['image', 'type'].map((key) => valueAt(edited, ['spec', key]));
   const source = typeof given === 'string' ? parseRemoteWord(given) : undefined;
-  if (source === undefined) return create<KubernetesObject>(instances, edited, { isDryRun });
+  if (source === undefined)
+    return isDryRun
+      ? tryWrite(toCreate<KubernetesObject>(instances, edited))
+      : create<KubernetesObject>(instances, edited);
   const word = { ...source, vm: type === 'virtual-machine' };
   const name = nameRemoteImage(word);
   const instance = withValue(edited, ['spec', 'image'], name);
-  const checked = await create<KubernetesObject>(instances, instance, { isDryRun: true });
+  const checked = await tryWrite(toCreate<KubernetesObject>(instances, instance));
   if (isDryRun) return checked;
   const spec = { source, ...typeFor(word), autoUpdate: true, cached: true };
   await create(images, { metadata: { name, namespace: checked.metadata.namespace ?? '' }, spec }).catch(

@@ -1,14 +1,17 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 
-import { instances } from '../../src/api/generated/resources.ts';
+import { instances, instanceSets } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { readQuery, openObject } from '../api/address.ts';
 import { schemaOf } from '../api/discovery.ts';
 import { namespaceForNew } from '../api/namespace.ts';
 import { describeError } from '../api/request.ts';
 import { findObstacle } from '../api/rights.ts';
-import { create } from '../api/write.ts';
+import { tryWrite } from '../api/write.ts';
+import { toCreate } from '../model/writes.ts';
+import { create } from '../objects/commit.tsx';
+import { SetForm } from './set-form.tsx';
 import { isSameResource, type AnyResource } from '../model/kinds.ts';
 import { buildBlank, type Schema } from '../model/schema.ts';
 import { spellWithin } from '../model/words.ts';
@@ -62,8 +65,10 @@ function Maker({ resource, schema, proposed }: MakerProps) {
   };
   useEffect(() => document.querySelector<HTMLInputElement>('[name="metadata.name"]')?.select(), []);
   const isInstance = isSameResource(resource, instances);
-  const make = (isDryRun: boolean) =>
-    isInstance ? createInstance(edited, isDryRun) : create(resource, edited, { isDryRun });
+  const make = (isDryRun: boolean): Promise<KubernetesObject> => {
+    if (isInstance) return createInstance(edited, isDryRun);
+    return isDryRun ? tryWrite(toCreate(resource, edited)) : create(resource, edited);
+  };
   const { name, namespace } = edited.metadata;
   const whyNot =
     findObstacle({ verb: 'create', resource, namespace }) ?? (name ? undefined : 'Enter a name.');
@@ -89,7 +94,7 @@ function PlainForm({ resource, ...form }: FormProps & { readonly resource: AnyRe
     <>
       <FieldAt {...form} path={['metadata', 'name']} />
       {resource.namespaced && <FieldAt {...form} path={['metadata', 'namespace']} />}
-      <AllFields {...form} />
+      {isSameResource(resource, instanceSets) ? <SetForm {...form} /> : <AllFields {...form} />}
     </>
   );
 }

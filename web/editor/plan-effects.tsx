@@ -1,12 +1,6 @@
-import {
-  describeEffect,
-  effectLabels,
-  levelOfEffects,
-  type Effect,
-  type Plan,
-  type PlanLevel,
-} from '../../src/api/plan.ts';
+import { describeEffect, effectLabels, levelOfEffects, type PlanLevel } from '../../src/api/plan.ts';
 import { formatKey } from '../../src/api/resource.ts';
+import { listConsequences, type Effects } from '../model/effects.ts';
 import type { Tone } from '../model/standing.ts';
 import { capitalize, count } from '../model/words.ts';
 import { Badge, SmallTable } from '../widgets/parts.tsx';
@@ -19,20 +13,18 @@ const tones: Readonly<Record<PlanLevel, Tone>> = {
   failure: 'bad',
 };
 
-/** The consequences of a change. The page shows the changed fields and the refusals of the change itself elsewhere. */
-export function PlanEffects({ plan }: { readonly plan: Plan }) {
-  const rows = plan.objects.flatMap((object) =>
-    object.effects.filter(isConsequence).map((effect) => [
+/** One row for each affected object, under its most severe effect. */
+export function PlanEffects({ plan }: { readonly plan: Effects }) {
+  const rows = listConsequences(plan).map((object) => {
+    const { type = 'Change' } = object.effects[0] ?? {};
+    return [
       `${object.kind} ${formatKey(object)}`,
-      <Badge
-        standing={{
-          tone: tones[levelOfEffects([effect.type])],
-          word: capitalize(effectLabels[effect.type]),
-        }}
-      />,
-      describeEffect(effect),
-    ]),
-  );
+      <Badge standing={{ tone: tones[levelOfEffects([type])], word: capitalize(effectLabels[type]) }} />,
+      object.effects.map((effect, index) => (
+        <p class={index === 0 ? '' : 'muted'}>{describeEffect(effect)}</p>
+      )),
+    ];
+  });
   return (
     <>
       <SmallTable
@@ -45,8 +37,4 @@ export function PlanEffects({ plan }: { readonly plan: Plan }) {
       )}
     </>
   );
-}
-
-function isConsequence({ type, cause, to }: Effect): boolean {
-  return cause !== undefined || to !== undefined || !['Change', 'Create', 'Refused'].includes(type);
 }

@@ -13,7 +13,7 @@ import { capitalize } from '../model/words.ts';
 import { findLine, listLinePaths } from '../model/yaml-place.ts';
 import { Button } from '../widgets/button.tsx';
 import { lazy } from '../widgets/lazy.tsx';
-import { attempt } from '../widgets/toasts.tsx';
+import { attempt, Declined } from '../widgets/toasts.tsx';
 import { buildFormHelp } from './form-help.ts';
 import type { FormHelp } from './schema-form.tsx';
 import { formatYaml, parseYaml } from './yaml.ts';
@@ -66,7 +66,9 @@ export function Workbench({
     isSending.value = true;
     // A dry run that arrived after the write would be rejected because of that write.
     await endDryRun();
-    await submit.run().catch((error: unknown) => (refusal.value = error));
+    await submit.run().catch((error: unknown) => {
+      if (!(error instanceof Declined)) refusal.value = error;
+    });
     isSending.value = false;
   };
   return (

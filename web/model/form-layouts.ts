@@ -104,6 +104,7 @@ export const instanceLayout: Layout = {
       ),
     ),
     spec('standby', 'Standby copy'),
+    spec('mustSurvive', 'Must survive'),
   ],
   Snapshots: [
     spec('snapshots.schedule', 'Schedule', 'None', 'A cron expression in UTC, or @hourly, @daily, @weekly.'),

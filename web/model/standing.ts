@@ -7,6 +7,8 @@ import { musterApiVersion, type Condition, type KubernetesObject } from '../../s
 import { cannotMoveReason, describeMove } from '../../src/api/placement/move.ts';
 import { isJsonObject, valueAt, asText } from '../../src/base/json-object.ts';
 import { memoize } from '../../src/base/memoize.ts';
+import { isOverdue } from '../../src/api/cluster/backup.ts';
+import type { BackupSchedule } from '../../src/api/generated/backup-schedule.ts';
 
 /** The five status colours. `busy` ends by itself; `warn` and `bad` need user action. */
 export type Tone = 'bad' | 'busy' | 'good' | 'idle' | 'warn';
@@ -20,7 +22,7 @@ export interface Standing {
 }
 
 /** Conditions besides `Ready` that indicate a working object which needs attention. */
-const warnings = ['Healthy', 'Fresh', 'Compliant'];
+const warnings = ['Healthy', 'Fresh', 'Compliant', 'Restorable', 'Survivable'];
 
 export const standingOf = memoize((object: KubernetesObject): Standing => {
   const standing = evaluate(object);
@@ -55,6 +57,7 @@ function evaluate(object: KubernetesObject): Standing {
   const kind = [musterApiVersion, 'v1'].includes(object.apiVersion) ? object.kind : '';
   if (kind === 'Instance') return evaluateInstance(object as Instance); // `kind` was checked
   if (kind === 'Member') return evaluateMember(object as Member); // `kind` was checked
+  if (kind === 'BackupSchedule') return evaluateSchedule(object as BackupSchedule); // `kind` was checked
   if (kind !== 'Event') return evaluateConditions(listConditions(object));
   const { type, reason = '' } = object as Event; // `kind` was checked
   return { tone: type === 'Warning' ? 'warn' : 'idle', word: reason };
@@ -112,6 +115,24 @@ function isUnplaceable({ status }: Instance): boolean {
 export function findRestartReason({ status }: Instance): string | undefined {
   const prepared = findCondition(status, 'Prepared');
   return prepared?.reason === 'RestartNeeded' ? prepared.message : undefined;
+}
+
+/** A backup that has failed is not retried until its next run, so it needs attention at once. */
+function evaluateSchedule(schedule: BackupSchedule): Standing {
+  const { lastRun } = schedule.status ?? {};
+  if (lastRun !== undefined && lastRun.state !== 'Complete')
+    return {
+      tone: lastRun.state === 'Partial' ? 'warn' : 'bad',
+      word: lastRun.state,
+      reason: lastRun.message,
+    };
+  if (isOverdue(schedule, Date.now()))
+    return {
+      tone: 'bad',
+      word: 'Overdue',
+      reason: 'two scheduled runs have passed without a complete backup',
+    };
+  return evaluateConditions(listConditions(schedule));
 }
 
 function evaluateMember({ status }: Member): Standing {

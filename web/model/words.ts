@@ -38,7 +38,9 @@ export function formatTime(atMs: number): string {
   return new Date(atMs).toLocaleTimeString('en-GB');
 }
 
+/** Leaves a first word alone that looks like a name, such as `nightly-2026` or `instances.muster.dev`. */
 export function capitalize(text: string): string {
+  if (/^[\w-]*(-\d|[./]\w)/.test(text)) return text;
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
@@ -57,6 +59,30 @@ export function spellOut(name: string): string {
       (word) => abbreviations.get(word.toLowerCase()) ?? (/^.[A-Z]/.test(word) ? word : word.toLowerCase()),
     );
   return capitalize(words.join(' '));
+}
+
+/** The fields whose keys are chosen by users. */
+const maps = new Set([
+  'annotations',
+  'config',
+  'data',
+  'devices',
+  'env',
+  'hard',
+  'labels',
+  'matchLabels',
+  'sysctls',
+  'used',
+]);
+
+/** `Source › Kind` for `spec.of.kind`. */
+export function labelField(path: readonly string[]): string {
+  const steps = path.length > 1 && (path[0] === 'spec' || path[0] === 'status') ? path.slice(1) : path;
+  return steps
+    .map((step, index) =>
+      maps.has(steps[index - 1] ?? '') ? step : spellOut(step === 'of' ? 'source' : step),
+    )
+    .join(' › ');
 }
 
 /** Like `spellOut`, for the middle of a sentence. */

@@ -7,16 +7,16 @@ import { navigate, pathname, openObject } from '../api/address.ts';
 import { nameClearly } from '../api/namespace.ts';
 import { listUsers } from '../api/relations.ts';
 import { findObstacle } from '../api/rights.ts';
-import { remove } from '../api/write.ts';
+import { toDelete } from '../model/writes.ts';
+import { askToWrite, commitAll } from './commit.tsx';
 import { referTo, type AnyResource, nameForKubectl } from '../model/kinds.ts';
 import { linkTo, linkToList } from '../model/links.ts';
 import { count, spellWithin } from '../model/words.ts';
-import { ask, typeToGoOn } from '../widgets/ask.tsx';
 import { Button } from '../widgets/button.tsx';
 import { openMenu, type MenuItem } from '../widgets/menu.tsx';
 import { Notice } from '../widgets/parts.tsx';
 import { report } from '../widgets/toasts.tsx';
-import { forEach, nameAll } from './change.ts';
+import { nameAll } from './change.ts';
 import type { Action, Some, View } from './view.ts';
 
 /** Returns the actions for these objects. Each runs only on the objects to which it applies. */
@@ -125,15 +125,17 @@ function editing({ resource }: View): Action<KubernetesObject> {
 function deleting({ resource, loses }: View): Action<KubernetesObject> {
   const run = (objects: Some<KubernetesObject>): void => {
     const mustBe = objects.length === 1 ? nameAll(objects) : `delete ${objects.length}`;
-    ask({
+    const writes = objects.map((object) => toDelete(resource, object));
+    askToWrite({
+      writes,
       title: `Delete ${nameAll(objects)}?`,
       text: <Consequences resource={resource} objects={objects} loses={loses} />,
-      prompts: loses === undefined ? [] : [typeToGoOn(mustBe)],
+      mustBe: loses && mustBe,
       confirm: 'Delete',
       isDanger: true,
       ...commandFor(objects, 'kubectl', 'delete', nameForKubectl(resource)),
-      async run() {
-        await forEach(objects, (object) => remove(resource, object));
+      async run(intent) {
+        await commitAll(writes, intent);
         report({ text: `Deleting ${nameAll(objects)}.` });
         const page = linkTo(referTo(resource, objects[0]));
         if (`${pathname.peek()}/`.startsWith(`${page}/`)) navigate(linkToList(resource));
@@ -168,7 +170,7 @@ function Consequences({ resource, objects, loses }: ConsequencesProps) {
   return (
     <>
       {objects.length > 1 && <p>{some(objects.map(({ metadata }) => nameClearly(metadata)))}</p>}
-      <p>{loses === undefined ? 'This cannot be undone.' : `This permanently deletes ${loses}.`}</p>
+      <p>{loses === undefined ? 'This cannot be undone.' : `This deletes ${loses}.`}</p>
       {[...Map.groupBy(users, (one) => one.resource.kind)].map(([kind, own]) => (
         <Notice key={kind} tone="warn">
           Affects {count(own.length, spellWithin(kind))}:{' '}

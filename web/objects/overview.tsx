@@ -6,7 +6,7 @@ import { isEmptyList, summarize } from '../model/form-texts.ts';
 import { identify, referTo, type Reference } from '../model/kinds.ts';
 import { linkToList } from '../model/links.ts';
 import { listConditions, standingOf } from '../model/standing.ts';
-import { capitalize, formatValue, spellOut } from '../model/words.ts';
+import { capitalize, formatValue, labelField, spellOut } from '../model/words.ts';
 import { Ago, Badge, Card, Dot, Facts, Notice, ObjectLink, SmallTable } from '../widgets/parts.tsx';
 import type { View } from './view.ts';
 
@@ -28,7 +28,7 @@ export function Overview({ view, object }: OverviewProps) {
           <SmallTable
             heads={['Condition', 'Status', 'Message', 'Since']}
             rows={conditions.map(({ type, status, reason, message, lastTransitionTime }) => [
-              type,
+              spellOut(type),
               status,
               message || reason,
               <Ago at={lastTransitionTime} />,
@@ -114,7 +114,10 @@ function About({ view, object }: OverviewProps) {
             .map(
               ({ path, after }) =>
                 [
-                  path.join('.').replace(/^spec\./, ''),
+                  labelField(path) +
+                    (path[0] === 'status' && valueAt(rest, path.with(0, 'spec')) !== undefined
+                      ? ' (actual)'
+                      : ''),
                   Array.isArray(after) ? listItems(after) : formatValue(after),
                 ] as const,
             ),

@@ -10,7 +10,7 @@ import { session } from '../api/session.ts';
 import { usageOf } from '../api/usage.ts';
 import { referTo } from '../model/kinds.ts';
 import { linkToList, linkToPage } from '../model/links.ts';
-import { standingOf, type Tone } from '../model/standing.ts';
+import { listConditions, standingOf, type Tone } from '../model/standing.ts';
 import { timeOf } from '../model/time-line.ts';
 import { count, formatCpu, spellOut } from '../model/words.ts';
 import { stateColumn } from '../objects/columns.tsx';
@@ -31,6 +31,10 @@ import {
   drawBytesMeter,
 } from '../widgets/parts.tsx';
 import { ClusterMap } from './cluster-map.tsx';
+import { LimitsCard } from '../objects/limits-card.tsx';
+import { findCondition } from '../../src/api/conditions.ts';
+import { survivableCondition } from '../../src/api/healing/survivable.ts';
+import type { KubernetesObject } from '../../src/api/meta.ts';
 
 export function ClusterPage() {
   const [all, placed] = [listObjects(members), listObjects(instances, namespace.value)];
@@ -68,6 +72,7 @@ export function ClusterPage() {
         )}
         {all.items.length > 0 && <ClusterMap all={all.items} placed={placed.items} />}
         {all.items.length > 0 && <Capacity all={all.items} />}
+        <LimitsCard namespace={namespace.value} />
         <LastChanges />
       </div>
     </div>
@@ -94,6 +99,20 @@ function sumUp(
   return { tone: away > 0 ? 'bad' : open > 0 ? 'warn' : 'good', text: [verdict, ...parts].join(' · ') };
 }
 
+/** The state of an instance that runs would hide why it is listed. */
+function drawProblem(object: KubernetesObject) {
+  const { tone, word, reason = '' } = standingOf(object);
+  if (tone !== 'warn' || !['Running', 'Stopped'].includes(word)) return stateColumn.draw?.(object);
+  const isAtRisk =
+    findCondition({ conditions: listConditions(object) }, survivableCondition)?.message === reason;
+  return (
+    <>
+      <Badge standing={{ tone, word: isAtRisk ? 'Would not survive' : 'Needs attention' }} />
+      <p class="second-line">{reason}</p>
+    </>
+  );
+}
+
 function ProblemTable({ found }: { readonly found: readonly Problem[] }) {
   return (
     <div class="problems">
@@ -104,7 +123,7 @@ function ProblemTable({ found }: { readonly found: readonly Problem[] }) {
             <span class="muted">{spellOut(resource.kind)}</span>{' '}
             <ObjectLink to={referTo(resource, object)}>{nameClearly(object.metadata)}</ObjectLink>
           </>,
-          stateColumn.draw?.(object),
+          drawProblem(object),
         ])}
         empty="No problems."
       />
@@ -150,7 +169,10 @@ function Capacity({ all }: { readonly all: readonly Member[] }) {
 }
 
 function LastChanges() {
-  const timed = listObjects(events, namespace.value).items.map((event) => ({ event, atMs: timeOf(event) }));
+  // Each backup creates and deletes a snapshot of every disk, which would leave room for nothing else.
+  const timed = listObjects(events, namespace.value)
+    .items.filter(({ involvedObject, type }) => involvedObject.kind !== 'Snapshot' || type === 'Warning')
+    .map((event) => ({ event, atMs: timeOf(event) }));
   return (
     <Card title="Recent events" more={<a href={linkToList(events)}>All events</a>}>
       <SmallTable

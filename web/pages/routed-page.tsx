@@ -20,6 +20,8 @@ import { ClusterPage, ProblemsPage } from './cluster-page.tsx';
 import { WhoMay } from './who-may-page.tsx';
 
 const NewObject = lazy(async () => (await import('../editor/new-object.tsx')).NewObject);
+const AuditPage = lazy(async () => (await import('./audit-page.tsx')).AuditPage);
+const BackupsPage = lazy(async () => (await import('./backups-page.tsx')).BackupsPage);
 const ApplyPage = lazy(async () => (await import('../editor/apply-page.tsx')).ApplyPage);
 
 export function currentRoute(): Route {
@@ -70,6 +72,10 @@ function NamedPage({ name, tabs }: { readonly name: string; readonly tabs: Compo
       return <ObjectList view={addressView} tabs={tabs} />;
     case 'apply':
       return <ApplyPage />;
+    case 'audit':
+      return within('Audit log', <AuditPage />);
+    case 'backups':
+      return within('Backups', <BackupsPage />);
     case 'balance':
       return within(
         'Balance',

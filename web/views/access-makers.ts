@@ -6,7 +6,7 @@ import { identities } from '../../src/api/generated/resources.ts';
 import { navigate, openObject } from '../api/address.ts';
 import { namespaceForNew } from '../api/namespace.ts';
 import { listNames } from '../api/objects.ts';
-import { create } from '../api/write.ts';
+import { create } from '../objects/commit.tsx';
 import type { AnyResource } from '../model/kinds.ts';
 import { linkToNew } from '../model/links.ts';
 import type { Maker } from '../objects/view.ts';

@@ -8,10 +8,11 @@ import { nameRemoteImage, parseRemoteWord, typeFor } from '../../src/api/image/r
 import { navigate, openObject } from '../api/address.ts';
 import { namespaceForNew } from '../api/namespace.ts';
 import { suggestRemoteImages } from '../api/remote-images.ts';
-import { create, mergePatch } from '../api/write.ts';
+import { toPatch } from '../model/writes.ts';
+import { commitAll, create } from '../objects/commit.tsx';
 import { linkToNew } from '../model/links.ts';
 import { formatSize } from '../model/words.ts';
-import { forEach, nameAll } from '../objects/change.ts';
+import { nameAll } from '../objects/change.ts';
 import { descriptionColumn, stateColumn } from '../objects/columns.tsx';
 import type { View } from '../objects/view.ts';
 import { ask } from '../widgets/ask.tsx';
@@ -127,7 +128,11 @@ export const imageView: View<Image> = {
       isForMany: true,
       applies: ({ spec }) => spec.source.remote !== undefined,
       async run(all) {
-        await forEach(all, (image) => mergePatch(images, image, { spec: { refresh: crypto.randomUUID() } }));
+        const patch = { spec: { refresh: crypto.randomUUID() } };
+        await commitAll(
+          all.map((image) => toPatch(images, image, patch)),
+          { verb: 'Refresh' },
+        );
         report({ text: `Checking ${nameAll(all)} for updates.` });
       },
     },

@@ -5,9 +5,10 @@ import type { ClusterLink } from '../../src/api/generated/cluster-link.ts';
 import type { GitRepository } from '../../src/api/generated/git-repository.ts';
 import * as kinds from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
-import { mergePatch } from '../api/write.ts';
+import { toPatch } from '../model/writes.ts';
+import { commitAll } from '../objects/commit.tsx';
 import type { AnyResource } from '../model/kinds.ts';
-import { forEach, nameAll } from '../objects/change.ts';
+import { nameAll } from '../objects/change.ts';
 import { fieldColumn, linkColumn, stateColumn, timeColumn } from '../objects/columns.tsx';
 import type { Action, View } from '../objects/view.ts';
 import { Badge, Card, SmallTable } from '../widgets/parts.tsx';
@@ -25,7 +26,11 @@ function requesting(
     isForMany: true,
     right: { verb: 'patch' },
     async run(all) {
-      await forEach(all, (object) => mergePatch(resource, object, patchFor(new Date().toISOString())));
+      const patch = patchFor(new Date().toISOString());
+      await commitAll(
+        all.map((object) => toPatch(resource, object, patch)),
+        { verb: look.label },
+      );
       report({ text: `${look.label} requested for ${nameAll(all)}.` });
     },
   };

@@ -1,5 +1,6 @@
 import {
   Activity,
+  Archive,
   Boxes,
   HardDrive,
   Layers,
@@ -27,6 +28,13 @@ import { networkViews } from './network-views.tsx';
 import { poolView, volumeView } from './storage/pool-views.tsx';
 import { restorePointView } from './storage/restore-point-view.tsx';
 import { snapshotView } from './storage/snapshot-view.tsx';
+import { h } from 'preact';
+import type { InstanceSet } from '../../src/api/generated/instance-set.ts';
+import { lazy } from '../widgets/lazy.tsx';
+import { scheduleView } from './backup/schedule-view.tsx';
+import { trashView } from './backup/trash-view.tsx';
+import { operationView } from './operation-view.tsx';
+import { setActions } from './set/set-actions.ts';
 
 /** A list of a kind, or another page. */
 export interface Place {
@@ -46,7 +54,8 @@ const list = (view: View): Place => ({ label: titleOf(view), href: linkToList(vi
 const page = (label: string, path: string): Place => ({ label, href: linkToPage(path) });
 const number = (title: string, path: string) => fieldColumn(title, path, { width: 6.5, isNumber: true });
 
-const instanceSetView: View = {
+const SetCards = lazy(async () => (await import('./set/set-cards.tsx')).SetCards);
+const instanceSetView: View<InstanceSet> = {
   resource: kinds.instanceSets,
   loses: 'the instances of the set and their disks',
   columns: [
@@ -55,16 +64,8 @@ const instanceSetView: View = {
     number('Up to date', 'status.updatedReplicas'),
     number('Ready', 'status.readyReplicas'),
   ],
-};
-const operationView: View = {
-  resource: kinds.operations,
-  makers: [],
-  columns: [
-    fieldColumn('Action', 'spec.action', { width: 7 }),
-    fieldColumn('Target', 'spec.of.name'),
-    fieldColumn('Phase', 'status.phase', { width: 7 }),
-    fieldColumn('Progress', 'status.progress'),
-  ],
+  actions: setActions,
+  drawCards: (set) => h(SetCards, { set }),
 };
 
 const placementGroupView: View = {
@@ -127,31 +128,15 @@ const notifierView: View = {
   resource: kinds.notifiers,
   columns: [stateColumn, fieldColumn('URL', 'spec.url'), fieldColumn('Last sent', 'status.lastSentAt')],
 };
-const backupView: View = {
-  resource: kinds.backupSchedules,
-  title: 'Backups',
-  columns: [
-    stateColumn,
-    fieldColumn('Destination', 'spec.to'),
-    fieldColumn('Schedule', 'spec.schedule', { width: 8 }),
-    fieldColumn('Last complete backup', 'status.lastComplete.id'),
-  ],
-};
 
 export const sections: readonly Section[] = [
   { title: 'Cluster', icon: LayoutDashboard, places: [page('Cluster', '')] },
   {
     title: 'Instances',
     icon: Boxes,
-    places: [
-      instanceView,
-      instanceSetView,
-      profileView,
-      snapshotView,
-      restorePointView,
-      placementGroupView,
-      budgetView,
-    ].map(list),
+    places: [instanceView, instanceSetView, profileView, snapshotView, placementGroupView, budgetView].map(
+      list,
+    ),
   },
   {
     title: 'Members',
@@ -162,7 +147,12 @@ export const sections: readonly Section[] = [
   {
     title: 'Storage',
     icon: HardDrive,
-    places: [poolView, volumeView, cephView, cephDiskView, backupView].map(list),
+    places: [poolView, volumeView, cephView, cephDiskView].map(list),
+  },
+  {
+    title: 'Backups',
+    icon: Archive,
+    places: [page('Backups', 'backups'), ...[scheduleView, restorePointView, trashView].map(list)],
   },
   {
     title: 'Networks',
@@ -174,7 +164,11 @@ export const sections: readonly Section[] = [
     icon: Users,
     places: accessViews.map(list).toSpliced(1, 0, page('Permissions', 'who-may')),
   },
-  { title: 'Events', icon: Activity, places: [eventView, operationView, notifierView].map(list) },
+  {
+    title: 'Events',
+    icon: Activity,
+    places: [eventView, operationView, notifierView].map(list).toSpliced(2, 0, page('Audit log', 'audit')),
+  },
   {
     title: 'Settings',
     icon: Settings,

@@ -6,7 +6,9 @@ import { images } from '../../src/api/generated/resources.ts';
 import { importerOf } from '../../src/api/image/image-source.ts';
 import { resourcePath } from '../../src/api/resource.ts';
 import { upload, withQuery } from '../api/request.ts';
-import { create, remove, waitFor } from '../api/write.ts';
+import { waitFor } from '../api/read.ts';
+import { toDelete } from '../model/writes.ts';
+import { commit, create } from '../objects/commit.tsx';
 
 type ShowProgress = (text: string) => void;
 
@@ -49,7 +51,7 @@ export async function sendImage(
     return image;
   } catch (error) {
     // Delete the Image, because nothing else would upload the missing content.
-    await remove(images, image).catch(() => undefined); // the first error is more useful
+    await commit(toDelete(images, image), { verb: 'Delete' }).catch(() => undefined); // the first error is more useful
     throw error;
   }
 }

@@ -1,12 +1,12 @@
 import { useSignal } from '@preact/signals';
 import { isValidElement, type ComponentChildren } from 'preact';
-import { useId } from 'preact/hooks';
+import { useId, useLayoutEffect } from 'preact/hooks';
 
 import { describeError } from '../api/request.ts';
 import { capitalize, formatCommand } from '../model/words.ts';
 import { Button, Command } from './button.tsx';
 import { closeDialog, Dialog, showDialog } from './dialog.tsx';
-import { report } from './toasts.tsx';
+import { Declined, report } from './toasts.tsx';
 
 export interface Prompt<Name extends string> {
   readonly name: Name;
@@ -38,6 +38,8 @@ export interface Question<Name extends string> {
   readonly command?: (values: Readonly<Record<Name, string>>) => readonly string[];
   /** If it returns an element, that replaces the form; otherwise the dialog closes. After an error the input is kept. */
   readonly run: (answers: Answers<Name>) => unknown;
+  /** Called when the dialog is gone, however that happened. */
+  readonly onClose?: () => void;
 }
 
 /** A confirmation prompt for actions that lose data. */
@@ -55,6 +57,7 @@ function Asking<Name extends string>({ question }: { readonly question: Question
   const values = useSignal(initial as Record<Name, string>); // one for each name
   const state = useSignal<{ progress?: string; error?: string; result?: ComponentChildren }>({});
   const { progress, error, result } = state.value;
+  useLayoutEffect(() => question.onClose, []);
   const submit = async (form: HTMLFormElement): Promise<void> => {
     const showProgress = (now: string): void => void (state.value = { progress: now });
     const files = [...(form.querySelector<HTMLInputElement>('[type=file]')?.files ?? [])];
@@ -65,6 +68,7 @@ function Asking<Name extends string>({ question }: { readonly question: Question
       state.value = { result: answer };
       if (answer === undefined && form.isConnected) closeDialog();
     } catch (failure) {
+      if (failure instanceof Declined) return;
       state.value = { error: capitalize(describeError(failure)) };
       if (!form.isConnected) report({ text: `${title}: ${describeError(failure)}`, isError: true });
     }

@@ -158,7 +158,10 @@ export function Meter({
   label,
   share,
   text,
+  isProgress = false,
 }: {
+  /** A full bar is good news, and has no warning colour. */
+  readonly isProgress?: boolean;
   readonly label: string;
   readonly share: number;
   readonly text: string;
@@ -167,7 +170,7 @@ export function Meter({
   return (
     <span class="meter">
       <span class="meter-bar" role="meter" aria-label={label} aria-valuenow={percent} aria-valuetext={text}>
-        <span class={percent >= 85 ? 'warn' : ''} style={{ width: `${percent}%` }} />
+        <span class={percent >= 85 && !isProgress ? 'warn' : ''} style={{ width: `${percent}%` }} />
       </span>
       <span class="meter-text">{text}</span>
     </span>

@@ -16,6 +16,9 @@ interface Toast {
 const toasts = signal<readonly Toast[]>([]);
 const [maxCount, shownMs, undoableMs] = [3, 8_000, 30_000];
 
+/** Ends an action whose confirmation the user has cancelled. It is not shown as an error. */
+export class Declined extends Error {}
+
 export function report(toast: Toast): void {
   toasts.value = [...toasts.peek().filter(({ text }) => text !== toast.text), toast].slice(-maxCount);
   if (!(toast.stays ?? toast.isError))
@@ -25,8 +28,13 @@ export function report(toast: Toast): void {
 /** Runs a user's action, and shows a toast if it fails. */
 export function attempt(work: () => unknown): void {
   new Promise((resolve) => resolve(work())).catch((error: unknown) => {
-    report({ text: capitalize(describeError(error)), isError: true });
+    if (!(error instanceof Declined)) report({ text: capitalize(describeError(error)), isError: true });
   });
+}
+
+/** Removes the notice that offers this undo. */
+export function withdrawUndo(undo: Toast['undo']): void {
+  toasts.value = toasts.peek().filter((one) => one.undo !== undo);
 }
 
 function dismiss(toast: Toast): void {

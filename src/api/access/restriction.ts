@@ -202,7 +202,7 @@ function listed(
 }
 
 /** The defaults are LXD's, except that LXD has no key for a TPM. An absent list allows everything. */
-function withDefaults({
+export function withDefaults({
   privileged = false,
   nesting = false,
   lowLevel = false,

@@ -7,17 +7,7 @@ import { instances, instanceSets, storageVolumes } from '../generated/resources.
 import type { StorageVolume } from '../generated/storage-volume.ts';
 import type { OwnerReference } from '../meta.ts';
 import { defaultNamespace } from '../names.ts';
-
-/** Two labels on the instances of a set: the set's name, and the hash of the template that they were created from. */
-export const instanceSetLabel = 'muster.dev/instance-set';
-export const templateHashLabel = 'muster.dev/template-hash';
-/** An annotation on an instance: the `spec.restartedAt` of its InstanceSet that it was last restarted for, or created with. */
-export const restartedAnnotation = 'muster.dev/restarted-at';
-/**
- * An annotation on a set: the ID of a failed rollout to retry. Later rollouts ignore the annotation, so it need not be
- * removed.
- */
-export const retryAnnotation = 'muster.dev/retry-rollout';
+import { instanceSetLabel, restartedAnnotation, templateHashLabel } from './set-marks.ts';
 
 /** Names are derived from the ordinal, so that a replica cannot be created twice. */
 export function nameReplica({ metadata }: InstanceSet, ordinal: number): string {

@@ -1,7 +1,8 @@
 import { findCondition, isTrue } from '../conditions.ts';
 import type { InstanceSet } from '../generated/instance-set.ts';
 import { readyCondition } from '../report-condition.ts';
-import { hashTemplate, retryAnnotation } from './instance-set.ts';
+import { hashTemplate } from './instance-set.ts';
+import { retryAnnotation } from './set-marks.ts';
 
 export const defaultDeadlineSeconds = 600;
 

@@ -1,7 +1,8 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { findActiveMove } from '../../api/instance/claim.ts';
-import { findOwningSet, instanceSetLabel } from '../../api/instance/instance-set.ts';
+import { findOwningSet } from '../../api/instance/instance-set.ts';
+import { instanceSetLabel } from '../../api/instance/set-marks.ts';
 import { isAddressRefused } from '../../api/instance/is-address-refused.ts';
 import { keyBeside } from '../../api/resource.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';

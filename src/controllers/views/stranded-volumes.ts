@@ -2,12 +2,8 @@ import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import {
-  buildReplica,
-  buildVolumes,
-  instanceSetLabel,
-  nameReplica,
-} from '../../api/instance/instance-set.ts';
+import { buildReplica, buildVolumes, nameReplica } from '../../api/instance/instance-set.ts';
+import { instanceSetLabel } from '../../api/instance/set-marks.ts';
 import { instanceFinalizer } from '../../api/names.ts';
 import { keyBeside, keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';

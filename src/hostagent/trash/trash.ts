@@ -5,7 +5,7 @@ import type { Cluster } from '../../api/generated/cluster.ts';
 import { operations, snapshots, trashItems } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
-import { instanceSetLabel } from '../../api/instance/instance-set.ts';
+import { instanceSetLabel } from '../../api/instance/set-marks.ts';
 import { clusterName, systemNamespace } from '../../api/names.ts';
 import { findSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { deletedByAnnotation, nameOrphanedItem, readRetentionHours } from '../../api/storage/trash.ts';

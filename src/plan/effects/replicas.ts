@@ -3,12 +3,8 @@ import { apiError, isApiError } from '../../api/api-error.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, instanceSets, storageVolumes } from '../../api/generated/resources.ts';
-import {
-  findOwningSet,
-  retryAnnotation,
-  asAdopted,
-  instanceSetLabel,
-} from '../../api/instance/instance-set.ts';
+import { findOwningSet, asAdopted } from '../../api/instance/instance-set.ts';
+import { retryAnnotation, instanceSetLabel } from '../../api/instance/set-marks.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf, resourcePath, type Resource } from '../../api/resource.ts';
 import { isProtectedFromDeletion } from '../../apiserver/admission/protection.ts';

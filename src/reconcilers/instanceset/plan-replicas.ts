@@ -8,8 +8,8 @@ import {
   hashTemplate,
   nameReplica,
   readTemplateHash,
-  restartedAnnotation,
 } from '../../api/instance/instance-set.ts';
+import { restartedAnnotation } from '../../api/instance/set-marks.ts';
 import { hasRolloutFailed, rolloutSettings } from '../../api/instance/rollout.ts';
 import { updateReplica } from '../../api/instance/update-replica.ts';
 import { isDeleting } from '../finalizers.ts';

@@ -1,12 +1,7 @@
 import type { InstanceSet, InstanceSetStatus } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import {
-  buildVolumes,
-  hashTemplate,
-  instanceSetLabel,
-  readTemplateHash,
-  templateHashLabel,
-} from '../../api/instance/instance-set.ts';
+import { buildVolumes, hashTemplate, readTemplateHash } from '../../api/instance/instance-set.ts';
+import { instanceSetLabel, templateHashLabel } from '../../api/instance/set-marks.ts';
 import { rolloutSettings } from '../../api/instance/rollout.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { isDeleting } from '../finalizers.ts';

@@ -3,7 +3,7 @@ import type { Operation } from '../../api/generated/operation.ts';
 import { operations } from '../../api/generated/resources.ts';
 import { nameRun } from '../../api/instance/force-stop.ts';
 import { findUnresolved } from '../../api/instance/instance-progress.ts';
-import { instanceSetLabel, restartedAnnotation } from '../../api/instance/instance-set.ts';
+import { instanceSetLabel, restartedAnnotation } from '../../api/instance/set-marks.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { blocked, settled } from '../step.ts';
 import { chooseNext, isProven, listNames, waitFor, listClaimed } from './pace.ts';

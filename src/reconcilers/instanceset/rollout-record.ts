@@ -10,12 +10,8 @@ import type {
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
-import {
-  atRevision,
-  buildReplica,
-  readTemplateHash,
-  templateHashLabel,
-} from '../../api/instance/instance-set.ts';
+import { atRevision, buildReplica, readTemplateHash } from '../../api/instance/instance-set.ts';
+import { templateHashLabel } from '../../api/instance/set-marks.ts';
 import { exitAnnotation, hasExited } from '../../api/instance/should-run.ts';
 import { updateReplica } from '../../api/instance/update-replica.ts';
 import { withoutHistory } from '../../api/instance/without-history.ts';

@@ -4,14 +4,8 @@ import { wantsRunning } from '../../api/defaults.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { images, instances, instanceSets, storageVolumes } from '../../api/generated/resources.ts';
-import {
-  buildReplica,
-  findOwningSet,
-  hasReplica,
-  instanceSetLabel,
-  restartedAnnotation,
-  templateHashLabel,
-} from '../../api/instance/instance-set.ts';
+import { buildReplica, findOwningSet, hasReplica } from '../../api/instance/instance-set.ts';
+import { instanceSetLabel, restartedAnnotation, templateHashLabel } from '../../api/instance/set-marks.ts';
 import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { referToTarget } from '../../api/operation.ts';

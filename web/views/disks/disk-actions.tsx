@@ -13,6 +13,7 @@ import { refer } from '../../model/kinds.ts';
 import { linkTo, type Query } from '../../model/links.ts';
 import type { Action, Maker } from '../../objects/view.ts';
 import { ask, type Answers } from '../../widgets/ask.tsx';
+import { whyRestricted } from '../../api/limits.ts';
 
 type Subjects = Resource<Instance | StorageVolume>;
 
@@ -22,6 +23,7 @@ export const exportAction: Action<Instance | StorageVolume> = {
   label: 'Export',
   icon: Download,
   right: { verb: 'get', resource: snapshots, subresource: 'content' },
+  whyNot: (object) => whyRestricted(object, 'backups'),
   run: ([{ kind, metadata }]) =>
     ask({
       title: `Export ${metadata.name}`,

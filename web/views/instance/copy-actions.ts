@@ -13,7 +13,9 @@ import { buildCancelPatch, isHandedOver } from '../../../src/api/placement/move.
 import { navigate } from '../../api/address.ts';
 import { listNames, findObject } from '../../api/objects.ts';
 import { profilesBeside } from '../../api/relations.ts';
-import { create, waitFor } from '../../api/write.ts';
+import { waitFor } from '../../api/read.ts';
+import { whyRestricted } from '../../api/limits.ts';
+import { create } from '../../objects/commit.tsx';
 import { refer, type AnyResource } from '../../model/kinds.ts';
 import { linkTo } from '../../model/links.ts';
 import { spellWithin } from '../../model/words.ts';
@@ -46,7 +48,10 @@ async function createFrom(
   resource: AnyResource,
   showProgress: (text: string) => void,
 ): Promise<void> {
-  const created = await create(operations, buildOperation(instance, request));
+  const created = await create(operations, buildOperation(instance, request), {
+    verb: request.action,
+    subject: nameAll([instance]),
+  });
   const evaluate = ({ status }: Operation): true | undefined => {
     if (status?.outcome !== undefined && status.outcome.phase !== 'Succeeded')
       throw new Error(status.outcome.message);
@@ -117,9 +122,15 @@ export const copyActions: readonly Action<Instance>[] = [
         run: ({ values: { member, pool } }) => {
           requireKnown(members, member);
           if (pool !== '') requireKnown(storagePools, pool);
-          return changeAll(instances, all, `Moving ${nameAll(all)} to ${member}.`, (one) => ({
-            spec: { placement: { member }, ...(pool === '' ? {} : onPool(one, pool)) },
-          }));
+          return changeAll(
+            instances,
+            all,
+            `Moving ${nameAll(all)} to ${member}.`,
+            (one) => ({
+              spec: { placement: { member }, ...(pool === '' ? {} : onPool(one, pool)) },
+            }),
+            { verb: 'Move' },
+          );
         },
       });
     },
@@ -141,6 +152,7 @@ export const copyActions: readonly Action<Instance>[] = [
     label: 'Publish as image',
     icon: Layers,
     right: { verb: 'create', resource: images },
+    whyNot: (instance) => whyRestricted(instance, 'backups'),
     run: ([instance]) => askForImage(instance),
   },
 ];

@@ -26,6 +26,7 @@ import { InstanceCards } from './cards.tsx';
 import { copyActions } from './copy-actions.ts';
 import { Files } from './files.tsx';
 import { powerActions, whyNotRunning } from './power-actions.ts';
+import { diskActions } from './disk-actions.ts';
 
 const subresources = { shell: 'exec', console: 'console', screen: 'console', log: 'log' } as const;
 
@@ -133,6 +134,7 @@ export const instanceView: View<Instance> = {
     { ...opening('log', 'Log', ScrollText), key: 'l' },
     snapshotAction,
     ...copyActions,
+    ...diskActions,
     exportAction,
     {
       label: 'Create similar',

@@ -4,11 +4,11 @@ import type { Instance } from '../../../src/api/generated/instance.ts';
 import { instances, operations } from '../../../src/api/generated/resources.ts';
 import { findUnresolved } from '../../../src/api/instance/instance-progress.ts';
 import { buildRunPatch } from '../../../src/api/instance/run-patch.ts';
-import { create } from '../../api/write.ts';
+import { toCreate, toPatch } from '../../model/writes.ts';
+import { askToWrite, commitAll } from '../../objects/commit.tsx';
 import { commandFor } from '../../objects/actions.tsx';
-import { changeAll, forEach, nameAll } from '../../objects/change.ts';
-import type { Action } from '../../objects/view.ts';
-import { ask } from '../../widgets/ask.tsx';
+import { changeAll, nameAll } from '../../objects/change.ts';
+import type { Action, Some } from '../../objects/view.ts';
 import { report } from '../../widgets/toasts.tsx';
 import { buildOperation } from '../../../src/api/operation.ts';
 import { shouldRun } from '../../../src/api/instance/should-run.ts';
@@ -29,6 +29,22 @@ function isWantedAwake(instance: Instance): boolean {
   return shouldRun(instance) && instance.spec.frozen !== true;
 }
 
+function askToStop(all: Some<Instance>, force: boolean): void {
+  const [verb, patchFor] = [
+    force ? 'Force stop' : 'Stop',
+    (one: Instance) => buildRunPatch(one, false, { force }),
+  ];
+  askToWrite({
+    writes: all.map((one) => toPatch(instances, one, patchFor(one))),
+    title: `${verb} ${nameAll(all)}?`,
+    text: force && 'Stops without a clean shutdown. Data not yet written to disk is lost.',
+    confirm: verb,
+    isDanger: force,
+    ...commandFor(all, 'muster', 'stop', ...(force ? ['--force'] : [])),
+    run: (intent) => changeAll(instances, all, `Stopping ${nameAll(all)}.`, patchFor, intent),
+  });
+}
+
 export const powerActions: readonly Action<Instance>[] = [
   {
     ...usual,
@@ -47,13 +63,7 @@ export const powerActions: readonly Action<Instance>[] = [
     key: 's',
     isProminent: true,
     applies: isWantedAwake,
-    run: (all) =>
-      ask({
-        title: `Stop ${nameAll(all)}?`,
-        confirm: 'Stop',
-        ...commandFor(all, 'muster', 'stop'),
-        run: () => changeAll(instances, all, `Stopping ${nameAll(all)}.`, (one) => buildRunPatch(one, false)),
-      }),
+    run: (all) => askToStop(all, false),
   },
   {
     ...usual,
@@ -62,16 +72,19 @@ export const powerActions: readonly Action<Instance>[] = [
     key: 'r',
     isProminent: true,
     whyNot: whyNoRestart,
-    run: (all) =>
-      ask({
+    run(all) {
+      const writes = all.map((one) => toCreate(operations, buildOperation(one, { action: 'Restart' })));
+      askToWrite({
+        writes,
         title: `Restart ${nameAll(all)}?`,
         confirm: 'Restart',
         ...commandFor(all, 'muster', 'restart'),
-        async run() {
-          await forEach(all, (one) => create(operations, buildOperation(one, { action: 'Restart' })));
+        async run(intent) {
+          await commitAll(writes, intent);
           report({ text: `Restarting ${nameAll(all)}.` });
         },
-      }),
+      });
+    },
   },
   {
     ...usual,
@@ -79,24 +92,16 @@ export const powerActions: readonly Action<Instance>[] = [
     icon: Pause,
     applies: isWantedAwake,
     whyNot: whyNotRunning,
-    run: (all) => changeAll(instances, all, `Freezing ${nameAll(all)}.`, () => ({ spec: { frozen: true } })),
+    run: (all) =>
+      changeAll(instances, all, `Freezing ${nameAll(all)}.`, () => ({ spec: { frozen: true } }), {
+        verb: 'Freeze',
+      }),
   },
   {
     ...usual,
     label: 'Force stop',
     icon: OctagonX,
     applies: ({ status }) => status?.pid !== undefined,
-    run: (all) =>
-      ask({
-        title: `Force stop ${nameAll(all)}?`,
-        text: 'Stops without a clean shutdown. Data not yet written to disk is lost.',
-        confirm: 'Force stop',
-        isDanger: true,
-        ...commandFor(all, 'muster', 'stop', '--force'),
-        run: () =>
-          changeAll(instances, all, `Stopping ${nameAll(all)}.`, (one) =>
-            buildRunPatch(one, false, { force: true }),
-          ),
-      }),
+    run: (all) => askToStop(all, true),
   },
 ];

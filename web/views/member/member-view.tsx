@@ -10,7 +10,8 @@ import { straysOf } from '../../../src/api/healing/strays.ts';
 
 import { systemNamespace } from '../../../src/api/names.ts';
 import { openObject } from '../../api/address.ts';
-import { create, readObject, waitFor } from '../../api/write.ts';
+import { readObject, waitFor } from '../../api/read.ts';
+import { create } from '../../objects/commit.tsx';
 import { usageOf } from '../../api/usage.ts';
 import { linkToList } from '../../model/links.ts';
 import { count, formatCpu, formatSize, formatCommand } from '../../model/words.ts';
@@ -229,9 +230,13 @@ export const memberView: View<Member> = {
     { path: 'evacuate', label: 'Maintenance', draw: (member) => <Maintenance member={member} /> },
     {
       path: 'failure',
-      label: 'Failure impact',
+      label: 'What if it fails?',
       draw: ({ metadata: { name } }) => (
-        <Plan title={`If ${name} fails`} spec={{ action: 'Fail', member: name }} />
+        <Plan
+          title={`What if ${name} fails?`}
+          spec={{ action: 'Fail', member: name }}
+          command={`muster explain loss ${name}`}
+        />
       ),
     },
     { path: 'remove', draw: (member) => <Removal member={member} /> },

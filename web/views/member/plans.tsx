@@ -13,13 +13,16 @@ import { parseKey } from '../../../src/api/resource.ts';
 import { navigate } from '../../api/address.ts';
 import { describeError } from '../../api/request.ts';
 import { findObstacle } from '../../api/rights.ts';
-import { mergePatch, remove } from '../../api/write.ts';
+import { getObject } from '../../api/objects.ts';
+import { profilesBeside } from '../../api/relations.ts';
+import { expandPresent } from '../../../src/api/instance/expand-instance.ts';
+import { toDelete, toPatch } from '../../model/writes.ts';
+import { approve, askToWrite, commit } from '../../objects/commit.tsx';
 import { linkToList } from '../../model/links.ts';
 import { capitalize, count } from '../../model/words.ts';
-import { ask, typeToGoOn } from '../../widgets/ask.tsx';
 import { Button, Command } from '../../widgets/button.tsx';
 import { Loading } from '../../widgets/lazy.tsx';
-import { Card, Notice, ObjectLink, SmallTable } from '../../widgets/parts.tsx';
+import { Ago, Card, Facts, Notice, ObjectLink, SmallTable } from '../../widgets/parts.tsx';
 import { planFor } from './review.ts';
 
 type Entries = NonNullable<MaintenanceReviewStatus['instances']>;
@@ -36,14 +39,54 @@ const deeds: Readonly<Record<Entries[number]['action'], string>> = {
   Stop: 'Stops',
 };
 
+function describeMove(key: string): string | undefined {
+  const { name, namespace } = parseKey(key);
+  const instance = getObject(instances, name, namespace);
+  if (instance === undefined) return undefined;
+  if (instance.status?.pid === undefined) return 'It is not running.';
+  return expandPresent(instance, profilesBeside(instance)).migration?.stateful === true
+    ? 'It keeps running if a live move is possible.'
+    : 'It is stopped for the last copy, and then restarted.';
+}
+
+function describeDisk({ copiedAt, disk }: Pick<Entries[number], 'copiedAt' | 'disk'>): ComponentChildren {
+  if (disk === 'Standby')
+    return (
+      <>
+        From its standby copy, made <Ago at={copiedAt} />
+      </>
+    );
+  const sources = {
+    Shared: 'its shared disk',
+    Source: 'the source of its move',
+    Image: 'its image, with a new disk',
+  };
+  return disk && `From ${sources[disk]}`;
+}
+
+function Loss({ loss }: { readonly loss: NonNullable<MaintenanceReviewStatus['loss']> }) {
+  const { forwards = [], keepRunning, unmet = [] } = loss;
+  return (
+    <>
+      {unmet.length > 0 && <Notice tone="bad">Must survive, and would not: {unmet.join(', ')}.</Notice>}
+      <Facts
+        facts={[
+          ['Keep running', count(keepRunning, 'instance')],
+          ['Forwards without a target', forwards.join(', ')],
+        ]}
+      />
+    </>
+  );
+}
+
 function PlanTable({ entries }: { readonly entries: Entries }) {
   return (
     <SmallTable
       heads={['Instance', 'Action', 'Details']}
-      rows={entries.map(({ name, action, to, message }) => [
+      rows={entries.map(({ name, action, to, message, ...entry }) => [
         <ObjectLink to={{ resource: instances, ...parseKey(name) }}>{name}</ObjectLink>,
         deeds[action] + (to === undefined ? '' : ` ${action === 'Move' ? 'to' : 'on'} ${to}`),
-        message,
+        message ?? (action === 'Move' ? describeMove(name) : describeDisk(entry)),
       ])}
       empty="No instances are affected."
       maxRows={1_000}
@@ -72,6 +115,7 @@ export function Plan({ title, spec, command, drawButton, children }: PlanProps) 
       {problems.map((problem) => (
         <Notice tone="warn">{capitalize(problem)}.</Notice>
       ))}
+      {plan?.loss !== undefined && <Loss loss={plan.loss} />}
       {plan !== undefined && <PlanTable entries={plan.instances ?? []} />}
       {command !== undefined && <Command text={command} />}
     </Card>
@@ -111,7 +155,9 @@ export function Maintenance({ member }: { readonly member: Member }) {
   const { name } = metadata;
   const whyNot = findObstacle({ verb: 'patch', resource: members, name });
   const write = (evacuated: true | null, options: object) => () =>
-    mergePatch(members, member, { spec: { evacuated, evacuation: { ...noOptions, ...options } } });
+    commit(toPatch(members, member, { spec: { evacuated, evacuation: { ...noOptions, ...options } } }), {
+      verb: evacuated === null ? 'Restore' : 'Evacuate',
+    });
   if (isUnderWay(member)) {
     const stop = <Button label="Abort" whyNot={whyNot} onPress={write(null, { skipReturn: true })} />;
     return (
@@ -171,25 +217,32 @@ export function Maintenance({ member }: { readonly member: Member }) {
 
 export function Removal({ member }: { readonly member: Member }) {
   const { name } = member.metadata;
-  const confirm = (obstacles: readonly string[]): void =>
-    ask({
+  const confirm = (obstacles: readonly string[]): void => {
+    // Without obstacles, this removes the annotation, which an interrupted forced removal may have left.
+    const annotations = { [forceRemovalAnnotation]: obstacles.length > 0 ? 'true' : null };
+    const isMarking =
+      obstacles.length > 0 || member.metadata.annotations?.[forceRemovalAnnotation] !== undefined;
+    const writes = [
+      ...(isMarking ? [toPatch(members, member, { metadata: { annotations } })] : []),
+      toDelete(members, member),
+    ];
+    askToWrite({
+      writes,
       title: `Remove ${name}?`,
       text:
         obstacles.length > 0
           ? `Forced removal loses all data stored only on this member: ${obstacles.join('; ')}.`
           : 'The host cleans up its cluster state, and can rejoin with a new token.',
-      prompts: [typeToGoOn(name)],
+      mustBe: name,
       confirm: 'Remove',
       isDanger: true,
-      async run() {
-        // Otherwise remove the annotation, which an interrupted forced removal may have left.
-        const annotations = { [forceRemovalAnnotation]: obstacles.length > 0 ? 'true' : null };
-        if (obstacles.length > 0 || member.metadata.annotations?.[forceRemovalAnnotation] !== undefined)
-          await mergePatch(members, member, { metadata: { annotations } });
-        await remove(members, member);
+      async run(intent) {
+        const send = await approve(writes, intent);
+        for (const write of writes) await send(write);
         navigate(linkToList(members));
       },
     });
+  };
   return (
     <Plan
       title={`Plan to remove ${name}`}

@@ -10,23 +10,24 @@ import type { Answer } from '../../api/asked.ts';
 import { onDemand, share } from '../../api/on-demand.ts';
 import { rest } from '../../api/request.ts';
 import { findObstacle, may } from '../../api/rights.ts';
-import { create, remove, waitFor } from '../../api/write.ts';
+import { waitFor } from '../../api/read.ts';
+import { sendWrite } from '../../api/write.ts';
+import { toCreate, toDelete } from '../../model/writes.ts';
 
 const known = new Map<string, ReadonlySignal<Answer<MaintenanceReviewStatus>>>();
 // Each review is a write to the store, so it is refreshed only about as often as a user may look again.
 const everyMs = 30_000;
 
+/** A review is itself a plan, so it is not planned. */
 async function review(spec: MaintenanceReviewSpec): Promise<MaintenanceReviewStatus> {
-  const made = await create(maintenanceReviews, {
-    metadata: { generateName: `${spec.action.toLowerCase()}-` },
-    spec,
-  });
+  const metadata = { generateName: `${spec.action.toLowerCase()}-` };
+  const made = await sendWrite(toCreate(maintenanceReviews, { metadata, spec }));
   try {
     return await waitFor(maintenanceReviews, made, ({ status }) =>
       isTrue(status, 'Ready') ? status : undefined,
     );
   } finally {
-    remove(maintenanceReviews, made).catch(() => undefined); // the cluster removes old ones by itself
+    sendWrite(toDelete(maintenanceReviews, made)).catch(() => undefined); // the cluster removes old ones by itself
   }
 }
 

@@ -6,7 +6,7 @@ import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts
 import { readBytes } from '../../../src/api/placement/demand.ts';
 import { isSharedDriver } from '../../../src/api/storage/is-shared-driver.ts';
 import { listNames } from '../../api/objects.ts';
-import { readObject } from '../../api/write.ts';
+import { readObject } from '../../api/read.ts';
 import { refer } from '../../model/kinds.ts';
 import { changeAll } from '../../objects/change.ts';
 import { descriptionColumn, fieldColumn, linkColumn, stateColumn } from '../../objects/columns.tsx';

@@ -15,11 +15,14 @@ import { openObject } from '../../api/address.ts';
 import { nameClearly } from '../../api/namespace.ts';
 import { listObjects } from '../../api/objects.ts';
 import { findObstacle } from '../../api/rights.ts';
-import { create } from '../../api/write.ts';
+import { toCreate, type Write } from '../../model/writes.ts';
+import { askToWrite, commit } from '../../objects/commit.tsx';
+import type { Operation } from '../../../src/api/generated/operation.ts';
+import { linkToPage } from '../../model/links.ts';
 import { referTo } from '../../model/kinds.ts';
 import { timeColumn } from '../../objects/columns.tsx';
 import type { ObjectTab, View } from '../../objects/view.ts';
-import { ask, typeToGoOn } from '../../widgets/ask.tsx';
+import { ask } from '../../widgets/ask.tsx';
 import { Button } from '../../widgets/button.tsx';
 import { Loading } from '../../widgets/lazy.tsx';
 import { Ago, Card, ObjectLink, SmallTable } from '../../widgets/parts.tsx';
@@ -33,22 +36,18 @@ interface Choice {
   readonly existing: Target | undefined;
 }
 
-/** Opens the Operation, whose page shows the progress and the result. */
-async function restore(
+function toRestore(
   { point, item: { kind, name }, existing }: Choice,
   to: string,
   overwrite?: true,
-): Promise<void> {
+): Write<Operation> {
   const request = {
     of: { kind, name },
     restorePoint: point.metadata.name,
     overwrite,
     to: to === name ? undefined : { name: to },
   };
-  openObject(
-    operations,
-    await create(operations, buildBackupOperation(point.metadata.namespace ?? '', request, existing)),
-  );
+  return toCreate(operations, buildBackupOperation(point.metadata.namespace ?? '', request, existing));
 }
 
 function askToRestore(choice: Choice): void {
@@ -63,7 +62,9 @@ function askToRestore(choice: Choice): void {
       { name: 'name', label: 'Name', initial: existing === undefined ? item.name : `${item.name}-restored` },
     ],
     confirm: 'Restore',
-    run: ({ values }) => restore(choice, values.name),
+    // The Operation's page shows the progress, and then links to the result.
+    run: async ({ values: { name } }) =>
+      openObject(operations, await commit(toRestore(choice, name), { verb: 'Restore', subject: name })),
   });
 }
 
@@ -74,13 +75,15 @@ function askToOverwrite(choice: Choice): void {
     item.kind === 'Instance'
       ? 'The instance is stopped, and its settings, disk and volumes are replaced.'
       : 'Its content is replaced.';
-  ask({
+  const write = toRestore(choice, item.name, true);
+  askToWrite({
+    writes: [write],
     title: `Overwrite ${shown} with ${point.metadata.name}?`,
     text: `${replaced} The current data is kept as a snapshot.`,
-    prompts: [typeToGoOn(shown)],
+    mustBe: shown,
     confirm: 'Overwrite',
     isDanger: true,
-    run: () => restore(choice, item.name, true),
+    run: async (intent) => openObject(operations, await commit(write, intent)),
   });
 }
 
@@ -128,11 +131,14 @@ function Backups({ existing }: { readonly existing: Target }) {
     ];
   });
   return (
-    <Card title="Backups">
+    <Card title="Backups" more={<a href={linkToPage('backups')}>All backups</a>}>
       <SmallTable
         heads={['Backup', 'Taken', 'Size', 'Actions']}
         rows={rows}
-        empty={refusal ?? 'No backups.'}
+        empty={
+          refusal ??
+          `No backup contains ${existing.metadata.name}. Backups are made by a schedule that an administrator creates.`
+        }
       />
     </Card>
   );

@@ -13,7 +13,10 @@ import { nameClearly } from '../../api/namespace.ts';
 import { getObject, listObjects } from '../../api/objects.ts';
 import { profilesBeside } from '../../api/relations.ts';
 import { findObstacle } from '../../api/rights.ts';
-import { create, readObject } from '../../api/write.ts';
+import { whyRestricted } from '../../api/limits.ts';
+import { readObject } from '../../api/read.ts';
+import { toCreate } from '../../model/writes.ts';
+import { askToWrite, commit } from '../../objects/commit.tsx';
 import { findKnownResource, referTo, type AnyResource } from '../../model/kinds.ts';
 import { standingOf } from '../../model/standing.ts';
 import { formatValue } from '../../model/words.ts';
@@ -21,7 +24,7 @@ import { Actions } from '../../objects/actions.tsx';
 import { changeAll } from '../../objects/change.ts';
 import { fieldColumn, stateColumn, timeColumn } from '../../objects/columns.tsx';
 import type { Action, ObjectTab, View } from '../../objects/view.ts';
-import { ask, typeToGoOn } from '../../widgets/ask.tsx';
+import { ask } from '../../widgets/ask.tsx';
 import { Button } from '../../widgets/button.tsx';
 import { Ago, Badge, Card, ObjectLink, SmallTable } from '../../widgets/parts.tsx';
 import { report } from '../../widgets/toasts.tsx';
@@ -51,7 +54,7 @@ export const snapshotAction: Action<KubernetesObject> = {
   label: 'Create snapshot',
   icon: Camera,
   right: { verb: 'create', resource: snapshots },
-  whyNot: whyNotKnown,
+  whyNot: (source) => whyRestricted(source, 'snapshots') ?? whyNotKnown(source),
   run: ([source]) =>
     ask({
       title: `Create a snapshot of ${source.metadata.name}`,
@@ -92,24 +95,22 @@ function whyInUse({ metadata: { namespace }, spec: { of } }: Snapshot): string |
   return user && `The volume is in use by ${user.metadata.name}. Stop that instance first.`;
 }
 
-function askToRestore(snapshot: Snapshot): void {
+async function askToRestore(snapshot: Snapshot): Promise<void> {
   const { name, kind } = snapshot.spec.of;
-  const shown = nameClearly({ ...snapshot.metadata, name });
-  ask({
-    title: `Restore ${shown} to ${shortNameOf(snapshot)}?`,
-    text: `All data written since the snapshot is lost.${kind === 'Instance' ? ' A running instance is restarted.' : ''}`,
-    prompts: [typeToGoOn(shown)],
+  const place = { ...snapshot.metadata, name };
+  const source = await readObject<Instance | StorageVolume>(snapshotSources[kind], place);
+  const write = toCreate(
+    operations,
+    buildOperation(source, { action: 'Restore', snapshot: snapshot.metadata.name }),
+  );
+  askToWrite({
+    writes: [write],
+    title: `Restore ${nameClearly(place)} to ${shortNameOf(snapshot)}?`,
+    mustBe: nameClearly(place),
     confirm: 'Restore',
     isDanger: true,
-    async run() {
-      const source = await readObject<Instance | StorageVolume>(snapshotSources[kind], {
-        ...snapshot.metadata,
-        name,
-      });
-      await create(
-        operations,
-        buildOperation(source, { action: 'Restore', snapshot: snapshot.metadata.name }),
-      );
+    async run(intent) {
+      await commit(write, intent);
       report({ text: `Restoring ${name}.` });
     },
   });
@@ -196,7 +197,10 @@ function Snapshots({ source }: { readonly source: KubernetesObject }) {
       <Button
         label={snapshotAction.label}
         icon={Camera}
-        whyNot={findObstacle({ verb: 'create', resource: snapshots, namespace })}
+        whyNot={
+          findObstacle({ verb: 'create', resource: snapshots, namespace }) ??
+          whyRestricted(source, 'snapshots')
+        }
         onPress={() => snapshotAction.run([source])}
       />
     </div>

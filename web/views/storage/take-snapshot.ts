@@ -3,7 +3,7 @@ import { snapshots } from '../../../src/api/generated/resources.ts';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { nameSnapshotOf } from '../../../src/api/storage/snapshot-names.ts';
-import { create } from '../../api/write.ts';
+import { create } from '../../objects/commit.tsx';
 
 const dayMs = 86_400_000;
 

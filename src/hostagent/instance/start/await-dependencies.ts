@@ -1,7 +1,8 @@
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances } from '../../../api/generated/resources.ts';
 import { hasCompleted } from '../../../api/instance/dependencies.ts';
-import { findOwningSet, instanceSetLabel } from '../../../api/instance/instance-set.ts';
+import { findOwningSet } from '../../../api/instance/instance-set.ts';
+import { instanceSetLabel } from '../../../api/instance/set-marks.ts';
 import { isServing } from '../../../api/instance/is-ready.ts';
 import { defaultNamespace } from '../../../api/names.ts';
 import type { DeviceTrouble } from '../../device/driver.ts';

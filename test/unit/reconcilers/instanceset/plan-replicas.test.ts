@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import type { InstanceSet } from '../../../../src/api/generated/instance-set.ts';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
-import { hashTemplate, retryAnnotation } from '../../../../src/api/instance/instance-set.ts';
+import { hashTemplate } from '../../../../src/api/instance/instance-set.ts';
+import { retryAnnotation } from '../../../../src/api/instance/set-marks.ts';
 import { rolloutSettings } from '../../../../src/api/instance/rollout.ts';
 import { planReplicas } from '../../../../src/reconcilers/instanceset/plan-replicas.ts';
 import { buildReplicas, buildSet } from '../../../support/controllers/instance-sets.ts';

@@ -1,0 +1,12 @@
+// Apart from `instance-set.ts`, which needs Node's hash function, so that the web page can use them.
+
+/** Two labels on the instances of a set: the set's name, and the hash of the template that they were created from. */
+export const instanceSetLabel = 'muster.dev/instance-set';
+export const templateHashLabel = 'muster.dev/template-hash';
+/** An annotation on an instance: the `spec.restartedAt` of its InstanceSet that it was last restarted for, or created with. */
+export const restartedAnnotation = 'muster.dev/restarted-at';
+/**
+ * An annotation on a set: the ID of a failed rollout to retry. Later rollouts ignore the annotation, so it need not be
+ * removed.
+ */
+export const retryAnnotation = 'muster.dev/retry-rollout';

@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+import { root } from '../../../scripts/root.ts';
+import type { EffectType } from '../../../src/api/plan.ts';
+import { findHarm, listConsequences, type Effects } from '../../../web/model/effects.ts';
+
+const directory = path.join(root, 'web');
+const listUsers = (pattern: RegExp): readonly string[] =>
+  globSync('**/*.{ts,tsx}', { cwd: directory })
+    .filter((file) => pattern.test(readFileSync(path.join(directory, file), 'utf8')))
+    .toSorted();
+
+describe('web: the path of a write', () => {
+  it('is the only one that writes objects, except for the reviews that are plans themselves', () => {
+    assert.deepEqual(listUsers(/\bsendWrite\b|\* as \w+ from '.*\/write\.ts'/), [
+      'api/write.ts',
+      'objects/commit.tsx',
+      'views/member/review.ts',
+    ]);
+  });
+
+  it('is bypassed only by requests that the API cannot plan', () => {
+    const others = {
+      'api/plan.ts': 'the plan',
+      'api/request.ts': 'sends what it is given',
+      'api/rights.ts': 'a review of permissions',
+      'api/session.ts': 'signing in and out',
+      'api/write.ts': 'the path itself',
+      'pages/account-page.tsx': 'ending a session',
+      'views/access-views.tsx': 'a token',
+      'views/disks/disk-actions.tsx': 'an import, which never overwrites',
+      'views/instance/files.tsx': 'files in an instance',
+      'views/send-image.ts': 'the content of a new image',
+      'widgets/lazy.tsx': 'a read',
+    };
+    assert.deepEqual(
+      listUsers(/\bmethod\b *[:,=]|\b(fetch|sendBeacon|upload)\(|XMLHttpRequest/),
+      Object.keys(others),
+    );
+  });
+
+  const effectsOf = (...rows: readonly (readonly EffectType[])[]): Effects => ({
+    hidden: 0,
+    types: new Set(rows.flat()),
+    objects: rows.map((types, index) => ({
+      apiVersion: 'v1',
+      kind: 'Instance',
+      name: `${index}`,
+      effects: types.map((type) => ({ type, message: '' })),
+    })),
+  });
+
+  it('asks more the greater the harm, even if another write is refused', () => {
+    const cases: readonly (readonly EffectType[])[] = [
+      ['Change', 'NeedsRestart'],
+      ['AtRisk'],
+      ['Restart'],
+      ['Refused', 'Erase'],
+    ];
+    assert.deepEqual(
+      cases.map((types) => findHarm(effectsOf(types))),
+      ['none', 'disruption', 'disruption', 'erasure'],
+    );
+  });
+
+  it('shows erasures first, with one row for each object', () => {
+    const rows = listConsequences(effectsOf(['Blocked'], ['Change'], ['Delete', 'Stop', 'Erase']));
+    assert.deepEqual(
+      rows.map(({ effects }) => effects.map(({ type }) => type).join()),
+      ['Erase,Stop,Delete', 'Blocked'],
+    );
+  });
+});

@@ -1,0 +1,143 @@
+// The only path by which the page writes an object. It plans first, and the confirmation grows with the harm.
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+
+import type { KubernetesObject } from '../../src/api/meta.ts';
+import type { Resource } from '../../src/api/resource.ts';
+import { nameClearly } from '../api/namespace.ts';
+import { requestPlan } from '../api/plan.ts';
+import { describeError } from '../api/request.ts';
+import { sendWrite, tryWrite } from '../api/write.ts';
+import { PlanEffects } from '../editor/plan-effects.tsx';
+import { findHarm, findRefusal, harms, type Effects, type Harm } from '../model/effects.ts';
+import { toCreate, type NewObject, type Write } from '../model/writes.ts';
+import { ask, typeToGoOn, type Question } from '../widgets/ask.tsx';
+import { Loading } from '../widgets/lazy.tsx';
+import { Notice } from '../widgets/parts.tsx';
+import { Declined } from '../widgets/toasts.tsx';
+
+export interface Intent {
+  /** The action, as on its button, such as "Save". */
+  readonly verb: string;
+  /** What it acts on, which is also typed to confirm an erasure. Default: the written object, or their number. */
+  readonly subject?: string | undefined;
+  /** The harm that the user has confirmed already. */
+  readonly accepted?: Harm;
+}
+
+const atOnce = 4;
+const maxShownFailures = 5;
+
+/** Resolves once the user has confirmed the plan, if it needs that, with a function that sends one of the writes. */
+export async function approve(writes: readonly Write[], intent: Intent) {
+  const plan = await requestPlan(writes);
+  const harm = findHarm(plan);
+  if (harms.indexOf(harm) > harms.indexOf(intent.accepted ?? 'none'))
+    await confirm(writes, plan, harm, intent);
+  return async <T extends KubernetesObject>(write: Write<T>): Promise<T> => {
+    const refusal = plan.types.has('Refused') ? findRefusal(plan, write) : undefined;
+    if (refusal === undefined) return sendWrite(write);
+    // A refused write has no planned effects, so it is never sent. The dry run gives the error with its reason and fields.
+    await tryWrite(write);
+    throw new Error(refusal);
+  };
+}
+
+function confirm(
+  writes: readonly Write[],
+  plan: Effects,
+  harm: Harm,
+  { verb, subject }: Intent,
+): Promise<void> {
+  const [first] = writes;
+  const name =
+    subject ??
+    (first !== undefined && writes.length === 1
+      ? nameClearly(first.object.metadata)
+      : `${writes.length} objects`);
+  const isErasure = harm === 'erasure';
+  return new Promise((resolve, reject) => {
+    ask({
+      title: `${verb} ${name}${isErasure ? ' and erase data' : ''}?`,
+      text: <PlanEffects plan={plan} />,
+      prompts: isErasure ? [typeToGoOn(name)] : [],
+      confirm: isErasure ? `Erase and ${verb.toLowerCase()}` : verb,
+      isDanger: isErasure,
+      run: () => resolve(),
+      onClose: () => reject(new Declined()),
+    });
+  });
+}
+
+export async function commit<T extends KubernetesObject>(write: Write<T>, intent: Intent): Promise<T> {
+  return (await approve([write], intent))(write);
+}
+
+export function create<T extends KubernetesObject>(
+  resource: Resource<T>,
+  object: NewObject<T>,
+  intent: Intent = { verb: 'Create' },
+): Promise<T> {
+  return commit(toCreate(resource, object), intent);
+}
+
+/** A failure does not stop the other writes. The error then names each failed one. */
+export async function commitAll<T extends KubernetesObject>(
+  writes: readonly Write<T>[],
+  intent: Intent,
+  onWritten?: (write: Write<T>) => void,
+): Promise<void> {
+  const send = await approve(writes, intent);
+  const [rest, failures] = [writes.values(), [] as string[]];
+  const lane = async (): Promise<void> => {
+    for (const write of rest)
+      try {
+        await send(write);
+        onWritten?.(write);
+      } catch (error) {
+        if (writes.length === 1) throw error;
+        failures.push(`${write.object.metadata.name}: ${describeError(error)}`);
+      }
+  };
+  await Promise.all(Array.from({ length: atOnce }, lane));
+  if (failures.length > 0)
+    throw new Error(
+      `${failures.length} of ${writes.length} failed. ${failures.slice(0, maxShownFailures).join('; ')}`,
+    );
+}
+
+interface WriteQuestion extends Omit<Question<'name'>, 'prompts' | 'run'> {
+  readonly writes: readonly Write[];
+  /** The name that has to be typed. */
+  readonly mustBe?: string | undefined;
+  /** Sends the writes, or others with the same effects. */
+  readonly run: (intent: Intent) => unknown;
+}
+
+/** For an action that always asks: shows the plan within its dialog, so that the user confirms only once. */
+export function askToWrite({ writes, mustBe, run, text, ...question }: WriteQuestion): void {
+  ask({
+    ...question,
+    text: (
+      <>
+        {typeof text === 'string' ? <p>{text}</p> : text}
+        <PlanPreview writes={writes} />
+      </>
+    ),
+    prompts: mustBe === undefined ? [] : [typeToGoOn(mustBe)],
+    run: () => run({ verb: question.confirm, accepted: mustBe === undefined ? 'disruption' : 'erasure' }),
+  });
+}
+
+function PlanPreview({ writes }: { readonly writes: readonly Write[] }) {
+  const answer = useSignal<{ readonly plan?: Effects; readonly error?: unknown }>({});
+  useEffect(() => {
+    requestPlan(writes).then(
+      (plan) => (answer.value = { plan }),
+      (error: unknown) => (answer.value = { error }),
+    );
+  }, [writes]);
+  const { plan, error } = answer.value;
+  if (plan !== undefined) return <PlanEffects plan={plan} />;
+  return error === undefined ? <Loading /> : <Notice tone="bad">{describeError(error)}</Notice>;
+}

@@ -1,0 +1,86 @@
+import { Hammer, TextCursorInput } from 'lucide';
+
+import { ignoreReasons } from '../../../src/api/api-error.ts';
+import type { Instance } from '../../../src/api/generated/instance.ts';
+import { images, instances, operations } from '../../../src/api/generated/resources.ts';
+import { buildRenamed, findRenameLoss } from '../../../src/api/instance/build-renamed.ts';
+import { buildOperation } from '../../../src/api/operation.ts';
+import { openObject } from '../../api/address.ts';
+import { listNames } from '../../api/objects.ts';
+import { readObject } from '../../api/read.ts';
+import { sleep } from '../../api/request.ts';
+import { toPatch } from '../../model/writes.ts';
+import { inNamespace } from '../../objects/actions.tsx';
+import { nameAll } from '../../objects/change.ts';
+import { commit, create } from '../../objects/commit.tsx';
+import type { Action } from '../../objects/view.ts';
+import { ask } from '../../widgets/ask.tsx';
+
+const renameMs = 15 * 60_000;
+
+async function rename(former: Instance, name: string): Promise<void> {
+  const renamed = await create(instances, buildRenamed(former, name), {
+    verb: 'Rename',
+    subject: nameAll([former]),
+  });
+  openObject(instances, renamed);
+  const isLeft = async (): Promise<boolean> =>
+    (await readObject(instances, former.metadata).catch(ignoreReasons('NotFound')))?.metadata.uid ===
+    former.metadata.uid;
+  for (const endMs = performance.now() + renameMs; await isLeft(); await sleep(1_000))
+    if (performance.now() > endMs)
+      throw new Error(`${name} has not taken over from ${former.metadata.name} yet; its page says why`);
+  // An instance with this field is not healed, and its manifest would take over the next instance with the old name.
+  await commit(toPatch(instances, renamed, { spec: { renamedFrom: null } }), { verb: 'Rename' });
+}
+
+export const diskActions: readonly Action<Instance>[] = [
+  {
+    label: 'Rename',
+    icon: TextCursorInput,
+    right: { verb: 'create' },
+    whyNot: (instance) => findRenameLoss(instance)?.replace(/$/, '.'),
+    run: ([instance]) =>
+      ask({
+        title: `Rename ${nameAll([instance])}`,
+        text: 'The instance keeps its disk and snapshots, and is restarted if it runs. Keep this page open until it has its new name.',
+        prompts: [{ name: 'name', label: 'New name', initial: instance.metadata.name }],
+        confirm: 'Rename',
+        command: ({ name }) => [
+          'muster',
+          'rename',
+          instance.metadata.name,
+          name || 'NAME',
+          ...inNamespace(instance),
+        ],
+        run: ({ values }) => rename(instance, values.name),
+      }),
+  },
+  {
+    label: 'Rebuild',
+    icon: Hammer,
+    isDanger: true,
+    right: { verb: 'create', resource: operations },
+    run: ([instance]) =>
+      ask({
+        title: `Rebuild ${nameAll([instance])}`,
+        text: 'Replaces the root disk with a new one from an image. The settings and the volumes stay.',
+        prompts: [
+          {
+            name: 'image',
+            label: 'Image',
+            initial: instance.spec.image ?? '',
+            suggest: () => listNames(images, instance.metadata.namespace),
+          },
+        ],
+        confirm: 'Continue',
+        async run({ values: { image } }) {
+          const intent = { verb: 'Rebuild', subject: nameAll([instance]) };
+          openObject(
+            operations,
+            await create(operations, buildOperation(instance, { action: 'Rebuild', image }), intent),
+          );
+        },
+      }),
+  },
+];
