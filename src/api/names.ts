@@ -46,6 +46,8 @@ export const contactAnnotation = 'muster.dev/contact';
 
 /** An annotation on an object that Muster applied: the manifest file that it comes from. */
 export const manifestAnnotation = 'muster.dev/manifest';
+/** The annotation with the digest of the manifest that was last applied to an initial (`seed`) object. */
+export const seedAnnotation = 'muster.dev/manifest-sha256';
 /** An annotation with the values as a client of LXD's API wrote them, where the spec spells them differently. */
 export const spellingsAnnotation = 'muster.dev/lxd-spellings';
 /** Names the tool that manages an object. Muster's value is `managedByMuster`. */

@@ -1,6 +1,6 @@
 import { isApiError } from '../api/api-error.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { manifestAnnotation } from '../api/names.ts';
+import { manifestAnnotation, seedAnnotation } from '../api/names.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
 import { isJsonObject } from '../base/json-object.ts';
 import { sha256Hex } from '../base/sha256-hex.ts';
@@ -8,8 +8,6 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { isSameRequest } from '../runtime/commit.ts';
 
 export const manifestFieldManager = 'muster-manifests';
-/** The annotation with the digest of the manifest that was last applied to an initial (`seed`) object. */
-const seedAnnotation = 'muster.dev/manifest-sha256';
 
 /** Which side wins when a user has changed a field that the file also sets. */
 export type ManifestPolicy =

@@ -5,6 +5,7 @@ import type { RestrictionSpec } from '../../src/api/generated/restriction.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { asObject, asText, valueAt } from '../../src/base/json-object.ts';
 import { listObjects } from './objects.ts';
+import { may } from './rights.ts';
 
 type Amounts = Partial<Record<'cpu' | 'memory', string | undefined>>;
 
@@ -39,10 +40,12 @@ export function readLimits(namespace: string | undefined): Limits {
   };
 }
 
+/** The API exempts a user who could change any Restriction. */
 export function whyRestricted(
   { metadata: { namespace } }: KubernetesObject,
   rule: 'backups' | 'snapshots',
 ): string | undefined {
+  if (may({ verb: 'update', resource: restrictions }) === true) return undefined;
   const isForbidden = listObjects(restrictions, namespace).items.some(
     ({ spec }) => withDefaults(spec)[rule] !== true,
   );

@@ -1,8 +1,8 @@
-import { formatPath, type Change } from '../model/changes.ts';
+import { isJsonObject } from '../../src/base/json-object.ts';
+import { formatPath, listFineChanges, type Change } from '../model/changes.ts';
 import { findManagers, type FieldOwner } from '../model/owners.ts';
 import { formatValue } from '../model/words.ts';
 import { SmallTable } from '../widgets/parts.tsx';
-import { summarize } from '../model/form-texts.ts';
 
 export function ChangeTable({
   changes,
@@ -20,9 +20,16 @@ export function ChangeTable({
           <p class="hint">Managed by {managers.join(', ')}, which may overwrite this change</p>
         )}
       </>,
-      before !== undefined && <del>{summarize(before, Infinity) || formatValue(before)}</del>,
-      after !== undefined && <ins>{summarize(after, Infinity) || formatValue(after)}</ins>,
+      before !== undefined && <del>{describe(before)}</del>,
+      after !== undefined && <ins>{describe(after)}</ins>,
     ];
   });
   return <SmallTable heads={['Field', 'Current', 'New']} rows={rows} empty="No changes." />;
+}
+
+/** An object, such as a removed device, gets a line for each field. */
+function describe(value: unknown) {
+  const fields = isJsonObject(value) ? listFineChanges({}, value) : [];
+  if (fields.length === 0) return formatValue(value);
+  return fields.map(({ path, after }) => <p>{`${formatPath(path)}: ${formatValue(after)}`}</p>);
 }

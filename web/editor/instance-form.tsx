@@ -33,7 +33,8 @@ export function InstanceForm({ isNew = false, isTemplate = false, ...form }: Ins
   const type = valueAt(edited, ['spec', 'type']) ?? 'container';
   const isVm = type === 'virtual-machine';
   const { namespace } = edited.metadata;
-  const { defaults } = readLimits(namespace);
+  // A LimitRange gives its defaults only to a new instance.
+  const { defaults } = readLimits(isNew || isTemplate ? namespace : undefined);
   const limit = (name: 'cpu' | 'memory', ofVm: string): string =>
     defaults[name] ?? (isVm ? ofVm : 'Unlimited');
   const profiles = listProfilesOf(edited);

@@ -1,3 +1,4 @@
+import { operations } from '../../src/api/generated/resources.ts';
 import {
   levelOfEffects,
   planLevels,
@@ -6,6 +7,8 @@ import {
   type Plan,
   type PlannedObject,
 } from '../../src/api/plan.ts';
+import { asObject, asText, valueAt } from '../../src/base/json-object.ts';
+import { isSameResource } from './kinds.ts';
 import type { Write } from './writes.ts';
 
 /** What a set of writes would do. */
@@ -23,6 +26,30 @@ export function findHarm({ types }: Effects): Harm {
   const isDisruptive = (type: EffectType): boolean =>
     type === 'DoesNotFit' || levelOfEffects([type]) === 'disruption';
   return [...types].some(isDisruptive) ? 'disruption' : 'none';
+}
+
+/**
+ * Adds the erasures of Operations that the plan has not reported. It leaves out an overwrite, and an instance that is blocked
+ * now, whose disk is erased once that ends.
+ */
+export function withRequestedErasures(plan: Effects, writes: readonly Write[]): Effects {
+  const requested = writes.flatMap(({ action, resource, object }): readonly PlannedObject[] => {
+    if (action === 'Delete' || action === 'Patch' || !isSameResource(resource, operations)) return [];
+    const spec = asObject(valueAt(object, ['spec']));
+    const isOverwrite = spec['overwrite'] === true;
+    if (!isOverwrite && spec['action'] !== 'Rebuild' && spec['action'] !== 'Restore') return [];
+    const name = asText(valueAt(spec, ['to', 'name']) ?? valueAt(spec, ['of', 'name']));
+    const { namespace = '' } = object.metadata;
+    const isReported = plan.objects.some(
+      (one) =>
+        one.name === name && one.namespace === namespace && one.effects.some(({ type }) => type === 'Erase'),
+    );
+    const effects = [{ type: 'Erase', message: 'its current data is replaced' }] as const;
+    const kind = asText(valueAt(spec, ['of', 'kind']));
+    return isReported ? [] : [{ apiVersion: resource.apiVersion, kind, namespace, name, effects }];
+  });
+  if (requested.length === 0) return plan;
+  return { ...plan, objects: [...requested, ...plan.objects], types: new Set([...plan.types, 'Erase']) };
 }
 
 export function findRefusal(

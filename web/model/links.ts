@@ -11,7 +11,7 @@ import {
 
 export const root = webPaths.page;
 
-export type Query = Readonly<Record<string, string | undefined>>;
+export type Query = Readonly<Record<string, string | readonly string[] | undefined>>;
 
 /** URL names for kinds whose API plural is not the familiar word, or is already taken. */
 const slugs = new Map([
@@ -23,7 +23,7 @@ const slugs = new Map([
 ]);
 
 export function formatQuery(query: Query): string {
-  const given = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined);
+  const given = Object.entries(query).flatMap(([key, value = []]) => [value].flat().map((one) => [key, one]));
   return new URLSearchParams(given).toString();
 }
 

@@ -55,6 +55,19 @@ export function toDelete<T extends KubernetesObject>(resource: Resource<T>, obje
 export function toPlanChange({ action, resource: { apiVersion, kind }, object, patch }: Write): PlanChange {
   if (action === 'Apply' || action === 'Create') return { action, object };
   const { name, namespace } = object.metadata;
-  const metadata = { ...asObject(asObject(patch)['metadata']), name, ...(namespace && { namespace }) };
-  return { action, object: { ...patch, apiVersion, kind, metadata } };
+  const { annotations, ...changed } = asObject(asObject(patch)['metadata']);
+  // A plan takes no null in place of the whole map.
+  const removed = Object.fromEntries(
+    Object.keys(object.metadata.annotations ?? {}).map((key) => [key, null]),
+  );
+  const metadata = {
+    ...changed,
+    ...(annotations !== undefined && { annotations: annotations ?? removed }),
+    name,
+    ...(namespace && { namespace }),
+  };
+  return {
+    action,
+    object: { ...patch, apiVersion, kind, metadata: metadata as KubernetesObject['metadata'] },
+  }; // a patch has nulls
 }

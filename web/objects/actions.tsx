@@ -2,6 +2,7 @@ import { Ellipsis, Pencil, Trash2 } from 'lucide';
 
 import { gitRepositoryLabel } from '../../src/api/cluster/git.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
+import { manifestAnnotation, seedAnnotation } from '../../src/api/names.ts';
 import { formatKey } from '../../src/api/resource.ts';
 import { navigate, pathname, openObject } from '../api/address.ts';
 import { nameClearly } from '../api/namespace.ts';
@@ -165,6 +166,12 @@ function Consequences({ resource, objects, loses }: ConsequencesProps) {
   const users =
     objects.length > maxNames ? [] : objects.flatMap((object) => listUsers(referTo(resource, object)));
   const repository = objects.map(({ metadata }) => metadata.labels?.[gitRepositoryLabel]).find(Boolean);
+  // An initial object stays deleted.
+  const manifest = objects
+    .map(({ metadata: { annotations = {} } }) =>
+      annotations[seedAnnotation] === undefined ? annotations[manifestAnnotation] : undefined,
+    )
+    .find(Boolean);
   const some = (names: readonly string[]): string =>
     names.slice(0, maxNames).join(', ') + (names.length > maxNames ? ', …' : '');
   return (
@@ -184,6 +191,9 @@ function Consequences({ resource, objects, loses }: ConsequencesProps) {
         <Notice tone="warn">
           The next sync recreates it unless you also remove it from Git repository {repository}.
         </Notice>
+      )}
+      {repository === undefined && manifest !== undefined && (
+        <Notice tone="warn">It is recreated as long as it is in the manifest {manifest}.</Notice>
       )}
     </>
   );

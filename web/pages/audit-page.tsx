@@ -9,6 +9,7 @@ import { readAudit, type AuditReading } from '../api/audit.ts';
 import { namespace } from '../api/namespace.ts';
 import { describeError } from '../api/request.ts';
 import { may } from '../api/rights.ts';
+import { readAuditFilter } from '../model/audit-filter.ts';
 import { capitalize } from '../model/words.ts';
 import { Button } from '../widgets/button.tsx';
 import { Loading } from '../widgets/lazy.tsx';
@@ -37,10 +38,8 @@ const hourMs = 3_600_000;
 /** The filters are in the URL. The log has no watch, so it is read again on request. */
 export function AuditPage() {
   const [answer, readings] = [useSignal<Answer<AuditReading>>({}), useSignal(0)];
-  const filter = Object.fromEntries(
-    [...Object.keys(texts), 'denied'].map((key) => [key, readQuery(key) || undefined]),
-  );
-  const [scope, hours] = [namespace.value, Number(readQuery('hours')) || 1];
+  const { scope, filter } = readAuditFilter(readQuery, namespace.value);
+  const hours = Number(readQuery('hours')) || 1;
   // A tenant's namespace is known only once the permissions are.
   const isScoped = may({ verb: 'list', resource: instances }) !== undefined;
   useEffect(() => {

@@ -3,8 +3,17 @@ import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 import { root } from '../../../scripts/root.ts';
+import type { OperationSpec } from '../../../src/api/generated/operation.ts';
+import { instances, operations } from '../../../src/api/generated/resources.ts';
 import type { EffectType } from '../../../src/api/plan.ts';
-import { findHarm, listConsequences, type Effects } from '../../../web/model/effects.ts';
+import {
+  findHarm,
+  listConsequences,
+  withRequestedErasures,
+  type Effects,
+} from '../../../web/model/effects.ts';
+import { toCreate, toPatch, toPlanChange } from '../../../web/model/writes.ts';
+import { buildInstance } from '../../support/build-objects.ts';
 
 const directory = path.join(root, 'web');
 const listUsers = (pattern: RegExp): readonly string[] =>
@@ -63,6 +72,28 @@ describe('web: the path of a write', () => {
       cases.map((types) => findHarm(effectsOf(types))),
       ['none', 'disruption', 'disruption', 'erasure'],
     );
+  });
+
+  it('treats an overwrite, and a rebuild that the plan does not report, as erasures', () => {
+    const harmOf = (spec: Omit<OperationSpec, 'of'>) => {
+      const write = toCreate(operations, {
+        metadata: { name: 'op' },
+        spec: { ...spec, of: { kind: 'Instance', name: 'db' } },
+      });
+      return findHarm(withRequestedErasures(effectsOf(), [write]));
+    };
+    const specs = [
+      { action: 'Rebuild' },
+      { action: 'RestoreBackup', overwrite: true },
+      { action: 'RestoreBackup' },
+    ] as const;
+    assert.deepEqual(specs.map(harmOf), ['erasure', 'erasure', 'none']);
+  });
+
+  it('plans the removal of all annotations as that of each', () => {
+    const instance = buildInstance('db', { annotations: { a: 'b' } });
+    const { object } = toPlanChange(toPatch(instances, instance, { metadata: { annotations: null } }));
+    assert.deepEqual(object.metadata.annotations, { a: null });
   });
 
   it('shows erasures first, with one row for each object', () => {

@@ -8,6 +8,7 @@ import { snapshotSources } from '../../../src/api/storage/snapshot-source.ts';
 import { openObject } from '../../api/address.ts';
 import { listNames } from '../../api/objects.ts';
 import { formatSize, spellOut } from '../../model/words.ts';
+import { checkNewName } from '../../objects/check-name.ts';
 import { fieldColumn, timeColumn } from '../../objects/columns.tsx';
 import { create } from '../../objects/commit.tsx';
 import type { View } from '../../objects/view.ts';
@@ -22,6 +23,7 @@ function askToRestore({ metadata, spec: { of, reason } }: TrashItem): void {
     prompts: [{ name: 'name', label: 'Name', initial: isTaken ? `${of.name}-restored` : of.name }],
     confirm: 'Restore',
     async run({ values: { name } }) {
+      checkNewName(snapshotSources[of.kind], of.namespace, name);
       // The item of a deleted namespace is kept in the system namespace.
       const trashItem = {
         name: metadata.name,

@@ -1,6 +1,7 @@
 import { Hammer, TextCursorInput } from 'lucide';
 
-import { ignoreReasons } from '../../../src/api/api-error.ts';
+import { isApiError } from '../../../src/api/api-error.ts';
+import { isTrue } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import { images, instances, operations } from '../../../src/api/generated/resources.ts';
 import { buildRenamed, findRenameLoss } from '../../../src/api/instance/build-renamed.ts';
@@ -12,22 +13,37 @@ import { sleep } from '../../api/request.ts';
 import { toPatch } from '../../model/writes.ts';
 import { inNamespace } from '../../objects/actions.tsx';
 import { nameAll } from '../../objects/change.ts';
+import { checkNewName } from '../../objects/check-name.ts';
 import { commit, create } from '../../objects/commit.tsx';
 import type { Action } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
 
 const renameMs = 15 * 60_000;
 
+/** Returns undefined once the instance is gone. While the member does not answer, it counts as unchanged. */
+function readSame(instance: Instance): Promise<Instance | undefined> {
+  return readObject(instances, instance.metadata).then(
+    (found) => (found.metadata.uid === instance.metadata.uid ? found : undefined),
+    (error: unknown) => (isApiError(error, 'NotFound') ? undefined : instance),
+  );
+}
+
 async function rename(former: Instance, name: string): Promise<void> {
+  checkNewName(instances, former.metadata.namespace, name);
   const renamed = await create(instances, buildRenamed(former, name), {
     verb: 'Rename',
     subject: nameAll([former]),
   });
   openObject(instances, renamed);
-  const isLeft = async (): Promise<boolean> =>
-    (await readObject(instances, former.metadata).catch(ignoreReasons('NotFound')))?.metadata.uid ===
-    former.metadata.uid;
-  for (const endMs = performance.now() + renameMs; await isLeft(); await sleep(1_000))
+  const hasEnded = async (): Promise<boolean> => {
+    const [left, heir] = await Promise.all([former, renamed].map(readSame));
+    if (heir === undefined || isTrue(heir.status, 'Stalled'))
+      throw new Error(
+        `${former.metadata.name} was not renamed: ${heir ? `see why ${name} is stalled` : `${name} was deleted`}`,
+      );
+    return left === undefined;
+  };
+  for (const endMs = performance.now() + renameMs; !(await hasEnded()); await sleep(1_000))
     if (performance.now() > endMs)
       throw new Error(`${name} has not taken over from ${former.metadata.name} yet; its page says why`);
   // An instance with this field is not healed, and its manifest would take over the next instance with the old name.

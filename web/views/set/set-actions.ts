@@ -3,11 +3,14 @@ import { Pause, Play, RefreshCw, RotateCw, Scaling, Undo2 } from 'lucide';
 import type { InstanceSet, InstanceSetStatusRevision } from '../../../src/api/generated/instance-set.ts';
 import { instanceSets } from '../../../src/api/generated/resources.ts';
 import { retryAnnotation } from '../../../src/api/instance/set-marks.ts';
-import { isSame, listChanges, toMergePatch } from '../../model/changes.ts';
+import { isSame, listChanges } from '../../model/changes.ts';
+import { toChange } from '../../model/writes.ts';
 import { inNamespace } from '../../objects/actions.tsx';
 import { changeAll, nameAll } from '../../objects/change.ts';
+import { commit } from '../../objects/commit.tsx';
 import type { Action } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
+import { report } from '../../widgets/toasts.tsx';
 
 const usual = { right: { verb: 'patch' } };
 
@@ -23,9 +26,23 @@ export function whyPaused({ spec }: InstanceSet): string | undefined {
   return spec.paused === true ? 'The set is paused. Resume it first.' : undefined;
 }
 
-export function rollBack(set: InstanceSet, { revision, template }: InstanceSetStatusRevision): Promise<void> {
-  const patch = toMergePatch(listChanges(set.spec.template, template, ['spec', 'template']));
-  return change(set, 'Roll back', `Rolling out revision ${revision} of`, patch);
+/** Fails if the template changes meanwhile, because the patch would then give a mix of two revisions. */
+export async function rollBack(
+  set: InstanceSet,
+  { revision, template }: InstanceSetStatusRevision,
+): Promise<void> {
+  const [path, before] = [['spec', 'template'], set.spec.template];
+  const write = toChange(instanceSets, set, listChanges(before, template, path));
+  await commit({ ...write, changes: [{ path, before, after: template }] }, { verb: 'Roll back' });
+  report({ text: `Rolling out revision ${revision} of ${nameAll([set])}.` });
+}
+
+function hasFailed(set: InstanceSet): boolean {
+  const { metadata, spec, status: { revisions, rollout } = {} } = set;
+  if (rollout === undefined || rollout.phase === 'Updating' || spec.updateStrategy?.type !== 'InPlace')
+    return false;
+  const isOfTemplate = revisions?.some((one) => one.hash === rollout.hash && isCurrent(set, one)) === true;
+  return isOfTemplate && metadata.annotations?.[retryAnnotation] !== rollout.id;
 }
 
 /** After several failed templates, the one to return to is the last that worked. */
@@ -97,7 +114,7 @@ export const setActions: readonly Action<InstanceSet>[] = [
     ...usual,
     label: 'Retry rollout',
     icon: RefreshCw,
-    applies: ({ status }) => status?.rollout !== undefined && status.rollout.phase !== 'Updating',
+    applies: hasFailed,
     whyNot: whyPaused,
     run: ([set]) =>
       change(set, 'Retry', 'Retrying', {

@@ -20,6 +20,7 @@ import { askToWrite, commit } from '../../objects/commit.tsx';
 import type { Operation } from '../../../src/api/generated/operation.ts';
 import { linkToPage } from '../../model/links.ts';
 import { referTo } from '../../model/kinds.ts';
+import { checkNewName } from '../../objects/check-name.ts';
 import { timeColumn } from '../../objects/columns.tsx';
 import type { ObjectTab, View } from '../../objects/view.ts';
 import { ask } from '../../widgets/ask.tsx';
@@ -63,8 +64,10 @@ function askToRestore(choice: Choice): void {
     ],
     confirm: 'Restore',
     // The Operation's page shows the progress, and then links to the result.
-    run: async ({ values: { name } }) =>
-      openObject(operations, await commit(toRestore(choice, name), { verb: 'Restore', subject: name })),
+    async run({ values: { name } }) {
+      checkNewName(snapshotSources[item.kind], point.metadata.namespace, name);
+      openObject(operations, await commit(toRestore(choice, name), { verb: 'Restore', subject: name }));
+    },
   });
 }
 
