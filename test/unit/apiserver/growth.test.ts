@@ -29,7 +29,9 @@ const admin = { name: 'admin', groups: [] };
 
 function buildPlaced(index: number, memory = '1GiB') {
   const spec = { resources: { memory }, envFrom: [{ secretRef: { name: `s${index}` } }] };
-  const status = { member: `n${index % membersCount}`, imageDigest: 'sha256:0' };
+  const member = `n${index % membersCount}`;
+  const placement = { member, passedOver: [{ reason: 'has the same score', members: ['n1'], count: 1 }] };
+  const status = { member, placement, imageDigest: 'sha256:0' };
   return buildInstance(`i${index}`, { spec, status });
 }
 

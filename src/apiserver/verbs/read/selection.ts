@@ -44,7 +44,7 @@ export function parseSelection(query: URLSearchParams, kind: ResourceKind): Sele
 /**
  * Returns strings that the stored JSON of every selected object contains, so that other objects need not be decoded. Each
  * member watches its own instances, and would otherwise decode those of all other members too. Built-in kinds get none,
- * because they may be stored in another form.
+ * because they may be stored in another form. A mark includes the key, because `status.placement` names every member.
  */
 function listMarks(fields: FieldSelector, { builtIn, schema }: ServedKind): readonly string[] {
   return fields
@@ -52,7 +52,7 @@ function listMarks(fields: FieldSelector, { builtIn, schema }: ServedKind): read
       ({ field, isEqual, value }) =>
         !builtIn && isEqual && value !== '' && isStoredText(schema, field.split('.')),
     )
-    .map(({ value }) => JSON.stringify(value));
+    .map(({ field, value }) => `${JSON.stringify(field.split('.').at(-1))}:${JSON.stringify(value)}`);
 }
 
 /** Whether the field is a string that no default can supply. */
