@@ -47,7 +47,7 @@ export function whyRestricted(
 ): string | undefined {
   if (may({ verb: 'update', resource: restrictions }) === true) return undefined;
   const isForbidden = listObjects(restrictions, namespace).items.some(
-    ({ spec }) => withDefaults(spec)[rule] !== true,
+    ({ spec }) => !withDefaults(spec)[rule],
   );
   const what = rule === 'backups' ? 'exports and publishing' : 'snapshots';
   return isForbidden ? `The Restriction of namespace ${namespace ?? ''} does not allow ${what}.` : undefined;

@@ -20,6 +20,8 @@ const clusterDefaults = {
   imagesCacheExpiryDays: 10,
   joinTokenExpiry: '3H',
   zonePort: 8_853,
+  tunnelEncryption: 'none',
+  wireGuardPort: 51_821,
 };
 
 describe('api/defaults', () => {

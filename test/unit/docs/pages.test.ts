@@ -30,7 +30,7 @@ describe('docs: what pages tell a reader to type', function () {
       'docs/how-to/ovn.md: 2',
       'docs/how-to/production.md: 3',
       'docs/how-to/restore-files.md: 3',
-      'docs/how-to/shutdown.md: 2',
+      'docs/how-to/shutdown.md: 3',
       'docs/how-to/virtual-machines.md: 1',
       'docs/how-to/zfs.md: 2',
       'docs/reference/lxd-api/access.md: 5',

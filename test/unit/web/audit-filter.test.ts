@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readAuditFilter } from '../../../web/model/audit-filter.ts';
 import { formatQuery } from '../../../web/model/links.ts';
 
-function read(typed, namespace) {
+function read(typed: Record<string, string>, namespace?: string) {
   const { scope, filter } = readAuditFilter((key) => typed[key] ?? '', namespace);
   return [scope, formatQuery(filter)];
 }

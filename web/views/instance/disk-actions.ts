@@ -43,9 +43,12 @@ async function rename(former: Instance, name: string): Promise<void> {
       );
     return left === undefined;
   };
-  for (const endMs = performance.now() + renameMs; !(await hasEnded()); await sleep(1_000))
+  const endMs = performance.now() + renameMs;
+  while (!(await hasEnded())) {
     if (performance.now() > endMs)
       throw new Error(`${name} has not taken over from ${former.metadata.name} yet; its page says why`);
+    await sleep(1_000);
+  }
   // An instance with this field is not healed, and its manifest would take over the next instance with the old name.
   await commit(toPatch(instances, renamed, { spec: { renamedFrom: null } }), { verb: 'Rename' });
 }
