@@ -1,8 +1,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 
-import type { AuditEntry } from '../../src/api/access/audit.ts';
-import { instances } from '../../src/api/generated/resources.ts';
+import { auditEvents, type AuditEntry } from '../../src/api/access/audit.ts';
 import { readQuery, setQuery } from '../api/address.ts';
 import type { Answer } from '../api/asked.ts';
 import { readAudit, type AuditReading } from '../api/audit.ts';
@@ -10,6 +9,7 @@ import { namespace } from '../api/namespace.ts';
 import { describeError } from '../api/request.ts';
 import { may } from '../api/rights.ts';
 import { readAuditFilter } from '../model/audit-filter.ts';
+import { describeLack } from '../model/rules.ts';
 import { capitalize } from '../model/words.ts';
 import { Button } from '../widgets/button.tsx';
 import { Loading } from '../widgets/lazy.tsx';
@@ -40,10 +40,10 @@ export function AuditPage() {
   const [answer, readings] = [useSignal<Answer<AuditReading>>({}), useSignal(0)];
   const { scope, filter } = readAuditFilter(readQuery, namespace.value);
   const hours = Number(readQuery('hours')) || 1;
-  // A tenant's namespace is known only once the permissions are.
-  const isScoped = may({ verb: 'list', resource: instances }) !== undefined;
+  const right = { verb: 'list', resource: auditEvents, namespace: scope };
+  const isAllowed = may(right);
   useEffect(() => {
-    if (!isScoped) return undefined;
+    if (isAllowed !== true) return undefined;
     let isCurrent = true;
     answer.value = {};
     readAudit(scope, filter, hours * hourMs).then(
@@ -51,8 +51,9 @@ export function AuditPage() {
       (error: unknown) => isCurrent && (answer.value = { error }),
     );
     return () => void (isCurrent = false);
-  }, [JSON.stringify(filter), scope, isScoped, hours, readings.value]);
-  const { value, error } = answer.value;
+  }, [JSON.stringify(filter), scope, isAllowed, hours, readings.value]);
+  const { value, error }: Answer<AuditReading> =
+    isAllowed === false ? { error: new Error(describeLack(right)) } : answer.value;
   return (
     <div class="stack">
       <form
