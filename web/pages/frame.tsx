@@ -54,7 +54,7 @@ export function Frame() {
 
 /** An error boundary, so that an object that breaks a view does not also end the shells in the dock. */
 function Guarded() {
-  const [error] = useErrorBoundary(reportError) as [unknown, unknown]; // whatever was thrown
+  const [error] = useErrorBoundary((thrown) => reportError(thrown)) as [unknown, unknown]; // whatever was thrown
   if (error === undefined) return <RoutedPage />;
   return (
     <div class="page">

@@ -1,6 +1,11 @@
 import type { Operation } from '../../src/api/generated/operation.ts';
-import { images, instances, operations, restorePoints } from '../../src/api/generated/resources.ts';
-import { snapshotSources } from '../../src/api/storage/snapshot-source.ts';
+import {
+  images,
+  instances,
+  operations,
+  restorePoints,
+  storageVolumes,
+} from '../../src/api/generated/resources.ts';
 import { refer, type Reference } from '../model/kinds.ts';
 import { capitalize, spellOut, spellWithin } from '../model/words.ts';
 import { fieldColumn } from '../objects/columns.tsx';
@@ -8,8 +13,8 @@ import type { View } from '../objects/view.ts';
 import { Ago, Card, Facts, Notice, ObjectLink } from '../widgets/parts.tsx';
 
 function referToResult({ metadata: { namespace }, spec: { action, of, to } }: Operation): Reference {
-  const created = { Copy: instances, Publish: images };
-  const resource = action === 'Copy' || action === 'Publish' ? created[action] : snapshotSources[of.kind];
+  const source = of.kind === 'StorageVolume' ? storageVolumes : instances;
+  const resource = action === 'Publish' ? images : source;
   return refer(resource, to?.name ?? of.name, namespace);
 }
 
