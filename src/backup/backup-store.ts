@@ -7,7 +7,7 @@ export interface ByteRange {
 }
 
 export interface TreeFile {
-  /** Relative to the listed directory. */
+  /** The file's path, relative to the listed directory. */
   readonly path: string;
   readonly sizeBytes: number;
 }

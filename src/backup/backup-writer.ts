@@ -17,7 +17,7 @@ export interface BackupWriter {
   /** Whether the writer may save a disk at the same time as the store or an image. */
   readonly isConcurrent: boolean;
   saveStore(archive: Buffer, transfer: Transfer): Promise<StoredFile>;
-  /** An image has no snapshot. */
+  /** Saves the content of an instance, volume or image. `snapshot` is undefined for an image. */
   saveItem(subject: Subject, snapshot: Snapshot | undefined, transfer: Transfer): Promise<SavedContent>;
 }
 

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { lstat, mkdir, open, readdir, rename, rm, rmdir, statfs, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -5,18 +6,21 @@ import { pipeline } from 'node:stream/promises';
 import { openWithoutLinks, pathIn } from '../base/open-without-links.ts';
 import { ignoreCodes, systemCodeOf } from '../base/system-code-of.ts';
 import type { BackupStore, TreeFile } from './backup-store.ts';
-import { hashUncached } from './hash-uncached.ts';
 
 const bufferBytes = 1024 * 1024;
 // The read size stays below the threshold at which musterd's malloc maps new pages for each block.
 const readBytes = 192 * 1024;
 const maxAttempts = 20;
-const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
+const { O_DIRECT, O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
 
 interface Root {
   readonly place: string;
   readonly resolved: string | undefined;
 }
+
+declare const WebAssembly: { Memory: new (pages: { initial: number }) => { readonly buffer: ArrayBuffer } };
+
+const idleBuffers: Uint8Array[] = [];
 
 /**
  * Opens a backup store in a directory. The directory itself is never created: if it is missing, a disk is probably not
@@ -165,4 +169,28 @@ async function listTree(root: Root, directory: string): Promise<readonly TreeFil
       files.push({ path: join(name, path), sizeBytes });
   }
   return files;
+}
+
+/**
+ * Returns the SHA-256 of the file as the disk or file server has it, bypassing the page cache. Undefined if the file
+ * system has no direct I/O.
+ */
+async function hashUncached(path: string, signal: AbortSignal): Promise<string | undefined> {
+  // Direct I/O needs aligned memory, which only WebAssembly guarantees. 16 WebAssembly pages are 1 MiB.
+  const buffer = idleBuffers.pop() ?? new Uint8Array(new WebAssembly.Memory({ initial: 16 }).buffer);
+  const read = async (): Promise<string> => {
+    await using file = await open(path, O_RDONLY | O_DIRECT | O_NOFOLLOW | O_NONBLOCK);
+    const hash = createHash('sha256');
+    // A read after the end would be unaligned.
+    for (let { size } = await file.stat(); size > 0;) {
+      signal.throwIfAborted();
+      const { bytesRead } = await file.read(buffer);
+      hash.update(buffer.subarray(0, bytesRead));
+      size = bytesRead === 0 ? 0 : size - bytesRead;
+    }
+    return hash.digest('hex');
+  };
+  return read()
+    .catch(ignoreCodes('EINVAL'))
+    .finally(() => idleBuffers.push(buffer));
 }

@@ -4,7 +4,7 @@ import type { Chunks } from './backup-store.ts';
 
 export interface Measured {
   readonly chunks: Chunks;
-  /** Call it once, after the last chunk. */
+  /** Returns the digest and size of the stream. Must be called once, after the last chunk. */
   readonly finish: () => { readonly digest: string; readonly sizeBytes: number };
 }
 

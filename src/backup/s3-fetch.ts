@@ -1,6 +1,7 @@
+import { createHmac } from 'node:crypto';
 import { fetchOutbound } from '../base/net/outbound/fetch-outbound.ts';
 import { briefLine } from '../base/plain-line.ts';
-import { addSessionToken, type SignedRequest } from './s3-session-token.ts';
+import { sha256Hex } from '../base/sha256-hex.ts';
 import type { BucketAccess } from './backup-store.ts';
 
 // The server sends nothing while it receives a part, and may send nothing while it joins the parts.
@@ -9,6 +10,16 @@ const idleMs = { reading: 60_000, writing: 15 * 60_000 };
 const maxXmlBytes = 16 * 1024 * 1024;
 // S3 sends spaces ahead of the result to keep the connection open.
 const rootPattern = /^(?:\s|<\?[^>]*>|<!--[^>]*>)*<(\w+)/;
+
+const tokenHeader = 'x-amz-security-token';
+const authorizationPattern = /^(\S+) Credential=(.+?\/(\d{8}\/.+)), SignedHeaders=(\S+), Signature=/;
+
+export interface SignedRequest {
+  readonly method: string;
+  /** The URL with its query sorted and escaped by `encodeURIComponent`, as s3mini writes it. */
+  readonly url: URL;
+  readonly headers: Headers;
+}
 
 /** An error that S3 sent with a status of success, because it had sent the status before it knew the outcome. */
 export class EmbeddedS3Error extends Error {
@@ -66,4 +77,37 @@ async function checkResult({ method, url }: SignedRequest, response: Response): 
 
 function isWhole(xml: string, root: string | undefined): boolean {
   return root !== undefined && new RegExp(`</${root}\\b|<${root}\\b[^>]*/>`, 'i').test(xml);
+}
+
+/**
+ * Returns the headers of a request that s3mini has signed, with the session token added and the signature (SigV4) computed
+ * again. S3 requires the token to be signed, and s3mini takes no extra header for listing, deleting or completing an upload.
+ */
+export function addSessionToken(request: SignedRequest, token: string, secretAccessKey: string): Headers {
+  const { method, url } = request;
+  const headers = new Headers(request.headers);
+  headers.set(tokenHeader, token);
+  const [, algorithm = '', credential = '', scope = '', signed] =
+    authorizationPattern.exec(headers.get('authorization') ?? '') ?? [];
+  if (signed === undefined) throw new Error('a session token needs an access key and a secret key');
+  const names = [...signed.split(';'), tokenHeader].toSorted();
+  const query = url.search
+    .slice(1)
+    .replaceAll(/[!()*]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`);
+  const canonicalRequest = [
+    ...[method, url.pathname, query],
+    ...names.map((name) => `${name}:${headers.get(name) ?? ''}`),
+    ...['', names.join(';'), headers.get('x-amz-content-sha256')],
+  ].join('\n');
+  const stringToSign = [algorithm, headers.get('x-amz-date'), scope, sha256Hex(canonicalRequest)].join('\n');
+  // SigV4: chain HMACs over the scope's date, region, service and terminator to derive the key, then over the string to sign.
+  const signature = [...scope.split('/'), stringToSign]
+    .reduce(
+      (key, text) => createHmac('sha256', key).update(text).digest(),
+      Buffer.from(`AWS4${secretAccessKey}`),
+    )
+    .toString('hex');
+  const fields = `Credential=${credential}, SignedHeaders=${names.join(';')}, Signature=${signature}`;
+  headers.set('authorization', `${algorithm} ${fields}`);
+  return headers;
 }

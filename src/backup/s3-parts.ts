@@ -14,7 +14,7 @@ export interface PartLimits {
 const s3Limits: PartLimits = { smallBytes: 16 * mebibyte, largeBytes: 168 * mebibyte, maxParts: 10_000 };
 
 export interface Part {
-  /** Valid until the next part is requested. */
+  /** The part's content. The buffer is valid only until the next part is requested. */
   readonly bytes: Buffer;
   readonly isLast: boolean;
 }

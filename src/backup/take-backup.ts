@@ -1,17 +1,23 @@
 import { buffer } from 'node:stream/consumers';
 import { backupLabel } from '../api/cluster/backup.ts';
 import { humanizeBytes } from '../api/formats/quantity.ts';
+import type { Instance } from '../api/generated/instance.ts';
 import { images, instances, profiles, snapshots, storageVolumes } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import { describeError } from '../base/describe-error.ts';
 import { briefLine } from '../base/plain-line.ts';
 import { repeat } from '../base/repeat.ts';
-import { nameSubject, type BackupIndex, type BackupItem, type BackupLabel } from './backup-index.ts';
+import {
+  nameSubject,
+  type BackupIndex,
+  type BackupItem,
+  type BackupLabel,
+  type Subject,
+} from './backup-index.ts';
 import type { Chunks } from './backup-store.ts';
 import type { BackupWriter } from './backup-writer.ts';
 import { captureGroup } from './capture/capture-group.ts';
 import { groupSubjects, type Group, alternateNamespaces } from './capture/group-subjects.ts';
-import { explainAbsence } from './explain-absence.ts';
 import { isRemnant, listWanted, type Selection, type Wanted } from './list-wanted.ts';
 import type { ContentDeps } from './open-content.ts';
 import { getSubject } from './subject-access.ts';
@@ -221,4 +227,25 @@ async function removeSnapshots(
   const { items } = await clusterApi.list(snapshots, { labelSelector: `${backupLabel}=${schedule}` }, signal);
   for (const { metadata } of items.filter((one) => one.metadata.deletionTimestamp === undefined))
     await clusterApi.delete(snapshots, metadata, {}, signal);
+}
+
+/**
+ * Returns why a backup lacks an instance that disappeared during the run, or undefined if it was simply deleted. A rename
+ * replaces the object, and after two renames nothing records the first name. So any newly renamed instance in the namespace
+ * may be the missing one.
+ */
+function explainAbsence(
+  { namespace }: Subject,
+  instances: readonly Instance[],
+  atStart: readonly Subject[],
+): string | undefined {
+  const known = new Set(atStart.map(({ uid }) => uid));
+  const heir = instances.find(
+    ({ metadata, status }) =>
+      metadata.namespace === namespace && status?.renamedFrom !== undefined && !known.has(metadata.uid ?? ''),
+  );
+  return (
+    heir &&
+    `it may have been renamed to ${heir.metadata.name} during the backup; the next backup will include it`
+  );
 }

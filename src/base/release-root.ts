@@ -16,5 +16,5 @@ export function findReleaseRoot(moduleUrl: string): string {
 /** Returns the version from package.json, the only place where it is stored. */
 export function readVersion(): string {
   const text = readFileSync(path.join(findReleaseRoot(import.meta.url), 'package.json'), 'utf8');
-  return (JSON.parse(text) as { readonly version: string }).version; // our own file
+  return (JSON.parse(text) as { readonly version: string }).version; // the file is part of this release
 }

@@ -67,7 +67,7 @@ async function adopt(connection: ClusterConnection, stray: FoundStray): Promise<
       `${member} has not reported the spec of ${what}: look for its record in records/instances/${stray.id}.json on that host`,
     );
   }
-  const lost = JSON.parse(manifest) as Instance; // its host stored it from the API
+  const lost = JSON.parse(manifest) as Instance; // the host saved the Instance as the API returned it
   const annotations = { ...lost.metadata.annotations, [restoreAnnotation]: 'true' };
   // Use the name that was listed and chosen, whatever its host has written into the manifest.
   const metadata = { ...lost.metadata, namespace, name, annotations };

@@ -65,9 +65,9 @@ export interface ApplyOptions {
 }
 
 export interface WaitOptions {
-  /** Default `True`. */
+  /** The condition status to wait for. The default is `True`. */
   readonly status?: 'False' | 'True' | 'Unknown';
-  /** Default five minutes. */
+  /** How long to wait. The default is five minutes. */
   readonly timeoutMs?: number;
 }
 

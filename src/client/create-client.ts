@@ -1,12 +1,19 @@
 import { KubeConfig } from '@kubernetes/client-node';
-import { filter, type Observable } from 'rxjs';
+import { filter, Observable, Subject } from 'rxjs';
 import { isApiError } from '../api/api-error.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { defaultNamespace } from '../api/names.ts';
-import { formatKey, resourcePath, type ObjectName, type Resource } from '../api/resource.ts';
-import type { ApplyOptions, Change, Client, ListOptions, Manifest, WatchOptions } from './client.ts';
-import { follow, listObjects } from './follow.ts';
-import { startInformer } from './start-informer.ts';
+import { formatKey, keyOf, resourcePath, type ObjectName, type Resource } from '../api/resource.ts';
+import type {
+  ApplyOptions,
+  Change,
+  Client,
+  Informer,
+  ListOptions,
+  Manifest,
+  WatchOptions,
+} from './client.ts';
+import { follow, listObjects, type Followed } from './follow.ts';
 import { createTransport, requestJson } from './transport.ts';
 import { waitForCondition } from './wait-for.ts';
 
@@ -105,4 +112,42 @@ function scope<T extends ListOptions>(options: T, home: string): T {
 function ignoreMissingObject(error: unknown): undefined {
   if (isApiError(error, 'NotFound') && error.status.details?.name !== undefined) return undefined;
   throw error;
+}
+
+function startInformer<T extends KubernetesObject>(
+  followed: Observable<Followed<T>>,
+  locate: (name: ObjectName | string) => ObjectName,
+): Promise<Informer<T>> {
+  const cache = new Map<string, T>();
+  const live = new Subject<Change<T>>();
+  const changes = new Observable<Change<T>>((subscriber) => {
+    for (const object of [...cache.values()]) subscriber.next({ type: 'ADDED', object });
+    return live.subscribe(subscriber);
+  });
+  return new Promise((resolve, reject: (error: Error) => void) => {
+    const stop = (): void => {
+      subscription.unsubscribe();
+      live.complete();
+    };
+    const subscription = followed.subscribe({
+      next(event) {
+        if (event.type === 'SYNCED') {
+          resolve({
+            changes,
+            stop,
+            get: (name) => cache.get(formatKey(locate(name))),
+            list: () => [...cache.values()],
+          });
+          return;
+        }
+        if (event.type === 'DELETED') cache.delete(keyOf(event.object));
+        else cache.set(keyOf(event.object), event.object);
+        live.next(event);
+      },
+      error(error: Error) {
+        reject(error);
+        live.error(error);
+      },
+    });
+  });
 }

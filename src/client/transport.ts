@@ -6,7 +6,7 @@ export interface Request {
   readonly method: 'DELETE' | 'GET' | 'PATCH';
   readonly path: string;
   readonly query?: Readonly<Record<string, string | undefined>>;
-  /** Sent as a server-side apply. */
+  /** The object to send as a server-side apply. */
   readonly body?: object;
 }
 

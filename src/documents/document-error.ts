@@ -3,7 +3,7 @@ import { UsageError } from '../base/usage-error.ts';
 export interface Place {
   /** The file's name as the user gave it, or `standard input`. */
   readonly file: string;
-  /** Counted from 1. Absent if the whole file is meant. */
+  /** The line number, counted from 1. Absent if the problem concerns the whole file. */
   readonly line?: number;
 }
 

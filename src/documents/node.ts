@@ -18,7 +18,7 @@ export interface SequenceNode extends Required<Place> {
 
 export interface MappingNode extends Required<Place> {
   readonly kind: 'mapping';
-  /** By the text of the key. */
+  /** The mapping's entries, by the text of their keys. */
   readonly entries: ReadonlyMap<string, Entry>;
 }
 

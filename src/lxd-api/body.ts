@@ -22,7 +22,7 @@ export class Body {
     this.json = json;
   }
 
-  /** An empty string is absent too. */
+  /** Returns a string field. An empty string counts as absent. */
   text(name: string): string | undefined {
     return this.#take(name, 'a string', (value) => typeof value === 'string') || undefined;
   }

@@ -142,7 +142,7 @@ export interface OperationOrder {
   readonly mayCancel?: boolean;
   /** Handles `GET /operations/ID/websocket?secret=`, and gives the operation the class `websocket`. */
   readonly connect?: (call: Call, secret: string) => Promise<void>;
-  /** Another server may use its secrets over HTTPS, even if it was started on the Unix socket. */
+  /** Whether another server may use the operation's secrets over HTTPS, even if it was started on the Unix socket. */
   readonly isForServers?: true;
   /** Maps a request with a valid secret to a call as the operation's owner. Gives the operation the class `token`. */
   readonly lend?: (asking: Call, secret: string) => Call | undefined;
@@ -154,12 +154,12 @@ export interface OperationOrder {
 }
 
 export interface Tracked {
-  /** See `keyOfCaller`. */
+  /** The key that identifies the caller who started the operation, from `keyOfCaller`. */
   readonly owner: string;
   readonly project: string;
   readonly connect: OperationOrder['connect'];
   readonly lend?: OperationOrder['lend'];
-  /** Only for an operation whose secrets work without a certificate. */
+  /** Checks that the owner's credential is still valid. Set only if the operation's secrets work without a certificate. */
   readonly isOwnerValid: (() => Promise<boolean>) | undefined;
   readonly cancel: () => void;
   readonly finished: Promise<void>;

@@ -1,12 +1,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { toObjectName } from '../api/formats/lxd-name.ts';
 import type { Clock } from '../base/clock.ts';
 import { describeStack } from '../base/describe-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { briefLine } from '../base/plain-line.ts';
 import { createClusterApi } from '../runtime/create-cluster-api.ts';
 import { discardUpload, readBody } from './body.ts';
-import { isTrusted, type Call, type Caller, type ServerFacts } from './call.ts';
-import { findRoute } from './find-route.ts';
+import { isTrusted, type Call, type Caller, type Route, type ServerFacts } from './call.ts';
 import { readProjectName } from './objects.ts';
 import { Operations } from './operations.ts';
 import { LxdError, notFound, sendError, sendReply, sync, toLxdError, type Reply } from './reply.ts';
@@ -30,6 +30,13 @@ export interface LxdApi {
 type Exchange = Pick<Call, 'caller' | 'request' | 'response'>;
 
 const routes = groups.flatMap((group) => group.routes);
+
+interface Match extends Pick<Call, 'collection'> {
+  readonly route: Route;
+  readonly params: ReadonlyMap<string, string>;
+}
+
+const objectParams = [':backup', ':name', ':pool', ':snapshot'];
 
 export function createLxdApi(deps: LxdApiDeps): LxdApi {
   const operations = new Operations(deps.clock, deps.server.memberName);
@@ -124,4 +131,40 @@ function readScope(query: URLSearchParams): Pick<Call, 'namespace' | 'recursion'
   if (!/^[a-z0-9-]{1,63}$/.test(namespace)) throw notFound('Project');
   const recursion = Number(/^\d/.exec(query.get('recursion') ?? '')?.[0] ?? 0);
   return { namespace, recursion, target: query.get('target') || undefined };
+}
+
+/** `pathname` begins with `/1.0`. Returns undefined if no route has this method and path. */
+function findRoute(routes: readonly Route[], method: string, pathname: string): Match | undefined {
+  const [version, ...segments] = decode(pathname);
+  if (version !== '1.0') return undefined;
+  const collection =
+    segments[0] === 'containers' || segments[0] === 'virtual-machines' ? segments[0] : 'instances';
+  if (collection !== 'instances') segments[0] = 'instances';
+  for (const route of routes) {
+    const params =
+      route.method === method ? match(route.path.split('/').filter(Boolean), segments) : undefined;
+    if (params !== undefined) return { route, params, collection };
+  }
+  return undefined;
+}
+
+function decode(pathname: string): string[] {
+  try {
+    return pathname.split('/').filter(Boolean).map(decodeURIComponent);
+  } catch {
+    throw new LxdError(400, 'The path has an invalid escape');
+  }
+}
+
+function match(pattern: readonly string[], segments: readonly string[]): Map<string, string> | undefined {
+  const takesRest = pattern.at(-1)?.startsWith('*') === true;
+  if (takesRest ? segments.length < pattern.length : segments.length !== pattern.length) return undefined;
+  const params = new Map<string, string>();
+  for (const [index, part] of pattern.entries()) {
+    if (part.startsWith('*')) params.set(part.slice(1), segments.slice(index).join('/'));
+    else if (part.startsWith(':'))
+      params.set(part.slice(1), (objectParams.includes(part) ? toObjectName : String)(segments[index] ?? ''));
+    else if (part !== segments[index]) return undefined;
+  }
+  return params;
 }

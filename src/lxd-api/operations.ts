@@ -47,7 +47,7 @@ export class Operations implements OperationRegistry {
   readonly #all = new Map<string, Tracked>();
   /** When each finished operation is dropped, oldest first. */
   readonly #expiries = new Map<string, Expiry>();
-  /** By project. */
+  /** How much each project's finished operations count toward the limit. */
   readonly #finishedUnits = new Counts();
   readonly #runningUnits = new Counts();
   readonly #listeners = new Set<(tracked: Tracked) => void>();

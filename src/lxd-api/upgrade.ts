@@ -5,11 +5,11 @@ import { LxdError } from './reply.ts';
 
 interface Upgraded {
   readonly connection: Socket;
-  /** What the client has already sent. */
+  /** The bytes that the client has already sent after its request. */
   readonly head: Buffer;
 }
 
-// Clients send up to 128 KiB at a time.
+// LXD's clients send messages of up to 128 KiB.
 const server = new WebSocketServer({
   noServer: true,
   clientTracking: false,
@@ -19,7 +19,7 @@ const server = new WebSocketServer({
 
 /** Takes the connection of a request with an `Upgrade` header. The route then returns undefined, once the connection has closed. */
 export function takeConnection({ response }: Pick<Call, 'response'>): Upgraded {
-  const { takeOver } = response as { takeOver?: () => Upgraded }; // the listener's response to an upgrade has it
+  const { takeOver } = response as { takeOver?: () => Upgraded }; // the listener adds this to an upgrade's response
   if (takeOver === undefined) throw new LxdError(400, 'This route needs an Upgrade header, over HTTP/1.1');
   return takeOver.call(response);
 }
@@ -28,7 +28,7 @@ export function acceptWebSocket(call: Pick<Call, 'request' | 'response'>): Promi
   const { connection, head } = takeConnection(call);
   return new Promise((resolve, reject) => {
     connection.once('close', () => reject(new LxdError(400, 'The websocket handshake failed')));
-    // An error is followed by "close".
+    // Socket errors are ignored, because a "close" event follows each one.
     server.handleUpgrade(call.request, connection, head, (socket) =>
       resolve(socket.on('error', () => undefined)),
     );

@@ -29,7 +29,7 @@ export interface LxdInstance extends LxdProfile {
 export interface LxdVolume extends Described {
   readonly type?: string | undefined;
   readonly content_type?: string | undefined;
-  /** API paths. */
+  /** The API paths of the objects that use this object. */
   readonly used_by?: readonly string[] | null | undefined;
   readonly location?: string | undefined;
 }

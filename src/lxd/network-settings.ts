@@ -25,7 +25,7 @@ export const networkRules: ConfigRules = {
   },
 };
 
-/** For ACLs and forwards. */
+/** The config rules of ACLs and forwards, which accept only `user.*` keys. */
 export const userKeyRules: ConfigRules = { keys: {}, free: /^user\./ };
 
 /** Returns the spec with LXD's keys set; an empty value restores the default. Member-specific keys apply to `target`. */

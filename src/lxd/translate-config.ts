@@ -6,7 +6,7 @@ import type { Described, Translation, Values } from './lxd-objects.ts';
 
 export interface ConfigRules {
   readonly keys: KeyTable['keys'];
-  /** Such as "an instance", for messages. */
+  /** What the keys belong to, as error messages name it, such as "an instance". */
   readonly owner?: string;
   /** Keys that are copied unchanged into `spec.config`. */
   readonly free?: RegExp;

@@ -162,7 +162,7 @@ function diskInOurWords({ pool, source, ...rest }: Values, naming: Naming): Valu
   if (pool === undefined)
     return /^(\/|tmpfs:$)/.test(source ?? '') ? { ...rest, source: source ?? '' } : undefined;
   if (source === undefined) return { ...rest, pool: naming.nameOf('pool', pool) };
-  // With a slash it is a directory within a volume, or a snapshot.
+  // A source that still contains a slash names a directory within a volume, or a snapshot.
   const name = source.replace(/^custom\//, '');
   const volume = name.includes('/') ? undefined : naming.volumeOf(pool, name);
   return volume === undefined ? undefined : { ...rest, volume };

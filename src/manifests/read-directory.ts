@@ -9,7 +9,7 @@ import { isManifest } from '../documents/is-manifest.ts';
 import { readBytes } from '../documents/read-text.ts';
 import type { ManifestText } from './parse-manifest.ts';
 
-/** In order of name. Names are relative to the directory. */
+/** The files of a manifest directory, sorted by name. Names are relative to the directory. */
 export type DirectoryFiles = readonly (ManifestText | Remark)[];
 
 /**

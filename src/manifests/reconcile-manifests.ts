@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { watch } from 'chokidar';
 import type { Clock } from '../base/clock.ts';
 import { describeError } from '../base/describe-error.ts';
@@ -7,10 +8,17 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
 import { inStep } from '../base/in-step.ts';
 import type { Logger } from '../base/logger.ts';
-import { createSync } from './create-sync.ts';
+import { forgetChanged } from './applied-objects.ts';
 import { inventoryName } from './inventory.ts';
 import type { Findings } from './problems-condition.ts';
-import type { ManifestSource, SyncResult } from './sync-directory.ts';
+import { createDirectoryReader, type DirectoryFiles } from './read-directory.ts';
+import {
+  syncDirectory,
+  type ManifestSource,
+  type SyncDeps,
+  type SyncMemory,
+  type SyncResult,
+} from './sync-directory.ts';
 
 export interface ManifestsDeps {
   readonly clusterApi: ClusterApi;
@@ -29,6 +37,9 @@ const debounceMs = 300;
 // Catches what the watcher cannot see (a swapped symbolic link, a network file system) and reverts drift.
 const recheckMs = 60_000;
 const backoff = { initialMs: 500, maxMs: 30_000 };
+
+/** Runs one pass. A recheck also reads every file again and reverts drift; other passes handle only changed files and retries. */
+export type Sync = (options: { readonly isRecheck: boolean }, signal: AbortSignal) => Promise<SyncResult>;
 
 /** Keeps the cluster equal to the files of a directory until the signal aborts. */
 export async function reconcileManifests(
@@ -126,5 +137,27 @@ function createReporter(
     const now = new Set([...problems, ...warnings].map(formatRemark));
     if (told.size > 0 && now.size === 0) logger.info({}, 'all manifests are applied again');
     told = now;
+  };
+}
+
+/** `revision` returns the store's revision. */
+export function createSync(
+  deps: SyncDeps & { readonly revision: () => number },
+  source: ManifestSource,
+): Sync {
+  const read = createDirectoryReader(source.directory);
+  const memory: SyncMemory = { parsed: new WeakMap(), applied: new Map() };
+  let settled:
+    { readonly files: DirectoryFiles; readonly revision: number; readonly result: SyncResult } | undefined;
+  return async ({ isRecheck }, signal) => {
+    // The revision is read before the files, so that any later write, including this pass's own, causes a comparison next time.
+    const revision = deps.revision();
+    const files = await read({ trustsTimestamps: !isRecheck });
+    // Skip if nothing changed: comparing every object once a minute would be much of an idle member's work.
+    if (revision === settled?.revision && isDeepStrictEqual(files, settled.files)) return settled.result;
+    if (isRecheck) await forgetChanged(deps.clusterApi, memory.applied, signal);
+    const result = await syncDirectory(deps, { ...source, files }, memory, signal);
+    settled = isRecheck && result.problems.length === 0 ? { files, revision, result } : undefined;
+    return result;
   };
 }

@@ -1,6 +1,6 @@
 import { builtInKinds } from '../apiserver/schema/builtin/built-in-kinds.ts';
 import { objectMetaSchema } from '../apiserver/schema/builtin/object-meta-schema.ts';
-import { isJsonObject, type JsonObject } from '../base/json-object.ts';
+import { asObject, isJsonObject } from '../base/json-object.ts';
 import type { Schema } from '../documents/to-json.ts';
 import { formatKind, listDefined, type Definition } from './kinds.ts';
 import type { ObjectRef } from './object-ref.ts';
@@ -52,8 +52,4 @@ function toSchema(value: unknown): Schema {
 function asResource(schema: Schema): Schema {
   const properties = { ...schema.properties, apiVersion: text, kind: text, metadata: objectMetaSchema };
   return { ...schema, properties };
-}
-
-function asObject(value: unknown): JsonObject {
-  return isJsonObject(value) ? value : {};
 }

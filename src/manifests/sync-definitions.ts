@@ -27,7 +27,7 @@ export async function readCrds(directory: string): Promise<CustomResourceDefinit
   return Promise.all(
     names.map(async (name) => {
       const text = await readFile(path.join(directory, name), 'utf8');
-      return load(text) as CustomResourceDefinition; // our own file
+      return load(text) as CustomResourceDefinition; // the file is part of this release
     }),
   );
 }

@@ -1,6 +1,7 @@
 import { configMaps, type ConfigMap } from '../api/builtin.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Remark } from '../documents/document-error.ts';
+import { createExpansionBudget } from '../documents/limits.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { isApplied, type AppliedObjects } from './applied-objects.ts';
 import { applyManifest, type ManifestPolicy } from './apply-manifest.ts';
@@ -13,13 +14,14 @@ import {
   withVanished,
   writeInventory,
 } from './inventory.ts';
-import { listKinds, readDefinitions, type Kinds } from './kinds.ts';
+import { listKinds, readDefinitions, type Definition, type Kinds } from './kinds.ts';
 import { describeRef, formatRef, refOf } from './object-ref.ts';
-import { parseDirectory, type ParseCache } from './parse-directory.ts';
+import { parseManifest, readObjects, type ManifestText, type ParsedFile } from './parse-manifest.ts';
 import { planDirectory, type DesiredObject } from './plan-directory.ts';
 import type { Findings } from './problems-condition.ts';
 import { pruneObjects } from './prune-objects.ts';
 import type { DirectoryFiles } from './read-directory.ts';
+import { createSchemaFinder } from './schemas.ts';
 
 export interface ManifestSource {
   /** Part of the inventory's name. The ID is unique in the cluster, and the same after a restart. */
@@ -41,6 +43,20 @@ export interface SyncResult extends Findings {
 export interface SyncMemory {
   readonly parsed: ParseCache;
   readonly applied: AppliedObjects;
+}
+
+/**
+ * A cache of the files that earlier passes have parsed. A file is parsed again only if its text or a kind's definition
+ * has changed.
+ */
+type ParseCache = WeakMap<ManifestText, Parsed>;
+
+interface Parsed {
+  readonly result: ParsedFile;
+  /** Identifies the CRDs that the file was parsed with. */
+  readonly schemas: string;
+  /** How many characters the file took from the expansion budget. */
+  readonly chars: number;
 }
 
 /** Applies the directory's files to the cluster. Problems with single objects are returned, not thrown. */
@@ -126,4 +142,29 @@ async function applyOne(
     signal.throwIfAborted();
     return explainRefusal(desired, error) ?? { file, line, problem: describeRefusal(object, error) };
   }
+}
+
+export function parseDirectory(
+  files: DirectoryFiles,
+  definitions: readonly Definition[],
+  cache: ParseCache,
+): readonly (ParsedFile | Remark)[] {
+  const budget = createExpansionBudget(
+    files.reduce((sum, file) => sum + ('text' in file ? file.text.length : 0), 0),
+  );
+  const findSchema = createSchemaFinder(definitions);
+  const schemas = definitions.map(({ metadata: { uid, generation } }) => `${uid} ${generation}`).join();
+  return files.map((file) => {
+    if ('problem' in file) return file;
+    const [known, before] = [cache.get(file), budget.chars];
+    if (known?.schemas === schemas && known.chars <= before) {
+      budget.chars -= known.chars;
+      return known.result;
+    }
+    const nodes = parseManifest(file, budget);
+    if ('problem' in nodes) return nodes;
+    const result = readObjects(nodes, findSchema);
+    cache.set(file, { result, schemas, chars: before - budget.chars });
+    return result;
+  });
 }

@@ -1,7 +1,7 @@
 import { isApiError } from '../api/api-error.ts';
 import { formatTimestamp } from '../api/formats/timestamp.ts';
 import type { Operation, OperationStatus, OperationStatusOutcome } from '../api/generated/operation.ts';
-import { images, operations, snapshots } from '../api/generated/resources.ts';
+import { backupRestores, images, operations, restorePoints, snapshots } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { bringsBack } from '../api/operation.ts';
 import { readyCondition, reportCondition } from '../api/report-condition.ts';
@@ -10,7 +10,7 @@ import { snapshotSources } from '../api/storage/snapshot-source.ts';
 import { briefLine } from '../base/plain-line.ts';
 import type { ClusterReader, ClusterWriter } from '../runtime/cluster-api.ts';
 import { deleteTemporary } from '../runtime/delete-temporary.ts';
-import { advanceBackupRestore } from './advance-backup-restore.ts';
+import { nameRestoreFor, planBackupRestore } from './plan-backup-restore.ts';
 import { planOperation } from './plan-operation.ts';
 import { nameSnapshotFor } from './plan-snapshot.ts';
 import { fail, type Facts, type Step, type Target, type Write } from './step.ts';
@@ -173,4 +173,39 @@ function reportEnd(
   for (const type of isSuccess ? ['Complete'] : ['Failed', 'Stalled'])
     reportCondition(metadata, status, type, { ...text, status: 'True' }, nowMs);
   return { ...status, phase, progress: undefined };
+}
+
+/**
+ * Makes the next write with the controller's permissions, because the requester may not use BackupRestores. Returns the
+ * status to report.
+ */
+async function advanceBackupRestore(
+  api: ClusterReader & ClusterWriter,
+  operation: Operation,
+  nowMs: number,
+  signal: AbortSignal,
+): Promise<Exclude<Step, Write> | undefined> {
+  const { metadata, spec } = operation;
+  const [point, restore] = await Promise.all([
+    spec.restorePoint === undefined
+      ? undefined
+      : api.get(restorePoints, { ...metadata, name: spec.restorePoint }, signal),
+    api.get(backupRestores, { name: nameRestoreFor(operation) }, signal),
+  ]);
+  const step = planBackupRestore({ operation, point, restore, nowMs });
+  if (step === undefined || !('object' in step)) return step;
+  if (step.kind === 'delete') {
+    // Conditional, so that a restore that has finished meanwhile is not deleted.
+    const { resourceVersion = '' } = step.object.metadata;
+    await api.delete(backupRestores, step.object.metadata, { resourceVersion }, signal);
+    return { kind: 'wait', message: 'undoing the restore' };
+  }
+  try {
+    await api.create<KubernetesObject>(backupRestores, step.object, signal);
+    return { kind: 'applied' };
+  } catch (error) {
+    if (isApiError(error, 'Forbidden', 'Invalid'))
+      return fail(error.status.reason ?? 'Refused', error.message);
+    throw error;
+  }
 }

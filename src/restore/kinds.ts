@@ -27,7 +27,7 @@ export const restoredKinds: Kinds = [...kindsBeforeDisks, ...kindsWithContent, .
 export function findResource<T extends KubernetesObject>({ kind }: Pick<T, 'kind'> | T): Resource<T> {
   const resource = restoredKinds.find((one) => one.kind === kind);
   if (resource === undefined) throw new Error(`a ${kind} cannot be restored`);
-  return resource as Resource<T>; // it has the object's kind
+  return resource as Resource<T>; // the resource was found by the object's kind
 }
 
 export function selectKind<T extends KubernetesObject>(

@@ -26,13 +26,13 @@ import {
 } from './restore-job.ts';
 
 export interface IncomingSnapshot extends Pick<Snapshot['spec'], 'expiresAt' | 'settings'> {
-  /** Without the instance's name. */
+  /** The snapshot's own name, without the instance's name as a prefix. */
   readonly name: string;
   readonly takenAt: string;
 }
 
 export interface Sender<S extends IncomingSnapshot> {
-  /** Oldest first. */
+  /** The sender's snapshots, oldest first. */
   readonly snapshots: readonly S[];
   /** Asks the sender for these snapshots, once the disk is ready for them. */
   readonly begin: (wanted: readonly S[]) => void;

@@ -8,7 +8,7 @@ import { buildPackages } from '../../scripts/package/build-packages.ts';
 import { memberPrograms } from '../../scripts/package/relations.ts';
 import { instances, storageVolumes } from '../../src/api/generated/resources.ts';
 import { withCluster } from '../../src/cli/shared/cluster-connection.ts';
-import { readBootLog } from '../../src/cli/host/vm/read-boot-log.ts';
+import { readBootLog } from '../../src/cli/host/vm/machine-source.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { runSection } from '../support/docs/run-section.ts';

@@ -2,7 +2,7 @@ import { load } from 'js-yaml';
 import { readdirSync, readFileSync } from 'node:fs';
 import { decodeLeniently } from '../../src/documents/decode-text.ts';
 import type { Definition } from '../../src/manifests/kinds.ts';
-import { parseDirectory } from '../../src/manifests/parse-directory.ts';
+import { parseDirectory } from '../../src/manifests/sync-directory.ts';
 
 const definitions = readdirSync('crds').map(
   (name) => load(readFileSync(`crds/${name}`, 'utf8')) as Definition,

@@ -10,7 +10,7 @@ export type FileType = 'config' | 'data' | 'index' | 'keys' | 'locks' | 'snapsho
 
 export interface RepositoryFile {
   readonly type: FileType;
-  /** The SHA-256 of its content; "config" for that file. */
+  /** The file's name: the SHA-256 of its content, or "config" for the repository's configuration file. */
   readonly name: string;
 }
 

@@ -1,11 +1,12 @@
 import { once } from 'node:events';
+import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { orAborted } from '../../base/or-aborted.ts';
 import { briefLine } from '../../base/plain-line.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { Chunks } from '../backup-store.ts';
+import { canJail, describeJail, resticUser, spawnJailed } from '../jail.ts';
 import { launchRestic, type Launch, type ResticProcess } from './launch-restic.ts';
-import { repairCache } from './repair-cache.ts';
 import type { RepositoryFiles } from './repository-files.ts';
 import type { RestSession } from './rest-session.ts';
 
@@ -14,6 +15,12 @@ export interface ResticCommand extends Omit<Launch, 'serve'> {
   readonly session: RestSession;
   readonly input?: Chunks | undefined;
 }
+
+const repairMs = 5 * 60_000;
+// A cached file is named after the SHA-256 of its content. One that is still being written has another name.
+const script = `
+  find /disk/restic -type f -regextype posix-extended -regex '.*/[0-9a-f]{64}' |
+    while read -r file; do [ "$(sha256sum <"$file")" = "\${file##*/}  -" ] || rm -f "$file"; done`;
 
 /** restic itself has reported a failure, as opposed to the storage or the input. */
 export class ResticError extends Error {
@@ -97,4 +104,22 @@ async function describeEnd(child: ResticProcess): Promise<Error | undefined> {
   // Go's stack trace follows some messages.
   const message = briefLine(text.replace(/^(github\.com\/|main\.)[\s\S]*/m, ''), 500);
   return new ResticError(`restic failed: ${message || `exit code ${child.exitCode}`}`);
+}
+
+/**
+ * Removes the damaged files from restic's cache. restic does not sync them, and 0.14 fails on one in every later run. The rest
+ * stays, because other restic processes may be using the cache, and a missing file is only a cache miss to them.
+ */
+async function repairCache(workDirectory: string, signal: AbortSignal): Promise<void> {
+  if (!(await canJail())) return;
+  // Run the check inside the jail: its user controls the cache directory, so root must not walk it.
+  const jail = [...describeJail(resticUser), `--disk=${join(workDirectory, 'cache')}`];
+  const child = spawnJailed([...jail, '--', 'sh', '-c', script], {
+    stdio: 'ignore',
+    timeout: repairMs,
+    signal,
+  });
+  await once(child, 'close');
+  if (child.exitCode !== 0)
+    throw new Error(`checking the cache of restic ended with ${child.signalCode ?? child.exitCode}`);
 }

@@ -7,7 +7,7 @@ import { checkedModules, checkedSysctls, type HostSettings } from './check-host-
 
 const modprobeTimeoutMs = 10_000;
 
-/** Changes nothing, and loads no module. */
+/** Reads the host settings that the checks need. Changes nothing, and loads no kernel module. */
 export async function readHostSettings(
   dataDir: string,
   lxcfsDirectory: string,

@@ -1,6 +1,6 @@
 import ipaddr from 'ipaddr.js';
 
-/** Returns the name of an address's PTR record. */
+/** Returns the DNS name of an IP address's PTR record. */
 export function reverseNameOf(address: string): string {
   const bytes = ipaddr.parse(address).toByteArray().toReversed();
   if (bytes.length === 4) return `${bytes.join('.')}.in-addr.arpa`;

@@ -11,7 +11,7 @@ export const entryTypes = {
 
 /** A tar entry. Names and attribute values hold one byte per character, so they need not be UTF-8. */
 export interface Entry {
-  /** Without a leading "./" or a slash at either end. The root is "". */
+  /** The entry's path, without a leading "./" or a slash at either end. The root is "". */
   readonly name: string;
   readonly type: keyof typeof entryTypes;
   /** For a hard link, normalized like `name`. For a symbolic link, unchanged. */
@@ -19,12 +19,12 @@ export interface Entry {
   readonly mode: number;
   readonly uid: number;
   readonly gid: number;
-  /** Seconds, perhaps with a fraction. */
+  /** The modification time in seconds, perhaps with a fraction. */
   readonly mtime: string;
   readonly isWhiteout: boolean;
   /** Other pax records: extended attributes and ACLs. */
   readonly records: ReadonlyMap<string, string>;
-  /** Includes holes. */
+  /** The file's size, including the holes of a sparse file. */
   readonly sizeBytes: number;
   /** The extents, in order, with zeros between them. Readable until the next entry is requested. */
   readonly content: AsyncIterable<Piece> | Iterable<Piece>;

@@ -92,7 +92,7 @@ export function readString(header: Buffer, at: number, length: number): string {
   return text;
 }
 
-/** In octal, or in GNU's base 256. */
+/** Reads a numeric header field, which is in octal or in GNU's base 256. */
 export function readNumber(header: Buffer, at: number, length: number): number {
   if (header.readUInt8(at) >= 0x80) {
     const last = header.readBigInt64BE(at + length - 8);

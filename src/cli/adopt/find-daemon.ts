@@ -15,7 +15,7 @@ export interface SourceFlags {
 /** The local LXD or Incus daemon, and where it keeps its pools. */
 export interface LocalDaemon {
   readonly pid: number;
-  /** The path in that process's mount namespace. */
+  /** The daemon's data directory, as a path in the daemon's own mount namespace. */
   readonly directory: string;
 }
 
@@ -46,7 +46,7 @@ export async function findAddress({ from, cert, key, serverCert }: SourceFlags):
 }
 
 function findSocket(): string {
-  // The same variables that their own clients honor.
+  // Honors the same environment variables as the `lxc` and `incus` clients.
   const named = [process.env['LXD_DIR'], process.env['INCUS_DIR']].filter((one): one is string =>
     Boolean(one),
   );

@@ -9,7 +9,7 @@ import { briefLine } from '../../base/plain-line.ts';
 
 export type LxdAddress =
   | { readonly socket: string }
-  /** Each as PEM. */
+  /** A remote server. The client's certificate and key, and the server's certificate, are PEM. */
   | { readonly url: URL; readonly cert: string; readonly key: string; readonly serverCert: string };
 
 export class LxdError extends Error {

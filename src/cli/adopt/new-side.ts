@@ -20,7 +20,7 @@ export type Adopted = Instance | StorageVolume;
 
 export interface PlaceFlags {
   readonly member: string;
-  /** `--no-size` makes it false. */
+  /** False with `--no-size`, which adopts disks without their size limits. */
   readonly size?: boolean;
 }
 

@@ -14,7 +14,7 @@ type OldSide = Pick<Adoption, 'api' | 'lasting' | 'signal'>;
 const shutdownSeconds = 120;
 const maxIdBytes = 256;
 
-/** The API's path of an original, or of something below it. */
+/** Returns the LXD API path of the original instance or volume, or of one of its subresources. */
 export function pathOf(disk: Disk, below = '', query = ''): string {
   const { project, pool, original } = disk;
   const name = encodeURIComponent(original.name);
@@ -68,7 +68,7 @@ export async function park(side: OldSide, instance: PlannedInstance, isForced: b
   return readKept(stopped)?.wasRunning === true;
 }
 
-/** Reverts `park`. */
+/** Restores the settings that blocked the original from starting, and starts the original if it was running before. */
 export async function unpark(side: OldSide, instance: PlannedInstance): Promise<void> {
   const found = await readOriginal(side, instance);
   const kept = readKept(found);

@@ -19,7 +19,7 @@ export interface NetworkPlan {
   list(): readonly Planned[];
 }
 
-/** The project whose networks and ACLs the instances of this one use. */
+/** Returns the project that holds the networks and ACLs which the instances of `project` use. */
 export function findNetworkHome({ inventory }: Planning, project: OldProject): OldProject {
   const isOwn = project.config?.['features.networks'] === 'true';
   return isOwn ? project : (inventory.projects.find(({ name }) => name === defaultProject) ?? project);

@@ -14,7 +14,7 @@ export interface Planned<T extends KubernetesObject = KubernetesObject> {
   readonly object: T;
   /** The settings that cannot be adopted. */
   readonly left: readonly string[];
-  /** The objects that it depends on. */
+  /** The planned objects that this object depends on. */
   readonly needs: readonly Planned[];
 }
 
@@ -28,7 +28,7 @@ interface PlannedDisk<T extends KubernetesObject, Original> extends Planned<T> {
 export type PlannedVolume = PlannedDisk<StorageVolume, LxdVolume>;
 export type PlannedInstance = PlannedDisk<Instance, LxdInstance> & {
   readonly volumes: readonly PlannedVolume[];
-  /** The host directories that its project is restricted to. */
+  /** The host directories that the instance's project is restricted to. */
   readonly allowedPaths: readonly string[];
 };
 export type Disk = PlannedInstance | PlannedVolume;

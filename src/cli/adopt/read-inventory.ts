@@ -14,7 +14,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import { LxdError, type LxdApi } from './lxd-api.ts';
 
 export interface OldServer {
-  /** `lxd` or `incus`. */
+  /** The source server's product name: `lxd` or `incus`. */
   readonly product: string;
   /** The same on all members of the source cluster, and stable across certificate renewals. */
   readonly id: string;
@@ -26,7 +26,7 @@ export interface OldServer {
 
 export interface OldProject extends Described {
   readonly instances: readonly LxdInstance[];
-  /** The profiles that its instances use, including those of the default project. */
+  /** The profiles that the project's instances use, including those of the default project. */
   readonly profiles: readonly LxdProfile[];
   readonly volumes: readonly (LxdVolume & { readonly pool: string })[];
   readonly networks: readonly LxdNetwork[];
@@ -39,7 +39,7 @@ export interface Inventory {
   readonly pools: readonly LxdPool[];
   readonly groups: readonly (Described & { readonly members?: readonly string[] | null })[];
   readonly projects: readonly OldProject[];
-  /** Absent if it has no proxy settings, or none that can be translated. */
+  /** The source's proxy settings. Absent if the source has none that can be translated. */
   readonly proxy?: ProxyChange | undefined;
   /** The other objects, by kind and name. */
   readonly others: readonly string[];

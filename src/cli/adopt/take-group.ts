@@ -24,7 +24,7 @@ import { keepSnapshot, listMissingSnapshots } from './snapshots.ts';
 
 export interface TakeFlags extends PlaceFlags {
   readonly force?: boolean;
-  /** `--no-snapshots` makes it false. */
+  /** Whether snapshots are adopted too. False with `--no-snapshots`. */
   readonly snapshots?: boolean;
   /** Only prepare, without stopping any instance. */
   readonly prepare?: boolean;

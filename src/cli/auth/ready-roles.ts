@@ -7,7 +7,7 @@ import { UsageError } from '../../base/usage-error.ts';
 
 const apiGroup = 'rbac.authorization.k8s.io';
 
-/** Empty for the whole cluster. */
+/** Where a role is granted. An empty scope means the whole cluster. */
 export interface Scope {
   readonly namespace?: string | undefined;
   readonly instance?: string | undefined;

@@ -10,7 +10,7 @@ import { findNamed, readObjects, type CloudObjects } from './survey.ts';
 /** One object that the command waits for. */
 export interface Awaited {
   readonly message: string;
-  /** Its controller reports that it needs user action. */
+  /** Whether the object's controller reports that a user has to act. */
   readonly isStalled?: boolean;
 }
 

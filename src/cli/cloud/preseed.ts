@@ -18,7 +18,7 @@ export interface CloudPreseed {
   readonly localDriver: LocalDriver | undefined;
   readonly filters: Readonly<Record<'ceph' | 'local', readonly PreseedFilter[]>>;
   readonly ceph: Omit<CephSetup, 'disks'>;
-  /** Absent without the key `ovn`. */
+  /** The OVN settings. Undefined if the preseed has no `ovn` section. */
   readonly ovn: Omit<OvnSetup, 'parents'> | undefined;
 }
 

@@ -30,7 +30,7 @@ export interface CephSetup {
 }
 
 export interface OvnSetup {
-  /** By member. If empty, the uplink is a NAT bridge on each member. */
+  /** The uplink interface of each member, by member name. If the map is empty, the uplink is a NAT bridge on each member. */
   readonly parents: ReadonlyMap<string, string>;
   readonly tunnelAddresses?: ReadonlyMap<string, string>;
   readonly ipv4Gateway?: string | undefined;

@@ -37,7 +37,7 @@ export async function updateCertificate(
   await withCluster(file, async (connection) => {
     const { items } = await connection.clusterApi.list(members, {}, connection.signal);
     await storeApiCertificate(connection.clusterApi, files, connection.signal);
-    // Trust it at once, because the next request may already be served with it.
+    // Add the new certificate's CA to the kubeconfig at once, because the next request may already be served with it.
     await trust(file, chain.anchorPem);
     await waitUntilShown(connection, chain.fingerprint);
     warnOfHosts(items, chain);

@@ -44,7 +44,7 @@ export function parseEnvFile(
   }
 }
 
-/** `pattern` is sticky. */
+/** Consumes and returns the text that `pattern` matches at the cursor. The pattern must have the sticky flag. */
 function take(cursor: Cursor, pattern: RegExp): string {
   pattern.lastIndex = cursor.index;
   return advance(cursor, pattern.exec(cursor.text)?.[0].length ?? 0);

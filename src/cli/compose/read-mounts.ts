@@ -21,7 +21,7 @@ interface Mount {
   readonly type: string;
   readonly source: string;
   readonly target: string;
-  /** As in the short syntax: `ro`, `z`, `size=1m`. */
+  /** The mount options, as written in Compose's short syntax: `ro`, `z`, `size=1m`. */
   readonly options: readonly string[];
 }
 

@@ -29,7 +29,7 @@ function readShortPort(text: string): Port {
 }
 
 function readLongPort(port: Fields, { note }: Setting): Port {
-  // Without Swarm, both modes publish on the host.
+  // A port's `mode` is ignored: without Docker Swarm, both `host` and `ingress` publish the port on the host.
   for (const key of listOtherKeys(port, ['host_ip', 'mode', 'protocol', 'published', 'target']))
     note(`${key} is not supported; the port is published without it`);
   const [address = '', published = '', protocol = ''] = ['host_ip', 'published', 'protocol'].map((key) =>

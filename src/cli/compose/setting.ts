@@ -8,7 +8,7 @@ import { readBoolean } from '../../documents/scalars.ts';
 export interface Project {
   /** The top level of the Compose file. */
   readonly fields: Fields;
-  /** Absolute. Relative paths start here. */
+  /** The absolute path of the directory against which the Compose file's relative paths are resolved. */
   readonly directory: string;
   /** The directory that `~` expands to. */
   readonly home: string;
@@ -21,7 +21,7 @@ export interface Setting {
   /** Another service waits for this one to complete. */
   readonly isOneShot?: boolean;
   readonly node: YamlNode;
-  /** Such as `services.web.ports`. */
+  /** The key's path in the Compose file, such as `services.web.ports`. */
   readonly path: string;
   readonly project: Project;
   /** The translation so far. */

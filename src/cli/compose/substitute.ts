@@ -10,7 +10,7 @@ export interface Scope {
 }
 
 export interface Site extends Place {
-  /** Names the value in notes. */
+  /** The key that notes to the user name as the location of the value. */
   readonly key: string;
 }
 
@@ -52,7 +52,7 @@ function findClosingBrace(text: string, start: number): number {
 
 interface Reference {
   readonly name: string;
-  /** `}` if there is none. */
+  /** The operator after the variable's name, such as `:-`, or `}` if the reference has none. */
   readonly operator: string;
   /** Returns the text after the operator. It is evaluated only if it is used. */
   readonly fill: () => string;

@@ -48,7 +48,7 @@ export interface ComposeOptions extends Pick<Project, 'directory' | 'home'> {
 type ComposedObject = Image | ImageRemote | Instance | InstanceSet | NetworkACL | Secret | StorageVolume;
 
 export interface Composition {
-  /** In dependency order. */
+  /** The objects to create, in dependency order. */
   readonly objects: readonly ComposedObject[];
   /** Each note starts with the keys that it concerns. */
   readonly notes: readonly string[];

@@ -11,15 +11,13 @@ import type { Network } from '../../api/generated/network.ts';
 import type { Replicator } from '../../api/generated/replicator.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
+import { survivableCondition } from '../../api/healing/survivable.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
-import { evaluateNetworks } from './evaluate-networks.ts';
 import { evaluateBackups, evaluateUpgrade, evaluateTrash } from './evaluate-upkeep.ts';
-import { evaluateZfs } from './evaluate-zfs.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
-import { evaluateSurvivable } from './evaluate-survival.ts';
 
 export interface ClusterReading {
   readonly sets?: readonly InstanceSet[];
@@ -240,4 +238,59 @@ function evaluateDrift({ instances, members, others }: ClusterReading): readonly
     ...findings,
     warning('objects', `${more} more are not in their desired state`, 'kubectl get all -A'),
   ];
+}
+
+/** Reports the instances and sets whose `spec.mustSurvive` is not met. */
+function evaluateSurvivable(object: Conditioned): readonly Finding[] {
+  const said = findCondition(object.status, survivableCondition);
+  return said?.status === 'False'
+    ? [
+        warning(
+          `${object.kind} ${keyOf(object)}`,
+          `would not survive: ${said.message}`,
+          'muster explain loss',
+        ),
+      ]
+    : [];
+}
+
+/** On Linux 6.1 a file system has to apply the mount's ID map to ACLs itself, and ZFS does not. */
+function evaluateZfs(pools: readonly StoragePool[], members: readonly Member[]): readonly Finding[] {
+  const affected = members.filter(({ status }) => status?.kernel?.startsWith('6.1.') === true);
+  if (affected.length === 0) return [];
+  const names = affected.map(({ metadata }) => metadata.name).join(', ');
+  return pools
+    .filter(({ spec }) => spec.driver === 'zfs' && spec.zfs?.blockMode !== true)
+    .map(({ metadata }) =>
+      warning(
+        `StoragePool ${metadata.name}`,
+        `with Linux 6.1 (on ${names}), ZFS breaks POSIX ACLs in containers, and backups of disks that have them`,
+        "boot a later kernel, such as that of Debian 12's backports",
+      ),
+    );
+}
+
+/** Reports problems that members found on networks that are still Ready. Members with the same problem share a finding. */
+export function evaluateNetworks(networks: readonly Network[]): readonly Finding[] {
+  return networks.flatMap(({ metadata: { name }, status: { members = [] } = {} }) => {
+    const troubles = members.flatMap(({ name: member, firewall, bgpPeers = [] }) => [
+      ...(firewall === undefined ? [] : [{ member, what: 'a firewall blocks its traffic', help: firewall }]),
+      ...bgpPeers
+        .filter(({ state }) => state !== 'Established')
+        .map(({ address, message }) => ({
+          member,
+          what: `there is no BGP session with ${address}`,
+          help:
+            message ??
+            "check that the peer's port 179 is reachable, and that it is configured with this member's AS number and password",
+        })),
+    ]);
+    return [...Map.groupBy(troubles, ({ what, help }) => what + help).values()].flatMap((same) =>
+      same
+        .slice(0, 1)
+        .map(({ what, help }) =>
+          warning(`network ${name}`, `on ${same.map(({ member }) => member).join(', ')} ${what}`, help),
+        ),
+    );
+  });
 }

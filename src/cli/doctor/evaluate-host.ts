@@ -17,7 +17,7 @@ export interface HostReading {
   readonly syncMs: number | undefined;
   /** The member of the data directory, if there is one. */
   readonly member: { readonly name: string; readonly address: string } | undefined;
-  /** Whether its port accepts connections. */
+  /** Whether the member's port accepts connections. */
   readonly isListening: boolean | undefined;
 }
 

@@ -10,7 +10,7 @@ import { findLxcfsDirectory } from '../../base/lxcfs.ts';
 import { makeDirectory } from '../../base/make-directory.ts';
 import type { HostReading } from './evaluate-host.ts';
 
-/** Program or directory, and the Debian package that has it. */
+/** The programs and directories that a host needs, each with the Debian package that provides it. */
 const programs: readonly (readonly [string, string])[] = [
   ['/usr/share/lxc/config', 'liblxc-common'],
   ['newuidmap', 'uidmap'],

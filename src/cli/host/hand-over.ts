@@ -12,7 +12,7 @@ const maxChars = 1024 * 1024;
 const end = '\0';
 
 export interface HandOver {
-  /** 64 hex digits. */
+  /** The TLS pre-shared key, as 64 hex digits. */
   readonly key: string;
   readonly port: number;
 }

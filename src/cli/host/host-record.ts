@@ -14,7 +14,7 @@ export interface HostRecord {
   /** Identifies the provider (`HostSource`), so that a host is not taken for deleted because another provider lacks it. */
   readonly placeId: string;
   readonly place: string;
-  /** Set for a VM. */
+  /** The namespace of the VM, if the host is a VM. */
   readonly namespace?: string;
 }
 

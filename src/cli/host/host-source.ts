@@ -1,16 +1,16 @@
 import type { HostRecord } from './host-record.ts';
 
-/** A provider of hosts. It keeps no state: a host's resources are found by the claim in its record. */
+/** A provider of hosts. It keeps no state: a host's resources are found by the random tag (`claim`) in the host's record. */
 export interface HostSource {
-  /** Stored in the records of its hosts. */
+  /** The fields that identify this provider. They are stored in the record of each of its hosts. */
   readonly where: Pick<HostRecord, 'namespace' | 'place' | 'placeId' | 'source'>;
-  /** Changes nothing. */
+  /** Returns the host's current state, and changes nothing. */
   observe(host: HostRecord): Promise<HostState>;
   /** Creates the missing parts of an `unstarted` host, and boots it. Throws `HostRefused` if the provider refuses. */
   start(host: HostRecord, userData: string): Promise<void>;
   /** Returns printable lines that help to explain why the host has not come up. */
   explain(host: HostRecord): Promise<readonly string[]>;
-  /** Removes everything with the claim. Succeeds if there is nothing. */
+  /** Removes every resource that is tagged with the host's claim. Succeeds if there is none. */
   remove(host: HostRecord): Promise<void>;
 }
 

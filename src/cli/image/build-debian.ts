@@ -8,7 +8,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import { diskTools, finishingMachine, machinePackages, packingDisk } from './debian-machine.ts';
 
 export interface DebianImage {
-  /** Such as bookworm. */
+  /** The codename of the Debian release, such as bookworm. */
   readonly suite: string;
   /** Packages in addition to the base system. */
   readonly packages: readonly string[];

@@ -15,7 +15,7 @@ export interface Backup {
   readonly volume?: LxdVolume | undefined;
   /** A VM's disks besides its root disk. */
   readonly dataDisks?: readonly DataDisk[];
-  /** Oldest first. */
+  /** The snapshots in the backup, oldest first. */
   readonly snapshots: readonly LxdSnapshot[];
   /** Settings that have no equivalent in LXD. */
   readonly left: readonly string[];
@@ -24,7 +24,7 @@ export interface Backup {
 }
 
 export interface DataDisk {
-  /** Absent for an empty disk. */
+  /** The key under which the backup returns the disk's content. Absent for an empty disk. */
   readonly key?: string | undefined;
   readonly bytes: number;
 }

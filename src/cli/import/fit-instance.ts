@@ -12,7 +12,7 @@ export interface FitFlags {
   readonly config: readonly string[];
   readonly device: readonly string[];
   readonly profile: readonly string[];
-  /** `--no-profiles` makes it false. */
+  /** Whether the instance gets any profiles. False with `--no-profiles`. */
   readonly profiles: boolean;
   readonly network?: string | undefined;
   readonly storage?: string | undefined;

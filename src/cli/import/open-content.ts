@@ -9,7 +9,7 @@ import { isTarHeader } from '../../base/tar/header.ts';
 /** A local file, decompressed. */
 export interface Content extends AsyncDisposable {
   readonly compression: string | undefined;
-  /** Unknown if the file is compressed. */
+  /** The size of the content. Undefined if the file is compressed. */
   readonly sizeBytes: number | undefined;
   readonly reader: ByteReader;
 }

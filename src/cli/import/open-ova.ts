@@ -86,7 +86,7 @@ interface SpooledFile {
   readonly range: Range;
   readonly sizeBytes: number;
   readonly hasSignature: boolean;
-  /** By algorithm. The manifest may come after the disk, so its algorithm is not known yet. */
+  /** The file's digest for each algorithm. The OVA's manifest, which names the algorithm, may come after the disk. */
   readonly digests: ReadonlyMap<string, string>;
 }
 

@@ -37,7 +37,7 @@ type Subject = Pick<ExportIndex, 'instance' | 'volume'>;
 interface UploadOptions {
   readonly target?: string | undefined;
   readonly isAtomic?: boolean;
-  /** Success is not announced. */
+  /** Suppresses the success message. */
   readonly isQuiet?: boolean;
   /** Further work that must succeed before success is announced. */
   readonly complete?: () => Promise<void>;

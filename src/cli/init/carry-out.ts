@@ -6,9 +6,10 @@ import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import { decodeJoinToken } from '../../api/formats/join-token.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
-import { systemClock } from '../../base/clock.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { fetchToken } from '../../membership/client/fetch-token.ts';
+import { pollUntil } from '../../runtime/watch-until.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
 import { maasMachineAnnotation, storeMaasServer } from '../host/maas/maas-server.ts';
 import { findListeningProblem } from './find-listening-problem.ts';
@@ -17,7 +18,6 @@ import { readHeldMember } from './read-held-member.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { Daemon } from './daemon.ts';
 import type { BootstrapPlan, InitPlan, JoinPlan } from './plan.ts';
-import { waitUntilOnline, type StartupProbe } from './wait-until-online.ts';
 import { addHostGrants } from '../cluster/shared/add-host-grants.ts';
 import { storeTrustPassword } from '../../membership/client/store-trust-password.ts';
 
@@ -31,6 +31,25 @@ export interface CarryOutDeps {
 
 const applyMs = 5 * 60_000;
 const applyAdvice = 'Create the rest manually, or with "muster init --preseed FILE", which can be repeated';
+
+/** The result of one check of a starting member. */
+export interface StartupProbe {
+  /** Why the member is not online; undefined once it is. */
+  readonly problem: string | undefined;
+  /** Changes while the member works, such as the time of its last write to the database. */
+  readonly activity: string;
+}
+
+interface StartupWait {
+  readonly probe: () => Promise<StartupProbe>;
+  readonly clock: Clock;
+  readonly report: (line: string) => void;
+}
+
+const stalledMs = 2 * 60_000;
+const startupLimitMs = 10 * 60_000;
+const pollMs = 200;
+const reportEveryMs = 30_000;
 
 /** Carries out the plan. Existing parts are left unchanged, so that it can be repeated. */
 export async function carryOut(plan: InitPlan, deps: CarryOutDeps): Promise<void> {
@@ -194,4 +213,30 @@ async function putObjects(
       cause,
     });
   });
+}
+
+/** Waits as long as the member makes progress. Returns undefined once it is online, and otherwise why the wait ended. */
+export async function waitUntilOnline({ probe, clock, report }: StartupWait): Promise<string | undefined> {
+  const startMs = clock.monotonicMs();
+  // Only a state that was not seen before counts as progress, so that alternating between two does not.
+  const seen = new Set<string>();
+  let progressMs = startMs;
+  let reportedMs = startMs;
+  const { failure } = await pollUntil({ clock }, pollMs, async () => {
+    const { problem, activity } = await probe();
+    if (problem === undefined) return { failure: undefined };
+    const nowMs = clock.monotonicMs();
+    const state = `${problem}\n${activity}`;
+    if (!seen.has(state)) progressMs = nowMs;
+    seen.add(state);
+    const seconds = Math.round((nowMs - startMs) / 1_000);
+    if (nowMs - progressMs >= stalledMs || nowMs - startMs >= startupLimitMs)
+      return { failure: `did not come up within ${seconds} s: ${problem}` };
+    if (nowMs - reportedMs >= reportEveryMs) {
+      reportedMs = nowMs;
+      report(`Still waiting after ${seconds} s: ${problem}`);
+    }
+    return undefined;
+  });
+  return failure;
 }

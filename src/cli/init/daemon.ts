@@ -57,7 +57,7 @@ export function validateOffline(objects: readonly KubernetesObject[]): readonly 
     timeout: validateMs,
     maxBuffer: Infinity,
   } as const;
-  return JSON.parse(execFileSync(program, [...first, 'validate'], options)) as StatusCause[][]; // of the same release
+  return JSON.parse(execFileSync(program, [...first, 'validate'], options)) as StatusCause[][]; // musterd is of the same release
 }
 
 /** Returns the command that runs musterd: the built program if it exists, and otherwise the source. */

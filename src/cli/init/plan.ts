@@ -4,16 +4,16 @@ import { clusters } from '../../api/generated/resources.ts';
 import type { HostGrant } from '../../api/instance/host-access.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
+import { patchSpec } from '../../lxd/translate-config.ts';
 import type { FetchTokenOptions } from '../../membership/client/fetch-token.ts';
 import { findPasswordProblem } from '../../membership/client/trust-password.ts';
 import { findMaasKeyProblem, findMaasUrlProblem, type MaasServer } from '../host/maas/maas-server.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { Preseed, PreseedCluster, PreseedMemberConfig } from './preseed.ts';
+import type { Preseed, PreseedCluster, PreseedMemberConfig, PreseedNetwork } from './preseed.ts';
 import { readAddresses, readClientAddresses, withPort, type HostDefaults } from './addresses.ts';
 import { replaceFanKeys } from './fan-keys.ts';
 import { planGrants } from './plan-grants.ts';
 import { requireResources, type NewHost } from './require-resources.ts';
-import { withDefaults, withoutDefaults } from './network-defaults.ts';
 import { atKey, inDocument, KeyError } from '../../lxd/key-error.ts';
 import { describeCause } from '../shared/format-error.ts';
 import { translatePreseed, trustPasswordKey, type Translated } from './translate.ts';
@@ -24,7 +24,7 @@ export type InitPlan = BootstrapPlan | JoinPlan;
 export interface BootstrapPlan {
   readonly kind: 'bootstrap';
   readonly name: string;
-  /** `host:port`. */
+  /** The new member's address, as `host:port`. */
   readonly address: string;
   /** Additional addresses for clients. */
   readonly clientAddresses: readonly string[];
@@ -259,4 +259,24 @@ function checkBootstrap({ enabled, serverName, serverAddress, memberConfig }: Pr
       'preseed: cluster.member_config is only for joining; put the settings in the pool or network itself',
     );
   }
+}
+
+/** For keys that the preseed omits, adds LXD's defaults for a new bridge, or the existing values of `musterbr0`. */
+function withDefaults(network: PreseedNetwork, { hasIpv6 }: HostDefaults): PreseedNetwork {
+  const { name, type, config } = network;
+  if (name === 'musterbr0') {
+    const isFixed = config['ipv4.address']?.includes('/') === true;
+    return isFixed ? { ...network, config: { 'ipv4.nat': 'true', ...config } } : network;
+  }
+  const getsIpv6 =
+    hasIpv6 === true && type === 'bridge' && (config['bridge.mode'] ?? 'standard') === 'standard';
+  return getsIpv6 ? { ...network, config: { 'ipv6.address': 'auto', ...config } } : network;
+}
+
+/** Returns the Network without those defaults. As in LXD, an existing one keeps the settings that the preseed omits. */
+function withoutDefaults(object: KubernetesObject, { config }: PreseedNetwork): KubernetesObject {
+  const unless = (key: string, field: string): object =>
+    Object.hasOwn(config, key) ? {} : { [field]: null };
+  const ipv6 = { ...unless('ipv6.nat', 'nat'), ...unless('ipv6.address', 'address') };
+  return patchSpec(object, { spec: { ipv4: unless('ipv4.nat', 'nat'), ipv6 } });
 }

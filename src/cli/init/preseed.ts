@@ -11,7 +11,7 @@ export interface Preseed {
   readonly storageVolumes?: readonly (LxdBody & Named)[];
   readonly clusterGroups?: readonly (LxdBody & Named)[];
   readonly cluster?: PreseedCluster;
-  /** The file that it was read from, for the lines in messages. */
+  /** The parsed preseed file, from which error messages take their line numbers. */
   readonly source?: YamlNode;
 }
 
@@ -44,7 +44,7 @@ export interface PreseedCluster {
   readonly clusterToken?: string;
   /** The trust password. It is sent only to a member that matches the certificate. */
   readonly clusterPassword?: string;
-  /** PEM, or the path of a PEM file. */
+  /** The cluster's certificate, as PEM or as the path of a PEM file. */
   readonly clusterCertificate?: string;
   readonly clusterCertificatePath?: string;
   readonly memberConfig: readonly PreseedMemberConfig[];

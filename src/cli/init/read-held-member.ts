@@ -3,7 +3,7 @@ import path from 'node:path';
 
 export interface HeldMember {
   readonly name: string;
-  /** `host:port`. */
+  /** The member's address, as `host:port`. */
   readonly address: string;
 }
 

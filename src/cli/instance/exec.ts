@@ -1,12 +1,14 @@
+import { once } from 'node:events';
+import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { isApiError } from '../../api/api-error.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { resourcePath } from '../../api/resource.ts';
-import { withCluster } from '../shared/cluster-connection.ts';
+import { runRemote } from '../../runtime/run-remote.ts';
+import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { runAttached, type AttachOptions } from './shared/run-attached.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { serveScreen } from './shared/serve-screen.ts';
 
 interface SessionFlags extends GlobalFlags {
   readonly namespace?: string;
@@ -107,4 +109,25 @@ function parameter(name: string, value: string): [string, string] {
 function readVariable(text: string): string {
   if (/^[^=]+=/.test(text)) return text;
   throw new UsageError(`--env takes NAME=VALUE, not "${text}"`);
+}
+
+/** Serves the screen only to the first viewer that connects, because every local user can reach the port. */
+async function serveScreen(connection: ClusterConnection, name: string): Promise<void> {
+  const { endpoint, namespace } = connection;
+  if ((await getInstance(connection, name)).spec.type !== 'virtual-machine')
+    throw new UsageError(`${name} is a container, which has no VGA console; omit --vga`);
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo; // the server listens on TCP
+  console.error('Waiting for a VNC viewer at');
+  console.log(`vnc://127.0.0.1:${port}`);
+  const viewer = await new Promise<Socket>((resolve) => server.once('connection', resolve));
+  server.close();
+  const left = new Promise((resolve) => viewer.on('error', resolve).on('close', resolve));
+  using undo = new DisposableStack();
+  undo.defer(() => viewer.destroy());
+  const path = `${resourcePath(instances, { name, namespace })}/console?type=vnc&stdin=true&stdout=true`;
+  const screen = await runRemote(endpoint, path, { stdin: viewer, stdout: viewer, stderr: process.stderr });
+  undo.defer(() => screen.close());
+  await Promise.race([screen.ended, left]);
 }

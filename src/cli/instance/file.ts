@@ -114,7 +114,7 @@ async function pushTree(
 ): Promise<void> {
   if (flags.recursive !== true) throw new UsageError(`${source} is a directory; pass --recursive to push it`);
   const full = path.resolve(source);
-  // With "/." tar follows a link that is named as the source, and no link below it.
+  // With a trailing "/.", tar follows a symlink that is named as the source, but no symlink below it.
   const top = path.basename(full) + ((await isLocalDirectory(full)) ? '/.' : '');
   const tar = startTar(['--create', `--directory=${path.dirname(full)}`, '--', top]);
   tar.stdin.end();
@@ -225,7 +225,7 @@ export async function listFiles(connection: ClusterConnection, target: string): 
     console.log(remote.path);
     return;
   }
-  const { entries } = (await json(answer)) as { readonly entries: readonly FileEntry[] }; // as the API has them
+  const { entries } = (await json(answer)) as { readonly entries: readonly FileEntry[] }; // the API's format for a directory
   const rows = entries
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .map(({ name, type, mode, user, group, sizeBytes, modifiedMs }) => [

@@ -1,7 +1,9 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { instances, profiles } from '../../api/generated/resources.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
+import { createDeadline } from '../../base/deadline.ts';
+import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { describeOtherNamespaces } from './shared/describe-other-namespaces.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
 import { instanceColumns } from './shared/instance-columns.ts';
 import { parseFilter, parseNameFilter } from './shared/parse-filter.ts';
@@ -16,6 +18,14 @@ interface ListFlags extends OutputFlags {
   readonly columns?: string;
   readonly selector?: string;
 }
+
+interface Listing {
+  readonly clusterApi: Pick<ClusterApi, 'list'>;
+  readonly namespace: string;
+  readonly signal: AbortSignal;
+}
+
+const timeoutMs = 2_000;
 
 /** As in `lxc list`, each word is a filter or a name prefix. */
 export async function listInstances(
@@ -66,4 +76,17 @@ function choose(items: readonly Instance[], words: readonly string[]): readonly 
   if (words.length === 0) return items;
   const tests = words.map(parseNameFilter);
   return items.filter((instance) => tests.some((holds) => holds(instance)));
+}
+
+/** Returns a note if other namespaces have instances. Never fails: most tenants may not list them. */
+export async function describeOtherNamespaces(
+  { clusterApi, namespace, signal }: Listing,
+  clock: Clock = systemClock,
+): Promise<string | undefined> {
+  using deadline = createDeadline(clock, timeoutMs, 'listing other namespaces', signal);
+  const others = { fieldSelector: `metadata.namespace!=${namespace}`, resourceVersion: '0' };
+  const list = await clusterApi.list(instances, others, deadline.signal).catch(() => undefined);
+  const count = list?.items.length ?? 0;
+  if (count === 0) return undefined;
+  return `Other namespaces have ${count} ${count === 1 ? 'instance' : 'instances'}; "muster list -A" lists all namespaces.`;
 }

@@ -58,7 +58,7 @@ export async function transferInstance(
   );
 }
 
-/** `[LINK:]POOL/VOLUME` twice. */
+/** Copies or moves a volume. The source and the target are each written as `[LINK:]POOL/VOLUME`. */
 export function transferVolume(
   connection: ClusterConnection,
   mode: 'Copy' | 'Move',

@@ -1,7 +1,12 @@
+import { isIP } from 'node:net';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { NetworkACL } from '../../api/generated/network-acl.ts';
 import type { NetworkAddressSet } from '../../api/generated/network-address-set.ts';
-import type { NetworkForward } from '../../api/generated/network-forward.ts';
+import type {
+  NetworkForward,
+  NetworkForwardPort,
+  NetworkForwardTarget,
+} from '../../api/generated/network-forward.ts';
 import { networkACLs, networkAddressSets, networkForwards } from '../../api/generated/resources.ts';
 import { acceptedCondition } from '../../api/policy/forwards.ts';
 import type { Resource } from '../../api/resource.ts';
@@ -13,12 +18,11 @@ import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { waitUntil, waitUntilReady } from '../shared/wait-until-ready.ts';
 import { nameKnown } from '../../base/name-known.ts';
-import { parseForwardPort, parseTarget } from './policy-words.ts';
 import { readInput, type InputFlags } from '../shared/forms/read-input.ts';
 import { editObject } from '../shared/forms/edit-object.ts';
 import { patchSpec } from '../../lxd/translate-config.ts';
 import { knownOf } from '../../base/json-object.ts';
-import { parseAction, parseDirection, parseSelector, readAclRule } from '../../lxd/acl-rule.ts';
+import { parseAction, parseDirection, parseRange, parseSelector, readAclRule } from '../../lxd/acl-rule.ts';
 import type { LxdForm } from '../../lxd/forms/lxd-form.ts';
 import { aclForm, addressSetForm } from '../../lxd/forms/network-forms.ts';
 import { readKeyValues } from '../../lxd/words/key-values.ts';
@@ -216,4 +220,21 @@ function parsePosition(text: string, max: number): number {
   throw new UsageError(
     max === 0 ? 'it has no rule in that direction' : `the position must be 1 to ${max}, not "${text}"`,
   );
+}
+
+/** Parses `443`, `443:8443` or `8000-8010`, each with an optional `/udp`. */
+export function parseForwardPort(word: string): NetworkForwardPort {
+  const [, range, target, protocol] = /^(\d+(?:-\d+)?)(?::(\d+))?(?:\/(tcp|udp))?$/.exec(word) ?? [];
+  if (range === undefined)
+    throw new UsageError(`"${word}" is not a port: write 443, 443:8443, 8000-8010 or 53/udp`);
+  return {
+    ...parseRange(range),
+    ...(target === undefined ? {} : { targetPort: Number(target) }),
+    ...(protocol === 'udp' ? { protocol: 'UDP' } : {}),
+  };
+}
+
+export function parseTarget(word: string): NetworkForwardTarget {
+  if (isIP(word) !== 0) return { address: word };
+  return word.includes('=') ? { instanceSelector: parseSelector(word) } : { instance: word };
 }

@@ -5,7 +5,7 @@ const load = () => import('../adopt/adopt.ts');
 const loadAccess = () => import('../adopt/access.ts');
 const lossesText = 'continue without the settings that Muster does not support';
 
-/** `muster adopt …`: from a running LXD or Incus. */
+/** Adds the `muster adopt` commands, which take over the instances of a running LXD or Incus. */
 export function addAdoptCommands(program: Command): void {
   const adopt = program
     .command('adopt')

@@ -19,7 +19,7 @@ AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN and AWS_REGION in the env
 const fromPoint = `
 Without a place, --instance or --volume is restored from a backup that "muster backup points" lists.`;
 
-/** `muster backup …`. */
+/** Adds the `muster backup` commands. */
 export function addBackupCommands(program: Command): void {
   const backup = program
     .command('backup')
@@ -151,7 +151,7 @@ function addChoice(command: Command): Command {
     .addHelpText('after', places);
 }
 
-/** An empty value restores the default. */
+/** Returns a parser for a flag that takes a count. An empty value restores the default. */
 function readCount(max: number): (text: string) => number | '' {
   return (text) => (text === '' ? '' : readNumber(1, max)(text));
 }

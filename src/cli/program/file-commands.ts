@@ -4,7 +4,7 @@ import { addNamespaced, doesInCluster, longestMs, namespaceOption } from './flag
 const help = `
 A file in an instance is written INSTANCE/PATH: web/etc/hosts. A container does not have to be running.`;
 
-/** `muster file …`: what `lxc file` does. */
+/** Adds the `muster file` commands, which correspond to `lxc file`. */
 export function addFileCommands(program: Command): void {
   const load = () => import('../instance/file.ts');
   const file = program.command('file').description('manage files in instances').addHelpText('after', help);

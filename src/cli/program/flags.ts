@@ -14,12 +14,12 @@ export interface OutputFlags extends GlobalFlags {
 }
 
 export interface WaitFlags {
-  /** False with `--no-wait`. */
+  /** Whether the command waits for the result. False with `--no-wait`. */
   readonly wait?: boolean;
 }
 
 export interface SizeFlags {
-  /** `--no-size` makes it false. */
+  /** False with `--no-size`, which drops the size limits of disks. */
   readonly size?: boolean;
 }
 

@@ -19,7 +19,7 @@ const load = () => import('../image/images.ts');
 const forceHelp =
   'also if it is in use: it is deleted after its last instance, and new instances cannot use it';
 
-/** `lxc image`, and the image-related part of `lxc remote`. */
+/** Adds the commands that correspond to `lxc image`, and to the image-related part of `lxc remote`. */
 export function addImageCommands(program: Command): void {
   const image = program.command('image').description('manage images').addHelpText('after', help);
   addNamespaced(

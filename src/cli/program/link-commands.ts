@@ -37,7 +37,7 @@ export function addClusterOption(program: Command): void {
     });
 }
 
-/** `muster cluster link …`. */
+/** Adds the `muster cluster link` commands. */
 export function addLinkCommands(cluster: Command): void {
   const load = () => import('../cluster/link/link-words.ts');
   const link = cluster.command('link').description('manage links to other clusters');

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { doesInCluster, longestMs, noWaitOption, readNumber } from './flags.ts';
 
-/** `muster cluster evacuate`, `restore`, `upgrade`, `shutdown` and `balance`. */
+/** Adds the commands `muster cluster evacuate`, `restore`, `upgrade`, `shutdown` and `balance`. */
 export function addMaintenanceCommands(cluster: Command): void {
   const load = () => import('../cluster/maintenance.ts');
   addSharedFlags(cluster.command('evacuate <member>'))

@@ -8,7 +8,7 @@ import {
   targetProjectOption,
 } from './flags.ts';
 
-/** `lxc copy`, `move`, `rename` and `rebuild`. */
+/** Adds the commands that correspond to `lxc copy`, `move`, `rename` and `rebuild`. */
 export function addMoveCommands(program: Command): void {
   const load = () => import('../instance/copy.ts');
   program

@@ -9,7 +9,7 @@ const examples = `
   muster launch busybox web --network fabric
   muster network list-leases fabric`;
 
-/** `lxc network …`. */
+/** Adds the `muster network` commands, which correspond to `lxc network`. */
 export function addNetworkCommands(program: Command): void {
   const load = () => import('../network/networks.ts');
   const loadState = () => import('../network/state.ts');

@@ -10,7 +10,7 @@ destination_port, icmp_type, icmp_code, state (logged, disabled), description. S
 addresses, subnets and FIRST-LAST; the remote end also takes $SET, LABEL=VALUE, * for the namespace, @internal and @external.
   muster network acl rule add db ingress action=allow source=app=web destination_port=5432`;
 
-/** `lxc network acl`, `lxc network forward` and their like. */
+/** Adds the commands that correspond to `lxc network acl`, `lxc network forward` and similar ones. */
 export function addPolicyCommands(network: Command): void {
   addAclCommands(addKind(network, 'acl', 'manage network ACLs'));
   const set = addKind(network, 'address-set', 'manage address sets for ACL rules');

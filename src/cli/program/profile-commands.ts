@@ -12,7 +12,7 @@ import { takesInput } from './input-hooks.ts';
 
 const load = () => import('../profile/profiles.ts');
 
-/** `lxc profile …`. */
+/** Adds the `muster profile` commands, which correspond to `lxc profile`. */
 export function addProfileCommands(program: Command): void {
   const profile = program
     .command('profile')

@@ -9,7 +9,7 @@ import {
 } from './flags.ts';
 import { takesInput } from './input-hooks.ts';
 
-/** `lxc replicator …`. */
+/** Adds the `muster replicator` commands, which correspond to `lxc replicator`. */
 export function addReplicatorCommands(program: Command): void {
   const load = () => import('../replicator/replicators.ts');
   const replicator = program.command('replicator').description('replicate a namespace to a linked cluster');
@@ -55,7 +55,7 @@ export function addReplicatorCommands(program: Command): void {
     .action(doesInCluster(async () => (await load()).runReplicator, longestMs));
 }
 
-/** `lxc project promote-replica` and related commands. */
+/** Adds the commands that correspond to `lxc project promote-replica` and its related commands. */
 export function addReplicaModeCommands(project: Command): void {
   const load = () => import('../replicator/replica-modes.ts');
   project

@@ -1,18 +1,23 @@
 import type { KubernetesObject } from '../../api/meta.ts';
 import { withoutOwners } from '../../api/without-owners.ts';
-import { formatCsv } from './format-csv.ts';
 import { formatYaml } from './yaml.ts';
 import { formatTable } from '../../base/format-table.ts';
-import { plainLines } from '../../base/plain-line.ts';
+import { plainLine, plainLines } from '../../base/plain-line.ts';
 
 export type OutputForm = 'csv' | 'json' | 'name' | 'table' | 'wide' | 'yaml';
 
 export interface Column<T> {
   readonly title: string;
   readonly cell: (object: T) => string | undefined;
-  /** Shown only in wide output. */
+  /** Whether the column is shown only with `--output wide`. */
   readonly isWide?: boolean;
 }
+
+// Terminal control characters and bidirectional overrides. Tabs, line ends and joiners are kept as text.
+const unsafe = /\r(?!\n)|[^\P{Cc}\t\n\r]|[\p{Cs}\u202a-\u202e\u2066-\u2069]/gu;
+// Spreadsheets skip leading blanks, and some take the full-width signs too.
+const formulaStart = /^[\s\p{Cf}]*[=+\-@\uff1d\uff0b\uff0d\uff20]|^[\t\r]/u;
+const harmless = /^(-|[-+]?\d+(\.\d+)?%?)$/;
 
 /** Formats one object. As a table, it is a list with one row. */
 export function formatObject<T extends KubernetesObject>(
@@ -58,4 +63,15 @@ function nameOf({ apiVersion, kind, metadata }: KubernetesObject): string {
   const [group, version] = apiVersion.split('/');
   const suffix = version === undefined ? '' : `.${group}`;
   return `${kind.toLowerCase()}${suffix}/${metadata.name}`;
+}
+
+/** RFC 4180, with LF after each row. Text that a spreadsheet would run as a formula gets a leading apostrophe. */
+export function formatCsv(rows: readonly (readonly string[])[]): string {
+  return rows.map((row) => `${row.map(formatCell).join(',')}\n`).join('');
+}
+
+function formatCell(text: string): string {
+  const guard = formulaStart.test(text) && !harmless.test(text) ? "'" : '';
+  const cell = guard + text.replace(unsafe, plainLine);
+  return /[",\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
 }

@@ -35,7 +35,7 @@ export async function superviseChild<T>(
 }> {
   const children: ChildProcess[] = [];
   const collect = (message: unknown): void => {
-    children.push((message as { process: ChildProcess }).process); // what this channel publishes
+    children.push((message as { process: ChildProcess }).process); // the channel's message format
   };
   subscribe('child_process', collect);
   const settled = Promise.allSettled([call()]);

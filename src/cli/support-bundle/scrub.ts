@@ -60,13 +60,13 @@ export function scrubLog(log: string, scrub: Scrub): string {
 
 function scrubEntry(line: string, scrub: Scrub): string {
   try {
-    const entry = JSON.parse(line) as Readonly<Record<string, unknown>>; // it begins with a brace
+    const entry = JSON.parse(line) as Readonly<Record<string, unknown>>; // the line begins with a brace
     const known = logFields
       .filter((name) => typeof entry[name] !== 'object')
       .map((name) => [name, entry[name]]);
     const error = isJsonObject(entry['err']) ? String(entry['err']['message']) : undefined;
     return formatScrubbed({ ...Object.fromEntries(known), error }, scrub, 0);
   } catch {
-    return `${mark}\n`; // a truncated line
+    return `${mark}\n`; // the line is truncated
   }
 }

@@ -1,5 +1,10 @@
-import { writeFile } from 'node:fs/promises';
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { open, writeFile } from 'node:fs/promises';
 import { hostname, machine, release } from 'node:os';
+import path from 'node:path';
+import { text } from 'node:stream/consumers';
+import { promisify } from 'node:util';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -8,12 +13,14 @@ import { packTexts } from '../../base/tar/plain-files.ts';
 import { withCluster } from '../shared/cluster-connection.ts';
 import { formatFindings } from '../doctor/finding.ts';
 import type { GlobalFlags } from '../program/flags.ts';
-import { readLog } from './read-log.ts';
 import { readObjects, type Gathered } from './read-objects.ts';
 import { createScrub, formatScrubbed, scrubLog } from './scrub.ts';
 import { listFindings } from '../doctor/doctor.ts';
 
 const patienceMs = 120_000;
+
+const maxLines = 20_000;
+const maxBytes = 8 * 1024 * 1024;
 
 /** Collects whatever is available, even if the cluster does not answer, which is when a bundle is most needed. */
 export async function writeSupportBundle(
@@ -54,4 +61,19 @@ export async function writeSupportBundle(
   console.log(
     `wrote ${file} with ${texts.length} files. It contains names and addresses: review it before you share it.`,
   );
+}
+
+/** Returns the tail of this host's musterd log, from the file or the journal, wherever `muster init` directed it. */
+async function readLog(dataDir: string): Promise<string> {
+  const file = path.join(dataDir, 'musterd.log');
+  if (!existsSync(file)) {
+    const words = ['--unit=muster', '--output=cat', '--quiet', '--no-pager', `--lines=${maxLines}`];
+    return (await promisify(execFile)('journalctl', words, { timeout: 60_000, maxBuffer: 16 * maxBytes }))
+      .stdout;
+  }
+  const handle = await open(file);
+  const start = Math.max(0, (await handle.stat()).size - maxBytes);
+  const end = await text(handle.createReadStream({ start }));
+  // Drop the partial first line, which would not be recognized as a musterd log entry.
+  return start === 0 ? end : end.slice(end.indexOf('\n') + 1);
 }

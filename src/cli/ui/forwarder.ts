@@ -4,9 +4,10 @@ import type { Socket } from 'node:net';
 import { isPagePath, webPaths, type SessionState } from '../../api/access/web-session.ts';
 import { apiError, isApiError } from '../../api/api-error.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { isSameSecret } from '../../base/is-same-secret.ts';
 import { isCrossSite } from '../../base/net/is-cross-site.ts';
+import { readCookie } from '../../base/net/read-cookie.ts';
 import { readText } from '../../runtime/request.ts';
-import { LocalLogin } from './local-login.ts';
 import type { MemberWays } from './member-ways.ts';
 import { passRequest, withMember, type Asked } from './pass-request.ts';
 
@@ -23,6 +24,42 @@ export interface ForwarderDeps {
 
 const maxBodyBytes = 65_536;
 const answerMs = 10_000;
+
+const lifeSeconds = 7 * 86_400;
+
+/** Authenticates one browser. It has no state in the cluster, so it works without a quorum, and ends with the command. */
+class LocalLogin {
+  readonly code = draw();
+  readonly #secret = draw();
+  readonly #cookieName: string;
+  readonly #over = new AbortController();
+  #isSpent = false;
+
+  /** Browsers keep one set of cookies for all ports of a host. */
+  constructor(port: number) {
+    this.#cookieName = `muster-${port}`;
+  }
+
+  /** Aborts when the user signs out. */
+  get signal(): AbortSignal {
+    return this.#over.signal;
+  }
+
+  isOf({ headers }: IncomingMessage): boolean {
+    return isSameSecret(readCookie(headers, this.#cookieName) ?? '', this.#secret);
+  }
+
+  /** Returns the value of `Set-Cookie` the first time that the correct code is given. */
+  spend(code: string): string | undefined {
+    if (this.#isSpent || !isSameSecret(code, this.code)) return undefined;
+    this.#isSpent = true;
+    return `${this.#cookieName}=${this.#secret}; Max-Age=${lifeSeconds}; Path=/; HttpOnly; SameSite=Strict`;
+  }
+
+  end(): void {
+    this.#over.abort(new Error('the user signed out'));
+  }
+}
 
 /** Forwards one browser's requests to the cluster, with the kubeconfig's credential. */
 export class Forwarder {
@@ -137,4 +174,8 @@ function sendJson(response: ServerResponse, code: number, body: object): void {
   response
     .writeHead(code, { ...headers, 'x-content-type-options': 'nosniff' })
     .end(`${JSON.stringify(body)}\n`);
+}
+
+function draw(): string {
+  return randomBytes(32).toString('base64url');
 }

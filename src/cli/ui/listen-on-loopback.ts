@@ -18,7 +18,7 @@ export interface Loopback extends Disposable {
 export async function listenOnLoopback(wanted: number): Promise<Loopback> {
   const first = await listen('127.0.0.1', wanted);
   if (first === undefined) throw new UsageError('this host has no address 127.0.0.1');
-  const { port } = first.address() as AddressInfo; // it listens on TCP
+  const { port } = first.address() as AddressInfo; // the server listens on TCP
   const second = await listen('::1', port).catch((error: unknown) => {
     first.close();
     throw error;

@@ -44,7 +44,7 @@ export class MemberWays {
     return this.#current;
   }
 
-  /** Whether any member answers. */
+  /** Checks the members now, and returns whether any of them responds. */
   look(): Promise<boolean> {
     this.#looking ??= this.#look().finally(() => (this.#looking = undefined));
     return this.#looking;
@@ -78,7 +78,7 @@ export class MemberWays {
     const byServer = new Map([...this.#learnt, ...this.#given].map((one) => [one.server, one]));
     byServer.delete(this.#current.endpoint.server);
     const [first, ...rest] = byServer.values();
-    // It rejects only when the command is ending.
+    // `chooseEndpoint` rejects only when the command is ending, so the error is ignored.
     return (
       first && chooseEndpoint([first, ...rest], this.#clock, this.#signal).then(openWay, () => undefined)
     );

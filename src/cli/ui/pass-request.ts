@@ -68,7 +68,7 @@ async function passTo({ connection, left }: Way, asked: Asked): Promise<void> {
     if (hasBody(asked)) request.pipe(outgoing);
     else outgoing.end();
     const [answer, socket, early] = await Promise.race([
-      once(outgoing, 'response') as Promise<[IncomingMessage]>, // what the events carry
+      once(outgoing, 'response') as Promise<[IncomingMessage]>, // the events' argument types
       once(outgoing, 'upgrade') as Promise<[IncomingMessage, Socket, Buffer]>,
     ]);
     if (socket === undefined) {

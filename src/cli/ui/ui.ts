@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { webPaths, type SignInCode } from '../../api/access/web-session.ts';
@@ -12,7 +13,6 @@ import { signIn, withCluster, type ClusterConnection } from '../shared/cluster-c
 import { findKubeconfigFiles } from '../shared/kubeconfig-files.ts';
 import { linkVariable } from '../shared/link-variable.ts';
 import type { GlobalFlags } from '../program/flags.ts';
-import { findPeerUser } from './find-peer-user.ts';
 import { askState, Forwarder } from './forwarder.ts';
 import { listenOnLoopback } from './listen-on-loopback.ts';
 import { MemberWays } from './member-ways.ts';
@@ -25,6 +25,14 @@ interface UiFlags extends GlobalFlags {
   readonly port?: string;
 }
 
+/** Loopback addresses as /proc/net shows them on a little-endian host. An IPv6 socket can carry IPv4 too. */
+const spellings: ReadonlyMap<string, readonly string[]> = new Map([
+  ['127.0.0.1', ['0100007F', '0000000000000000FFFF00000100007F']],
+  ['::1', ['00000000000000000000000001000000']],
+]);
+const established = '01'; // a closed socket is listed as root's
+const attemptCount = 3; // the tables are read in pieces, and can skip lines when other connections close meanwhile
+
 export async function openUi(flags: UiFlags): Promise<void> {
   if ((process.env[linkVariable] ?? '') !== '')
     throw new UsageError(
@@ -33,7 +41,7 @@ export async function openUi(flags: UiFlags): Promise<void> {
   await (flags.link === true ? withCluster(flags.kubeconfig, printLink) : forward(flags));
 }
 
-/** Runs until the command is interrupted. */
+/** Serves the web UI on a loopback port until the command is interrupted. */
 async function forward({ kubeconfig, open, ip = false, port = '0' }: UiFlags): Promise<void> {
   if (!/^\d{1,5}$/.test(port) || Number(port) > 65_535)
     throw new UsageError(`--port takes a number up to 65535, not "${port}"`);
@@ -98,4 +106,25 @@ async function printLink({ endpoint, namespace, signal }: ClusterConnection): Pr
   console.log(
     withNamespace(`${endpoint.server.replace(/\/$/, '')}${webPaths.login}#code=${code}`, namespace),
   );
+}
+
+/** Returns the local Linux user who owns the other end of a loopback connection, or undefined if that is unknown. */
+async function findPeerUser(socket: Socket): Promise<number | undefined> {
+  const spell = (address = '', port = 0): readonly string[] =>
+    (spellings.get(address) ?? []).map((one) => `${one}:${port.toString(16).toUpperCase().padStart(4, '0')}`);
+  const theirs = spell(socket.remoteAddress, socket.remotePort);
+  const ours = spell(socket.localAddress, socket.localPort);
+  for (let attempt = 0; attempt < attemptCount; attempt += 1) {
+    // A host without IPv6 has no tcp6 table.
+    const tables = ['tcp', 'tcp6'].map((name) => readFile(`/proc/net/${name}`, 'utf8').catch(() => ''));
+    const row = (await Promise.all(tables))
+      .flatMap((table) => table.split('\n'))
+      .map((line) => line.trim().split(/\s+/))
+      .find(
+        ([, from = '', to = '', state]) =>
+          theirs.includes(from) && ours.includes(to) && state === established,
+      );
+    if (row !== undefined) return Number(row[7]);
+  }
+  return undefined;
 }

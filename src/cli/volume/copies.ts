@@ -7,7 +7,7 @@ import { getVolume, nameVolume, requireMade, requirePlace, type TargetFlags } fr
 import { buildCopyTarget } from '../../operations/plan-copy.ts';
 import { runOperation } from '../shared/run-operation.ts';
 
-/** `POOL/VOLUME` or `POOL/VOLUME/SNAPSHOT`, and where it goes: `POOL/VOLUME`. */
+/** Copies a volume. The source is `POOL/VOLUME` or `POOL/VOLUME/SNAPSHOT`, and the target is `POOL/VOLUME`. */
 export async function copyVolume(
   connection: ClusterConnection,
   source: string,

@@ -56,7 +56,7 @@ export async function copyInstance(call: Call, body: Body, empty: Instance): Pro
         ...stored.metadata,
         annotations: { ...stored.metadata.annotations, ...draft.metadata.annotations },
       },
-      spec: applyMergePatch(stored.spec, overrides) as Instance['spec'], // the API checks it
+      spec: applyMergePatch(stored.spec, overrides) as Instance['spec'], // the API validates the spec
     }));
     await followChange(lasting, copy, changed);
   });

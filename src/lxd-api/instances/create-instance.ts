@@ -122,7 +122,7 @@ function readType({ collection }: Call, body: Body): InstanceSpec['type'] {
 function readArchitecture(body: Body): InstanceSpec['architecture'] {
   const name = body.text('architecture');
   if (name === undefined || body.object('source').text('type') !== 'none') return undefined;
-  return toKernelArchitecture(name) as InstanceSpec['architecture']; // the API checks it
+  return toKernelArchitecture(name) as InstanceSpec['architecture']; // the API validates the name
 }
 
 /** Defaults the restart policy to `Never`, as in LXD. Muster's own default restarts an instance that powers off. */

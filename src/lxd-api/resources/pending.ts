@@ -36,7 +36,7 @@ export interface Definition {
 }
 
 export interface Pending extends Omit<Definition, 'config'> {
-  /** By member. */
+  /** The member-specific config keys, by member name. */
   readonly configs: ReadonlyMap<string, Values>;
   /** The cluster-wide config keys of a creation that has failed on a member. The next attempt uses them again. */
   readonly failed: Values | undefined;

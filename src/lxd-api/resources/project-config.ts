@@ -22,7 +22,7 @@ import { configPatchFor } from '../../lxd/instance-settings.ts';
 /** The objects behind one LXD project. */
 export interface Project {
   readonly namespace: Namespace;
-  /** `spec.hard` of its ResourceQuota. */
+  /** `spec.hard` of the project's ResourceQuota. */
   readonly hard?: Values | undefined;
   readonly restriction?: RestrictionSpec | undefined;
 }

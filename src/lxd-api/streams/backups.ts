@@ -29,7 +29,7 @@ import { readExpiry } from '../resources/requests.ts';
 const optionsPattern = /^export-(all|instance)-(gzip|none)$/;
 const prefix = 'backup-';
 
-/** Instances or volumes. */
+/** How the backup routes access one kind of object: instances or volumes. */
 interface Subjects<T extends KubernetesObject> {
   readonly resource: Resource<T>;
   readonly noun: string;

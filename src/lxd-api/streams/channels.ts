@@ -15,7 +15,7 @@ const maxEarlyOrders = 64;
 
 /** The websockets of one exec or console operation, connected to a Muster session. */
 export class Channels {
-  /** By channel, as in the operation's `metadata.fds`. */
+  /** The secret of each channel's websocket, as in the operation's `metadata.fds`. */
   readonly secrets: Readonly<Record<string, string>>;
   readonly #outputs: readonly string[];
   readonly #sockets: Websockets;
@@ -32,7 +32,7 @@ export class Channels {
     this.secrets = this.#sockets.secrets;
   }
 
-  /** Resolves when that websocket has closed. */
+  /** Connects the websocket that the secret belongs to, and resolves when that websocket has closed. */
   readonly connect = async (call: Call, secret: string): Promise<void> => {
     const name = await this.#sockets.serve(call, secret, (opened, socket) => {
       if (opened === '0') this.#readInput(socket);

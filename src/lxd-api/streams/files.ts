@@ -15,7 +15,7 @@ import { readHeader, subresourcePath } from './subresource.ts';
 const maxTargetBytes = 4_095;
 const targetMs = 30_000;
 
-/** Also answers HEAD. */
+/** Serves a GET or HEAD request for a file in an instance. */
 export async function getFile(call: Call): Promise<Reply | undefined> {
   const { request, response } = call;
   const at = readPath(call);
@@ -29,7 +29,7 @@ export async function getFile(call: Call): Promise<Reply | undefined> {
     answer.destroy();
     response.writeHead(200, sized).end();
   } else if (type === 'directory') {
-    const { entries } = (await json(answer)) as { entries: readonly { name: string }[] }; // the member limits its size
+    const { entries } = (await json(answer)) as { entries: readonly { name: string }[] }; // the member limits the response's size
     return { ...sync(entries.map(({ name }) => name)), headers };
   } else if (type === 'symlink') {
     // LXD returns an absolute target.

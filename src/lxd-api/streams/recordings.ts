@@ -10,7 +10,7 @@ interface Recording {
   readonly file: string;
   readonly path: string;
   readonly namespace: string;
-  /** The caller and the instance. */
+  /** Identifies the caller and the instance that the recording belongs to. */
   readonly scope: string;
   readonly stream: Writable;
   /** The first `size` bytes are used. */

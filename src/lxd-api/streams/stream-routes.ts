@@ -1,13 +1,18 @@
+import { PassThrough, Writable } from 'node:stream';
+import { isApiError } from '../../api/api-error.ts';
 import { instances } from '../../api/generated/resources.ts';
-import type { RouteGroup } from '../call.ts';
+import type { RemoteProgram } from '../../runtime/run-remote.ts';
+import type { Call, RouteGroup } from '../call.ts';
 import { pathOf } from '../collection.ts';
 import { getInstance } from '../instances/read-surroundings.ts';
+import { LxdError, notSupported, type Reply } from '../reply.ts';
+import { takeConnection } from '../upgrade.ts';
 import { backupRoutes } from './backups.ts';
-import { attachConsole } from './console.ts';
+import { Channels } from './channels.ts';
 import { exec } from './exec.ts';
 import { deleteFile, getFile, postFile } from './files.ts';
 import { deleteLog, listLogs, listRecorded, sendConsoleLog, sendLog } from './logs.ts';
-import { serveSftp } from './sftp.ts';
+import { getRunningInstance, openSession, subresourcePath } from './subresource.ts';
 
 export const streamRoutes: RouteGroup = {
   extensions: [
@@ -58,3 +63,54 @@ export const streamRoutes: RouteGroup = {
     }),
   ],
 };
+
+async function attachConsole(call: Call): Promise<Reply> {
+  const body = await call.readBody();
+  const type = body.text('type') ?? 'console';
+  const [columns = 0, rows = 0] = [body.integer('width'), body.integer('height')];
+  body.finish();
+  if (type !== 'console') throw notSupported(`The console type "${type.slice(0, 40)}"`);
+  const { metadata } = await getRunningInstance(call);
+  const channels = new Channels(true);
+  channels.pass((program) => program.resize({ columns, rows }));
+  return call.startOperation({
+    description: 'Showing console',
+    resources: { instances: [pathOf(['instances', metadata.name], call.namespace)] },
+    metadata: { fds: channels.secrets },
+    connect: channels.connect,
+    async run(own) {
+      await channels.run(own, subresourcePath(metadata, 'console', { stdin: 'true', tty: 'true' }));
+    },
+  });
+}
+
+/** Passes SFTP between the client and the instance's `files` subresource. */
+async function serveSftp(call: Call): Promise<undefined> {
+  if (call.request.headers.upgrade?.toLowerCase() !== 'sftp')
+    throw new LxdError(400, 'Missing or invalid upgrade header');
+  const { metadata } = await getInstance(call);
+  const [stdin, stdout] = [new PassThrough(), new PassThrough()];
+  const stderr = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const open = (sftp: 'read' | 'write'): Promise<RemoteProgram> =>
+    openSession(call, subresourcePath(metadata, 'files', { sftp, stdin: 'true' }), { stdin, stdout, stderr });
+  // A caller who may only read files gets a read-only server.
+  const program = await open('write').catch((error: unknown) => {
+    if (isApiError(error, 'Forbidden')) return open('read');
+    throw error;
+  });
+  try {
+    call.signal.throwIfAborted();
+    const { connection, head } = takeConnection(call);
+    const closed = new Promise((resolve) => connection.once('close', resolve));
+    connection.write('HTTP/1.1 101 Switching Protocols\r\nUpgrade: sftp\r\nConnection: Upgrade\r\n\r\n');
+    stdin.write(head);
+    connection.pipe(stdin);
+    stdout.pipe(connection).once('finish', () => connection.destroy());
+    const end = (): void => void stdout.end();
+    program.ended.then(end, end);
+    await closed;
+  } finally {
+    stdout.unpipe().resume();
+    program.close();
+  }
+}

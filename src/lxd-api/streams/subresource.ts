@@ -5,7 +5,7 @@ import type { Call } from '../call.ts';
 import { getInstance } from '../instances/read-surroundings.ts';
 import { LxdError } from '../reply.ts';
 
-/** Throws LXD's texts, which Ansible matches. */
+/** Returns the instance if it is running. Otherwise throws with LXD's exact error messages, because Ansible matches on them. */
 export async function getRunningInstance(call: Call): Promise<Instance> {
   const instance = await getInstance(call);
   const state = instance.status?.state ?? 'Pending';

@@ -47,7 +47,7 @@ export interface InstanceView extends WritableInstance {
   readonly expanded_devices: LxdDevices;
 }
 
-/** Go's zero time. */
+/** Go's zero time, which LXD uses for a timestamp that is not set. */
 export const never = '0001-01-01T00:00:00Z';
 const statusCodes = {
   Stopped: 102,

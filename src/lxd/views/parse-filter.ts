@@ -11,7 +11,10 @@ interface Budget {
 const maxFilterChars = 4_096;
 /** A repetition such as `{999}` is compiled to that many copies. */
 const maxExpandedChars = 100_000;
-/** For one object. A match can take a step for each character of the text and each instruction of the pattern. */
+/**
+ * The limit of matching steps for one object. A match can take a step for each character of the text and each instruction of the
+ * pattern.
+ */
 const maxSteps = 5_000_000;
 
 /** Parses LXD's `?filter=`, such as `status eq Running and not config.user.role eq db`. Clauses combine from left to right. */

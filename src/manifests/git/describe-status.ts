@@ -18,7 +18,7 @@ export interface Pass {
 }
 
 export interface Report {
-  /** Absent leaves the condition unchanged. */
+  /** The new `Ready` condition. If it is undefined, the condition is left unchanged. */
   readonly ready: ConditionText | undefined;
   readonly drifted?: ConditionText;
   /** The warnings about the enforced commit. If absent, the condition is left unchanged. */

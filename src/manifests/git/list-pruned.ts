@@ -6,7 +6,6 @@ import type { Kinds } from '../kinds.ts';
 import { formatRef, type ObjectRef } from '../object-ref.ts';
 import { listVanished } from '../plan-directory.ts';
 import { pruneObjects, type PruneDeps, type Pruning } from '../prune-objects.ts';
-import { isSpared } from './is-spared.ts';
 import { nameSource } from './plan-commit.ts';
 
 interface InventoryChange extends Pick<PruneDeps, 'mayDelete'> {
@@ -15,6 +14,13 @@ interface InventoryChange extends Pick<PruneDeps, 'mayDelete'> {
   readonly before: Inventory;
   readonly after: Inventory;
 }
+
+const pruneAnnotation = 'muster.dev/prune';
+/** Kinds with data that no commit can restore, and kinds whose deletion cascades to those. */
+const dataKinds = new Set([
+  ...['Instance', 'InstanceSet', 'StorageVolume', 'Snapshot', 'Image'],
+  ...['StoragePool', 'Member', 'Namespace', 'CustomResourceDefinition'],
+]);
 
 /** Deletes the objects that have left the repository, as far as its `spec.prune` allows. */
 export function pruneRepository(
@@ -44,4 +50,15 @@ export async function listPruned(
   const { deleted, problems } = await pruneRepository(clusterApi, change, signal);
   if (problems[0] !== undefined) throw new Error(problems[0].problem);
   return deleted.map(({ apiVersion, kind, ...metadata }: ObjectRef) => ({ apiVersion, kind, metadata }));
+}
+
+/** Whether an object that was removed from the directory is kept instead of pruned. */
+export function isSpared(
+  { prune = 'KeepData' }: Pick<GitRepository['spec'], 'prune'>,
+  { kind, metadata }: KubernetesObject,
+): boolean {
+  const desired = metadata.annotations?.[pruneAnnotation];
+  // Any other value spares the object, so that a typo cannot delete it.
+  if (desired !== undefined) return desired !== 'always';
+  return prune === 'Nothing' || (prune === 'KeepData' && dataKinds.has(kind));
 }

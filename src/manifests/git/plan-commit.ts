@@ -14,7 +14,7 @@ import { planDirectory, type DesiredObject } from '../plan-directory.ts';
 import type { ParsedCommit } from './parse-commit.ts';
 
 export interface PlannedObject extends Omit<Remark, 'problem'> {
-  /** The result of `formatRef`. */
+  /** The key that identifies the object, from `formatRef`. */
   readonly key: string;
   readonly resource: Resource<KubernetesObject>;
   /** The object to send. */
@@ -23,7 +23,7 @@ export interface PlannedObject extends Omit<Remark, 'problem'> {
 }
 
 export interface CommitPlan {
-  /** In apply order. */
+  /** The commit's objects, in the order in which they are applied. */
   readonly objects: readonly PlannedObject[];
   readonly inventory: Inventory;
   readonly problems: readonly Remark[];

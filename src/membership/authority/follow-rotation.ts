@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { setCondition } from '../../api/conditions.ts';
 import { memberRotationCondition } from '../../api/cluster/authority.ts';
 import { succeedsWithin } from '../../base/deadline.ts';
@@ -9,8 +10,7 @@ import { followChanges } from '../../runtime/follow-changes.ts';
 import { editOwnStatus } from '../edit-own-status.ts';
 import { carryOut, type CarryOutDeps } from './carry-out.ts';
 import { readRotationFile } from './rotation-file.ts';
-import { viewOf, type CaRotation } from './rotation-record.ts';
-import { planOwnDuty, type OwnDuty } from './own-duty.ts';
+import { isOpen, viewOf, type CaRotation, type OpenRotation } from './rotation-record.ts';
 import type { StoredRotation } from './stored-rotation.ts';
 
 export interface FollowRotationDeps extends CarryOutDeps {
@@ -23,6 +23,13 @@ export interface FollowRotationDeps extends CarryOutDeps {
 const lookEveryMs = 600_000;
 const retryMs = 1_000;
 const barrierMs = 5_000;
+
+/** What a member must do about the stored CA rotation. */
+type OwnDuty =
+  | { readonly kind: 'rest' }
+  | { readonly kind: 'carry out'; readonly exchange: OpenRotation }
+  /** The rotation finished without this member, and the new key is no longer in the store. */
+  | { readonly kind: 'missed'; readonly exchange: CaRotation; readonly problem: string };
 
 /** Applies each step of a CA rotation on this member, and reports it on the Member. Runs until aborted. */
 export async function followRotation(deps: FollowRotationDeps, signal: AbortSignal): Promise<void> {
@@ -101,4 +108,33 @@ function describeStep(exchange: CaRotation): string {
     case 'Canceled':
       return `it trusts only the old CA, not the new one (SHA-256 ${id})`;
   }
+}
+
+/** Decides from the stored rotation, the one in this member's rotation file, and the PEM of its signing CA. */
+export function planOwnDuty(
+  stored: CaRotation | undefined,
+  begun: OpenRotation | undefined,
+  signing: string,
+): OwnDuty {
+  if (isOpen(stored)) return { kind: 'carry out', exchange: stored };
+  // No stored rotation: there never was one, or the store was restored from an older copy. Cancel any local one.
+  if (stored === undefined) {
+    return begun === undefined
+      ? { kind: 'rest' }
+      : { kind: 'carry out', exchange: { ...begun, step: 'Canceled' } };
+  }
+  if (begun?.newCert === stored.newCert) {
+    return { kind: 'carry out', exchange: { ...begun, step: stored.step } };
+  }
+  const agreed = stored.step === 'Ended' ? stored.newCert : stored.formerCert;
+  if (isSameKey(agreed, signing)) return { kind: 'rest' };
+  const problem =
+    'the CA was rotated while this member was offline, and all other members have finished: remove ' +
+    'this member, and join its host again';
+  return { kind: 'missed', exchange: stored, problem };
+}
+
+/** A different certificate with the same key is a renewal of the same CA. */
+function isSameKey(certPem: string, other: string): boolean {
+  return new X509Certificate(certPem).publicKey.equals(new X509Certificate(other).publicKey);
 }

@@ -6,14 +6,14 @@ import { fingerprintOf } from '../pki/keys.ts';
 /** A CA rotation, as recorded in the store and in each member's data directory. */
 export interface CaRotation {
   readonly step: RotationStep;
-  /** RFC 3339, like the other times. */
+  /** When the rotation started. All times in this record are RFC 3339. */
   readonly startedAt: string;
   readonly endsAt: string;
   readonly finishedAt?: string;
-  /** PEM. */
+  /** The certificate of the CA that is being replaced, as PEM. */
   readonly formerCert: string;
   readonly newCert: string;
-  /** Present until every member has applied the last step. */
+  /** The private keys of both CAs. They are kept until every member has applied the last step. */
   readonly keys?: { readonly former: string; readonly new: string };
 }
 

@@ -10,7 +10,7 @@ export interface StoredJoinToken {
   readonly memberName: string;
   /** SHA-256 over the secret's text, lower-case hex. */
   readonly secretSha256: string;
-  /** RFC 3339, or empty if the token never expires. */
+  /** When the token expires, in RFC 3339. Empty if the token never expires. */
   readonly expiresAt: string;
   /** SHA-256 of the CA certificate in the token. Absent in tokens of earlier releases. */
   readonly authoritySha256?: string;

@@ -10,7 +10,7 @@ export interface LinkToken {
   readonly fingerprint: string;
   readonly addresses: readonly string[];
   readonly secret: string;
-  /** RFC 3339. Informational, because the issuer uses its own record. */
+  /** When the token expires, in RFC 3339. The time is only informational, because the issuer checks its own record. */
   readonly expiresAt: string;
 }
 

@@ -25,7 +25,7 @@ export interface PostLimits {
 }
 
 export interface MemberRequest {
-  /** `host:port`. */
+  /** The member's address, as `host:port`. */
   readonly address: string;
   readonly path: string;
   readonly content: object;

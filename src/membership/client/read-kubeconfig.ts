@@ -2,14 +2,9 @@ import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { defaultNamespace } from '../../api/names.ts';
+import { asObject, isJsonObject } from '../../base/json-object.ts';
 import type { ApiEndpoint, CredentialSource } from '../../runtime/api-connection.ts';
 import { parseUserSettings, readText, type ExecPlugin, type UserSettings } from './kubeconfig-user.ts';
-import {
-  listNamed,
-  mergeKubeconfigs,
-  type KubeconfigEntry,
-  type MergedKubeconfig,
-} from './merge-kubeconfigs.ts';
 import { readKubeconfigDocument } from './read-kubeconfig-document.ts';
 
 export interface KubeconfigPlugin extends ExecPlugin {
@@ -30,6 +25,25 @@ type Server = Pick<ApiEndpoint, 'caPem' | 'server' | 'serverName'>;
 
 const execExtension = 'client.authentication.k8s.io/exec';
 const noEntry: KubeconfigEntry = { fields: {}, directory: '' };
+
+interface KubeconfigDocument {
+  readonly content: unknown;
+  /** The file's directory, against which relative paths are resolved. */
+  readonly directory: string;
+}
+
+/** An entry of `clusters`, `contexts` or `users` as it is written. */
+interface KubeconfigEntry {
+  readonly fields: Readonly<Record<string, unknown>>;
+  readonly directory: string;
+}
+
+interface MergedKubeconfig {
+  readonly currentContext: string | undefined;
+  readonly clusters: ReadonlyMap<unknown, KubeconfigEntry>;
+  readonly contexts: ReadonlyMap<unknown, KubeconfigEntry>;
+  readonly users: ReadonlyMap<unknown, KubeconfigEntry>;
+}
 
 export function readKubeconfigAccess(files: readonly string[], chosen?: string): KubeconfigAccess {
   const { clusters, contexts, users, currentContext } = loadFiles(files);
@@ -146,4 +160,34 @@ function readPem({ fields, directory }: KubeconfigEntry, field: string): string 
 function defined<K extends string>(values: Record<K, string | undefined>): Partial<Record<K, string>> {
   const entries = Object.entries<string | undefined>(values).filter(([, value]) => value !== undefined);
   return Object.fromEntries(entries) as Partial<Record<K, string>>; // the filter removed the undefined ones
+}
+
+/**
+ * Merges kubeconfigs as kubectl does: the first document that has a name, or a current context, wins. Entries are validated only
+ * when they are used. client-node can merge too, but loading it takes longer than the rest of a command.
+ */
+function mergeKubeconfigs(documents: readonly KubeconfigDocument[]): MergedKubeconfig {
+  return {
+    currentContext: documents
+      .map(({ content }) => asObject(content)['current-context'])
+      .find((name): name is string => typeof name === 'string' && name !== ''),
+    clusters: mergeEntries(documents, 'cluster'),
+    contexts: mergeEntries(documents, 'context'),
+    users: mergeEntries(documents, 'user'),
+  };
+}
+
+function mergeEntries(documents: readonly KubeconfigDocument[], kind: string): Map<unknown, KubeconfigEntry> {
+  const entries = new Map<unknown, KubeconfigEntry>();
+  for (const { content, directory } of documents) {
+    for (const { name, [kind]: fields } of listNamed(content, `${kind}s`)) {
+      if (!entries.has(name)) entries.set(name, { fields: asObject(fields), directory });
+    }
+  }
+  return entries;
+}
+
+function listNamed(parent: unknown, field: string): readonly KubeconfigEntry['fields'][] {
+  const list = asObject(parent)[field];
+  return Array.isArray(list) ? list.filter(isJsonObject).filter(({ name }) => (name ?? '') !== '') : [];
 }

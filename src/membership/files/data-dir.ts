@@ -14,7 +14,7 @@ export interface DataDir {
   readonly memberCert: string;
   readonly memberKey: string;
   readonly controllerCert: string;
-  /** Exists during a CA rotation. */
+  /** The file that holds the member's CAs during a CA rotation. It does not exist at other times. */
   readonly exchange: string;
   /** The certificate that LXD's clients pin. Exists once their API has been served over HTTPS. */
   readonly lxdCert: string;

@@ -21,7 +21,7 @@ export function createKubeconfigEditor(path: string): KubeconfigEditor {
   ): Promise<boolean> {
     const text = await readFile(path, 'utf8').catch(ignoreCodes('ENOENT'));
     if (text === undefined) return false;
-    const changed = await change(load(text) as T); // written by us
+    const changed = await change(load(text) as T); // musterd wrote the file
     if (changed === undefined) return false;
     await writeFileAtomically(path, dump(changed, { noRefs: true, lineWidth: -1 }), 0o600);
     return true;

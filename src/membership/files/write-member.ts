@@ -1,4 +1,6 @@
 import { rm } from 'node:fs/promises';
+import { dump } from 'js-yaml';
+import { encodeSecretText } from '../../api/formats/secret-text.ts';
 import { mastersGroup } from '../../api/names.ts';
 import type { Clock } from '../../base/clock.ts';
 import { writeRotationFile } from '../authority/rotation-file.ts';
@@ -6,7 +8,6 @@ import type { OpenRotation } from '../authority/rotation-record.ts';
 import { holdAuthority, stateIn } from '../authority/held-authority.ts';
 import { writeConfig, type MemberConfig } from './config.ts';
 import { listMemberFiles, type DataDir } from './data-dir.ts';
-import { formatKubeconfig } from '../pki/admin-kubeconfig.ts';
 import {
   signClientCertificate,
   signControllerCertificate,
@@ -21,6 +22,13 @@ export interface NewMember {
   readonly member: KeyedCertificate;
   /** The CA rotation in progress when the member joins. */
   readonly exchange?: OpenRotation;
+}
+
+interface AdminKubeconfig {
+  /** `host:port` of the member. */
+  readonly address: string;
+  readonly caPem: string;
+  readonly admin: KeyedCertificate;
 }
 
 /**
@@ -58,4 +66,29 @@ async function createAdmin(authority: KeyedCertificate, clock: Clock): Promise<K
   const keyPem = createPrivateKeyPem();
   const request = { user: 'admin', groups: [mastersGroup], publicKeyPem: publicKeyPemOf(keyPem) };
   return { keyPem, certPem: await signClientCertificate(authority, request, clock.now()) };
+}
+
+/** A file for `kubectl --kubeconfig`. It holds a private key. */
+function formatKubeconfig({ address, caPem, admin }: AdminKubeconfig): string {
+  return dump({
+    apiVersion: 'v1',
+    kind: 'Config',
+    clusters: [
+      {
+        name: 'muster',
+        cluster: { server: `https://${address}`, 'certificate-authority-data': encodeSecretText(caPem) },
+      },
+    ],
+    users: [
+      {
+        name: 'admin',
+        user: {
+          'client-certificate-data': encodeSecretText(admin.certPem),
+          'client-key-data': encodeSecretText(admin.keyPem),
+        },
+      },
+    ],
+    contexts: [{ name: 'muster', context: { cluster: 'muster', user: 'admin', namespace: 'default' } }],
+    'current-context': 'muster',
+  });
 }

@@ -1,5 +1,8 @@
 import type { X509Certificate } from 'node:crypto';
+import type { LookupAddress } from 'node:dns';
 import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { isIP } from 'node:net';
 import { connect, type SecureContext, type TLSSocket } from 'node:tls';
 import type { LinkPeer, PublicSite } from '../../api/link/link-secrets.ts';
 import { memberServerName } from '../../api/names.ts';
@@ -7,10 +10,10 @@ import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { readPeerCertificate } from '../../base/net/read-peer-certificate.ts';
+import { resolveName } from '../../base/net/resolve-name.ts';
 import { requireAddress } from '../client/address.ts';
 import { isMemberOf } from '../pki/is-member-of.ts';
 import { pinOfKey } from '../pki/keys.ts';
-import { lookUpName } from './look-up-name.ts';
 
 /** The pinned identity of the other cluster, and our credentials for it. */
 export interface LinkTrust {
@@ -18,6 +21,9 @@ export interface LinkTrust {
   readonly isPeer: (certificate: X509Certificate) => boolean;
   readonly context?: SecureContext | undefined;
 }
+
+// The limit of addresses per address family. No more could be tried within the connect timeout.
+const maxPerFamily = 4;
 
 /** The server's key is not the expected one. No request was sent. */
 export class UntrustedPeerError extends Error {
@@ -105,4 +111,19 @@ export async function dialAny(
     const { errors } = error as AggregateError; // Promise.any rejects with an AggregateError
     throw new Error(errors.slice(0, 3).map(describeError).join('; '));
   }
+}
+
+/** Resolves a name that another cluster sent, from /etc/hosts or else from DNS. Search domains are not used. */
+async function lookUpName(name: string, signal: AbortSignal): Promise<readonly LookupAddress[]> {
+  const listed = findInHosts(await readFile('/etc/hosts', 'utf8').catch(() => ''), name);
+  if (listed.length > 0) return listed.map((address) => ({ address, family: isIP(address) }));
+  const found = await resolveName(name, signal);
+  return [4, 6].flatMap((wanted) => found.filter(({ family }) => family === wanted).slice(0, maxPerFamily));
+}
+
+export function findInHosts(hosts: string, name: string): readonly string[] {
+  return hosts.split('\n').flatMap((line) => {
+    const [address = '', ...names] = line.replace(/#.*/, '').trim().toLowerCase().split(/\s+/);
+    return names.includes(name.toLowerCase()) && isIP(address) !== 0 ? [address] : [];
+  });
 }

@@ -1,5 +1,11 @@
 import { once } from 'node:events';
-import { request, type Agent, type ClientRequest, type IncomingMessage } from 'node:http';
+import {
+  request,
+  type Agent,
+  type ClientRequest,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+} from 'node:http';
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { apiError } from '../../api/api-error.ts';
@@ -8,7 +14,6 @@ import { joinConnections } from '../../base/net/join-connections.ts';
 import { asUpgrade } from '../../apiserver/http/upgrade.ts';
 import type { SubresourceRequest } from '../../apiserver/subresources/streamed-subresource.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { headersBack, headersOn, pathBehind } from './proxied-head.ts';
 
 // The idle timeout, longer than the other cluster's request timeout. A request with a body has no limit on its total time.
 const silenceMs = 150_000;
@@ -21,6 +26,18 @@ export interface Target {
   /** Identifies the connection pool, so that connections to a previously preferred member are not reused. */
   readonly preferred: string;
 }
+
+// An allowlist, because headers that identify the caller (a token, a cookie, the leader's term) apply to one cluster only.
+const passedOn =
+  /^(?:accept|content-type|range|user-agent|x-stream-protocol-version|sec-websocket-(?:key|protocol|version)|muster-(?!leader-term$|forwarded-by$).+)$/;
+// Location is dropped, so that a hostile cluster cannot redirect a client, with its credentials, to another path of ours.
+const passedBack =
+  /^(?:content-(?:length|range|type)|retry-after|warning|x-stream-protocol-version|sec-websocket-(?:accept|protocol)|muster-.+)$/;
+// Keeps a browser from running the other cluster's response as a page of our origin.
+const harmless = { 'content-security-policy': 'sandbox', 'x-content-type-options': 'nosniff' };
+
+/** The number of path segments in the prefix `/apis/muster.dev/v1alpha1/clusterlinks/NAME/proxy`. */
+const ownSegments = 6;
 
 /** Proxies one request to the other cluster, streaming in both directions. */
 export async function passOn(asked: SubresourceRequest, { name, agent, preferred }: Target): Promise<void> {
@@ -118,4 +135,31 @@ function limitTo(maxBytes: number) {
       yield chunk;
     }
   };
+}
+
+/** Returns the path and query after `/proxy`, parsed the same way as for authorization. */
+export function pathBehind(target: string): string {
+  const { pathname, search } = new URL(`https://localhost${target}`);
+  const segments = pathname.split('/').filter((segment) => segment !== '');
+  return `/${segments.slice(ownSegments).join('/')}${search}`;
+}
+
+export function headersOn(
+  headers: IncomingHttpHeaders,
+  { hasBody, isUpgrade }: { readonly hasBody: boolean; readonly isUpgrade: boolean },
+): Record<string, string> {
+  return {
+    ...pick(headers, passedOn),
+    ...(hasBody ? { 'transfer-encoding': 'chunked' } : {}),
+    ...(isUpgrade ? { connection: 'Upgrade', upgrade: headers.upgrade ?? '' } : {}),
+  };
+}
+
+export function headersBack(headers: IncomingHttpHeaders): Record<string, string> {
+  return { ...pick(headers, passedBack), ...harmless };
+}
+
+function pick(headers: IncomingHttpHeaders, names: RegExp): Record<string, string> {
+  const entries = Object.entries(headers).filter(([name, value]) => value !== undefined && names.test(name));
+  return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]));
 }

@@ -6,7 +6,7 @@ import { findRestore } from '../../hostagent/instance/disk/restore-disk.ts';
 import { findHostProblem, type HostView } from './host-view.ts';
 
 interface DiskRequest {
-  /** Identifies the request. */
+  /** Identifies a restore or rebuild request. */
   readonly id: string;
   readonly effect: Effect;
 }

@@ -18,7 +18,7 @@ import type { NicOutage } from './nic-outages.ts';
 /** The InstanceSet that changes each instance in place, by the key of the instance. It also restarts them where that is needed. */
 export type InPlaceUpdates = ReadonlyMap<string, KubernetesObject>;
 
-/** By the key of the instance. */
+/** The outages of each instance's NICs, by the key of the instance. */
 export type NicOutages = ReadonlyMap<string, readonly NicOutage[]>;
 
 const instancesPerTurn = 200;

@@ -94,7 +94,7 @@ function readMembership({ metadata: { labels, ownerReferences } }: Instance): ob
   return { labels, ownerReferences };
 }
 
-/** Includes the instances that the set adopts. */
+/** Returns the instances that the InstanceSet owns, including those that it would adopt. */
 function listOwned({ store }: Scenario, set: InstanceSet): readonly Instance[] {
   const { namespace = '', name, uid = '' } = set.metadata;
   return store

@@ -20,7 +20,7 @@ import { buildSnapshot, isInstance, withImage, type Subject } from './restore-pl
 
 export interface ImportOrder {
   readonly kind: SnapshotOf['kind'];
-  /** The default is the name in the file. */
+  /** The name of the new instance or volume. The default is the name in the file. */
   readonly name?: string | undefined;
   /** The member that gets the instance or volume. */
   readonly target?: string | undefined;

@@ -100,7 +100,7 @@ function adaptIdentity(facts: Facts, original: Instance, name: string, getProfil
       selectKind(facts.contents.objects, profiles),
     );
     if (spec.boot?.after === undefined) return { spec, notes };
-    // It would wait forever for an instance that is not restored with it.
+    // An instance would wait forever for a dependency that is not restored with it.
     const restored = selectKind(facts.contents.objects, instances).map(({ metadata }) => metadata.name);
     const after = spec.boot.after.filter((one) => restored.includes(one));
     return { spec: { ...spec, boot: { ...spec.boot, after } }, notes };

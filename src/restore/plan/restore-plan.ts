@@ -49,7 +49,7 @@ export interface PlannedDisk<T extends Subject = Subject> {
   /** The existing object that the restore overwrites. */
   readonly existing?: T | undefined;
   readonly pool: string;
-  /** Absent if the scheduler chooses. */
+  /** The member that gets the disk. Undefined if the scheduler chooses the member. */
   readonly member: string | undefined;
 }
 

@@ -89,10 +89,10 @@ function parseStore(archive: Buffer, namespace: string): readonly KubernetesObje
   return lines
     .filter((line) => line !== '')
     .flatMap((line) => {
-      const { key, value } = JSON.parse(line) as { key: string; value: string }; // its digest was verified
+      const { key, value } = JSON.parse(line) as { key: string; value: string }; // the store's digest was verified
       const { apiVersion, kind } = wanted.find(({ prefix }) => key.startsWith(prefix)) ?? {};
       if (apiVersion === undefined || kind === undefined) return [];
-      const object = JSON.parse(Buffer.from(value, 'base64').toString()) as KubernetesObject; // its digest was verified too
+      const object = JSON.parse(Buffer.from(value, 'base64').toString()) as KubernetesObject; // the store's digest was verified
       return kind === namespaces.kind && object.metadata.name !== namespace
         ? []
         : [{ ...object, apiVersion, kind }];

@@ -38,7 +38,7 @@ export async function openTrashSource(job: Job, wanted: BackupRestoreTrashItem):
   );
   if (item === undefined || item.metadata.deletionTimestamp !== undefined)
     throw new Error(`${wanted.name} is no longer in the trash`);
-  const subject = JSON.parse(item.spec.manifest) as Subject; // the API validates it when it is created
+  const subject = JSON.parse(item.spec.manifest) as Subject; // the API validates the object at its creation
   const type = isInstance(subject) ? subject.spec.type : undefined;
   let disk: Item = {
     ...item.spec.of,

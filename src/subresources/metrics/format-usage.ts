@@ -17,7 +17,7 @@ const traffic = (direction: 'received' | 'sent', figure: keyof Traffic): Family[
 const directions = { receive: 'received', transmit: 'sent' } as const;
 const figures = { bytes: 'bytes', packets: 'packets', errs: 'errors', drop: 'dropped' } as const;
 
-/** Named as in LXD, without the prefix. */
+/** The metric families. Their names are those of LXD's metrics, without the prefix. */
 const families: readonly Family[] = [
   {
     name: 'cpu_seconds_total',

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { S3mini } from 's3mini';
 import { readBucketAccess } from '../../../src/backup/open-backup-store.ts';
-import { addSessionToken, type SignedRequest } from '../../../src/backup/s3-session-token.ts';
+import { addSessionToken, type SignedRequest } from '../../../src/backup/s3-fetch.ts';
 import { openS3Store } from '../../../src/backup/s3-store.ts';
 
 type Call = 'abort' | 'complete' | 'create' | 'delete' | 'get' | 'head' | 'list' | 'part' | 'put';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { instances } from '../../../src/api/generated/resources.ts';
-import { describeOtherNamespaces } from '../../../src/cli/instance/shared/describe-other-namespaces.ts';
+import { describeOtherNamespaces } from '../../../src/cli/instance/list.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
 import { startTestApiServer } from '../../support/apiserver/api-server.ts';
 import { FakeClock } from '../../support/fake-clock.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { configMaps } from '../../../src/api/builtin.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
-import { createSync, type Sync } from '../../../src/manifests/create-sync.ts';
+import { createSync, type Sync } from '../../../src/manifests/reconcile-manifests.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi, type ClusterApiConnection } from '../../../src/runtime/create-cluster-api.ts';
 import { startTestApiServer } from '../../support/apiserver/api-server.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { chmod, chown, mkdir, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
-import { findWritablePath } from '../../../src/cli/setup/find-writable-path.ts';
+import { findWritablePath } from '../../../src/cli/setup/setup.ts';
 
 const nobody = 65_534;
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { formatCsv } from '../../../src/cli/shared/format-csv.ts';
+import { formatCsv } from '../../../src/cli/shared/output.ts';
 
 function readWithPython(csv: string): unknown {
   const script =

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { parseForwardPort, parseTarget } from '../../../src/cli/network/policy-words.ts';
+import { parseForwardPort, parseTarget } from '../../../src/cli/network/policies.ts';
 import { readAclRule } from '../../../src/lxd/acl-rule.ts';
 import { readKeyValues } from '../../../src/lxd/words/key-values.ts';
 

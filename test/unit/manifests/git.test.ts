@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { compileKindSchema } from '../../../src/apiserver/schema/kind-schema.ts';
 import { formatRemark } from '../../../src/documents/document-error.ts';
 import { findDrift } from '../../../src/manifests/git/find-drift.ts';
-import { isSpared } from '../../../src/manifests/git/is-spared.ts';
+import { isSpared } from '../../../src/manifests/git/list-pruned.ts';
 import { parseCommit } from '../../../src/manifests/git/parse-commit.ts';
 import { planCommit } from '../../../src/manifests/git/plan-commit.ts';
 import { listKinds } from '../../../src/manifests/kinds.ts';

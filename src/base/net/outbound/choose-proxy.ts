@@ -54,7 +54,7 @@ export function parseProxy(text: string): HttpProxy | undefined {
   }
 }
 
-/** Without the brackets of an IPv6 address. */
+/** Returns the URL's host, without the brackets of an IPv6 address. */
 export function hostOf({ hostname }: URL): string {
   return hostname.replace(/^\[|\]$/g, '');
 }

@@ -1,13 +1,13 @@
 import type { LookupAddress } from 'node:dns';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
+import { readFile, stat } from 'node:fs/promises';
 import { isIP, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import { connect as connectTls, createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
 import type { Client } from 'undici';
 import { orAborted } from '../../or-aborted.ts';
 import { hostOf, portOf, type HttpProxy } from './choose-proxy.ts';
 import { connectTcp } from './connect-tcp.ts';
-import { loadHostCas } from './host-cas.ts';
 
 /** How a server is reached. */
 export interface Route {
@@ -15,6 +15,10 @@ export interface Route {
   /** For a direct connection: the addresses that the caller has validated. The default is those from the host's resolver. */
   readonly addresses?: readonly LookupAddress[] | undefined;
 }
+
+const debianBundle = '/etc/ssl/certs/ca-certificates.crt';
+// Parsing the store takes tens of milliseconds.
+const cached: { version?: number; context?: SecureContext } = {};
 
 /** Returns a byte stream to the host and port of `url`, without TLS: direct, or a CONNECT tunnel. */
 export async function dial(url: URL, { proxy, addresses }: Route, signal: AbortSignal): Promise<Socket> {
@@ -92,4 +96,17 @@ export function describeRefusal({ origin, credentials }: HttpProxy, status: numb
   const login = credentials === undefined ? 'it requires credentials' : 'it rejected the credentials';
   const why = status === 407 || status === 401 ? `: ${login}` : '';
   return new Error(`the proxy ${origin} answered ${status} for ${target}${why}`);
+}
+
+/** Trusts the host's store and NODE_EXTRA_CA_CERTS; Node's built-in list only on a host that has no store. */
+async function loadHostCas(): Promise<SecureContext> {
+  const version = (await stat(debianBundle).catch(() => undefined))?.ctimeMs ?? 0;
+  if (cached.context !== undefined && cached.version === version) return cached.context;
+  // Node reads the store once per process. Reading the bundle too lets update-ca-certificates add a CA without a restart.
+  const bundle = await readFile(debianBundle, 'utf8').catch(() => '');
+  const store = [bundle, ...getCACertificates('system')].filter((pem) => pem !== '');
+  const ca = [...(store.length > 0 ? store : getCACertificates('bundled')), ...getCACertificates('extra')];
+  const context = createSecureContext({ ca });
+  Object.assign(cached, { version, context });
+  return context;
 }

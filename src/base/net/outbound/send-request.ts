@@ -21,7 +21,7 @@ export interface OutboundLimits {
 
 export interface OutboundRequest extends OutboundLimits, Route {
   readonly method?: string;
-  /** With names in lower case. */
+  /** The request headers. Their names must be in lower case. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array | undefined;
   readonly signal: AbortSignal;
@@ -30,7 +30,7 @@ export interface OutboundRequest extends OutboundLimits, Route {
 export interface OutboundResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  /** Read it to its end or destroy it: either closes the connection. */
+  /** The response body. The caller must read it to its end or destroy it, either of which closes the connection. */
   readonly body: Readable;
 }
 

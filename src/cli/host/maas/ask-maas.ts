@@ -6,7 +6,7 @@ import { HostRefused } from '../host-source.ts';
 import type { MaasServer } from './maas-server.ts';
 
 export interface MaasRequest {
-  /** Below `api/2.0/`, with its query. */
+  /** The request's path below `api/2.0/`, including the query. */
   readonly path: string;
   /** If set, the request is a POST. */
   readonly form?: readonly (readonly [string, string])[];

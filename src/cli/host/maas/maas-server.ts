@@ -4,9 +4,9 @@ import { systemNamespace } from '../../../api/names.ts';
 import type { ClusterApi } from '../../../runtime/cluster-api.ts';
 
 export interface MaasServer {
-  /** Such as `https://maas.example:5443/MAAS`. */
+  /** The server's base URL, such as `https://maas.example:5443/MAAS`. */
   readonly url: string;
-  /** `consumer:token:secret`. */
+  /** The MAAS API key, in the form `consumer:token:secret`. */
   readonly key: string;
 }
 

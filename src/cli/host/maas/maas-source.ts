@@ -9,9 +9,9 @@ import type { MaasServer } from './maas-server.ts';
 type Form = readonly (readonly [string, string])[];
 
 export interface MaasOptions {
-  /** Parameters of `allocate`. */
+  /** The constraints for MAAS's `allocate` operation, which chooses a machine. */
   readonly constraints: Form;
-  /** A parameter of `deploy`. MAAS has a default. */
+  /** The OS release for MAAS's `deploy` operation. If it is absent, MAAS uses its default. */
   readonly series?: string | undefined;
 }
 

@@ -1,4 +1,4 @@
-import { isJsonObject } from '../../../base/json-object.ts';
+import { asObject, isJsonObject } from '../../../base/json-object.ts';
 import type { LxdDevices, LxdInstance, LxdSnapshot, LxdVolume, Values } from '../../../lxd/lxd-objects.ts';
 import { parseYaml } from '../../shared/yaml.ts';
 import { showText } from '../../../base/tar/entry.ts';
@@ -23,7 +23,7 @@ const maxSnapshots = 10_000;
 export function parseLxdIndex(text: string, backupYaml?: string): LxdIndex {
   const index = parseFields(text, 'index.yaml');
   const config =
-    backupYaml === undefined ? fieldsOf(index['config']) : parseFields(backupYaml, 'backup.yaml');
+    backupYaml === undefined ? asObject(index['config']) : parseFields(backupYaml, 'backup.yaml');
   const version = textOf(config['version']);
   if (!['', '0', '1', '2'].includes(version))
     throw new Error(`its index has version ${showText(version)}, and this release reads 1 and 2`);
@@ -34,8 +34,8 @@ export function parseLxdIndex(text: string, backupYaml?: string): LxdIndex {
   const optimizedFor = index['optimized'] === true ? textOf(index['backend']) : undefined;
   if (type === 'custom') {
     const volume = config['volume'] ?? listOf(config['volumes'])[0];
-    const snapshots = readSnapshots(index, config['volume_snapshots'] ?? fieldsOf(volume)['snapshots']);
-    const contentType = textOf(fieldsOf(volume)['content_type']);
+    const snapshots = readSnapshots(index, config['volume_snapshots'] ?? asObject(volume)['snapshots']);
+    const contentType = textOf(asObject(volume)['content_type']);
     return {
       type,
       optimizedFor,
@@ -51,7 +51,7 @@ export function parseLxdIndex(text: string, backupYaml?: string): LxdIndex {
 /** Rejects YAML aliases. Neither program writes them, and with them a few lines could expand to billions of values. */
 export function parseFields(text: string, file: string): Fields {
   try {
-    return fieldsOf(parseYaml(text, { maxAliases: 0 }));
+    return asObject(parseYaml(text, { maxAliases: 0 }));
   } catch (error) {
     const [why = ''] = String(error instanceof Error ? error.message : error).split('\n', 1);
     throw new Error(`${file} is not valid LXD or Incus YAML`, { cause: showText(why) });
@@ -59,7 +59,7 @@ export function parseFields(text: string, file: string): Fields {
 }
 
 function readDescribed(value: unknown, name: string) {
-  const { description, config } = fieldsOf(value);
+  const { description, config } = asObject(value);
   return { name, description: textOf(description), config: valuesOf(config) };
 }
 
@@ -82,10 +82,10 @@ function readSnapshots(index: Fields, described: unknown): readonly LxdSnapshot[
   if (new Set(names).size < names.length || names.some((name) => !/^[^/]+$/.test(name)))
     throw new Error('its index has a duplicate or invalid snapshot name');
   const known = new Map(
-    listOf(described).map((one) => [textOf(fieldsOf(one)['name']).split('/').at(-1), one]),
+    listOf(described).map((one) => [textOf(asObject(one)['name']).split('/').at(-1), one]),
   );
   return names.map((name) => {
-    const said = fieldsOf(known.get(name));
+    const said = asObject(known.get(name));
     const times = { created_at: textOf(said['created_at']), expires_at: textOf(said['expires_at']) };
     return { ...readDescribed(said, name), ...times, stateful: said['stateful'] === true };
   });
@@ -94,7 +94,7 @@ function readSnapshots(index: Fields, described: unknown): readonly LxdSnapshot[
 /** Returns the ID map by which the owners on that disk are shifted. */
 export function readIdRanges(config: Values | null | undefined): readonly IdRange[] {
   const text = config?.['volatile.last_state.idmap'] ?? config?.['volatile.idmap.last'] ?? '';
-  const ranges = listOf(text === '' ? [] : JSON.parse(text)).map(fieldsOf);
+  const ranges = listOf(text === '' ? [] : JSON.parse(text)).map(asObject);
   // The kernel allows 340 ranges each for user and group IDs.
   if (ranges.length > 680) throw new Error('its ID map is too long');
   return ranges.map(({ Isuid, Isgid, Hostid, Nsid, Maprange }) => {
@@ -104,10 +104,6 @@ export function readIdRanges(config: Values | null | undefined): readonly IdRang
     }) as [number, number, number]; // mapped from a list of three
     return { isUser: Isuid === true, isGroup: Isgid === true, hostId, insideId, count };
   });
-}
-
-export function fieldsOf(value: unknown): Fields {
-  return isJsonObject(value) ? value : {};
 }
 
 export function listOf(value: unknown): readonly unknown[] {
@@ -121,9 +117,9 @@ export function textOf(value: unknown): string {
 }
 
 function valuesOf(value: unknown): Values {
-  return Object.fromEntries(Object.entries(fieldsOf(value)).map(([key, one]) => [key, textOf(one)]));
+  return Object.fromEntries(Object.entries(asObject(value)).map(([key, one]) => [key, textOf(one)]));
 }
 
 function devicesOf(value: unknown): LxdDevices {
-  return Object.fromEntries(Object.entries(fieldsOf(value)).map(([name, one]) => [name, valuesOf(one)]));
+  return Object.fromEntries(Object.entries(asObject(value)).map(([name, one]) => [name, valuesOf(one)]));
 }

@@ -1,3 +1,4 @@
+import { asObject } from '../../../base/json-object.ts';
 import { diskFile, type Reading } from '../backup.ts';
 import type { Range } from '../../../base/nameless-file.ts';
 import { openSpool, spoolAll } from '../scratch-file.ts';
@@ -5,7 +6,7 @@ import { createByteReader } from '../../../base/tar/byte-reader.ts';
 import { readText, showName, showText, type Entry } from '../../../base/tar/entry.ts';
 import { cleanName, readEntries } from '../../../base/tar/read-entries.ts';
 import { toBytes, type Layout } from './layout.ts';
-import { fieldsOf, listOf, maxYamlBytes, parseFields, textOf } from './parse-index.ts';
+import { listOf, maxYamlBytes, parseFields, textOf } from './parse-index.ts';
 import { openBtrfs, openZfsDatasets, openZfsVolumes, type OpenReceiver } from './receivers.ts';
 
 interface Receiving extends Reading {
@@ -81,7 +82,7 @@ async function* bytesOf({ content }: Entry): AsyncGenerator<Buffer> {
 
 /** Returns the subvolumes within each disk, such as those that Docker creates, with parents before children. */
 function listNested(header: string): ReadonlyMap<string, readonly string[]> {
-  const all = listOf(parseFields(header, 'optimized_header.yaml')['subvolumes']).map(fieldsOf);
+  const all = listOf(parseFields(header, 'optimized_header.yaml')['subvolumes']).map(asObject);
   const byDisk = Map.groupBy(all, ({ snapshot }) => textOf(snapshot));
   const pathsOf = (some: typeof all) => some.map(({ path }) => cleanName(toBytes(textOf(path))));
   return new Map([...byDisk].map(([disk, some]) => [disk, pathsOf(some).filter(Boolean).toSorted()]));

@@ -1,14 +1,19 @@
 import { machine } from 'node:os';
+import { asObject } from '../../../base/json-object.ts';
 import { diskFile, packMetadata, spooledDisk, type Disk, type Reading } from '../backup.ts';
 import type { Range } from '../../../base/nameless-file.ts';
 import { describeFile, readText, showName, showText, type Entry } from '../../../base/tar/entry.ts';
 import { unshift, type IdRange } from '../owners.ts';
-import { createTreeWriter, type TreeWriter } from '../tree-writer.ts';
-import { keepTemplates, maxTemplateBytes } from './keep-templates.ts';
+import { createTreeWriter, type LeaveOut, type TreeWriter } from '../tree-writer.ts';
 import { findLayout, within, type Layout } from './layout.ts';
-import { readIdRanges, type LxdIndex } from './parse-index.ts';
+import { listOf, parseFields, readIdRanges, textOf, type LxdIndex } from './parse-index.ts';
 
 const maxSideFiles = 256;
+
+// These limits on templates match those that members enforce.
+const maxTemplateBytes = 65_536;
+const maxTemplates = 32;
+const templateName = /^\w[\w.+@-]{0,88}$/;
 
 /** Builds an image of each disk in one pass over the entries of an export. */
 export async function splitDisks(
@@ -83,7 +88,7 @@ function isSideFile(name: string, { type, sizeBytes }: Entry): boolean {
 
 interface Placed {
   readonly disk: string;
-  /** Within the directory of that disk. */
+  /** The entry's path, relative to the directory of its disk in the export. */
   readonly name: string;
   /** The entry to pack. Absent for the files that LXD keeps beside the disk. */
   readonly entry?: Entry;
@@ -109,4 +114,29 @@ function createPlacer({ directories, isBlock, root }: Layout): (entry: Entry) =>
       throw new Error(`${showName(entry.name)} is a hard link to a file outside its disk`);
     return { disk, name, entry: { ...entry, name, target } };
   };
+}
+
+/**
+ * Keeps the templates of a container's image, which copies of it need. `files` are the files beside its rootfs. Once it has
+ * run, the `create` trigger is dropped because it would overwrite the owner's changes, except for /etc/hostname, which is
+ * never unpacked.
+ */
+export function keepTemplates(files: ReadonlyMap<string, string>, hasRun: boolean, leaveOut: LeaveOut) {
+  const metadata = parseFields(files.get('metadata.yaml') || '{}', 'metadata.yaml');
+  const texts = new Map<string, string>();
+  const kept: (readonly [string, object])[] = [];
+  for (const [path, said] of Object.entries(asObject(metadata['templates']))) {
+    const template = asObject(said);
+    const file = textOf(template['template']);
+    const text = files.get(`templates/${file}`);
+    if (text === undefined || !templateName.test(file) || kept.length === maxTemplates) {
+      leaveOut('templates', `that for ${showText(path)}`);
+      continue;
+    }
+    const isDone = hasRun && !/^\/?etc\/hostname$/.test(path);
+    const when = listOf(template['when']).filter((trigger) => !(isDone && trigger === 'create'));
+    kept.push([path, { ...template, when }]);
+    texts.set(`templates/${file}`, text);
+  }
+  return { described: { properties: metadata['properties'], templates: Object.fromEntries(kept) }, texts };
 }

@@ -14,7 +14,7 @@ export async function readExpanded(
   return expandPresent(instance, (name) => known?.find(({ metadata }) => metadata.name === name));
 }
 
-/** Such as `data at /srv`. */
+/** Returns a description of each attached volume, such as `data at /srv`. */
 export function describeVolumes({ devices }: ExpandedInstance): readonly string[] {
   return [...devices.values()].flatMap(({ disk }) =>
     disk?.volume === undefined

@@ -11,7 +11,7 @@ export interface LaunchOptions {
   readonly config: readonly string[];
   readonly device: readonly string[];
   readonly profile: readonly string[];
-  /** `--no-profiles` makes it false. */
+  /** Whether the instance gets any profiles. False with `--no-profiles`. */
   readonly profiles: boolean;
   readonly network?: string;
   readonly storage?: string;
@@ -20,7 +20,7 @@ export interface LaunchOptions {
   readonly empty?: boolean;
   readonly vm?: boolean;
   readonly ephemeral?: boolean;
-  /** `--no-start` makes it false. */
+  /** Whether the instance is started after its creation. False with `--no-start`. */
   readonly start?: boolean;
   /** This and the following options are those of `docker run`. */
   readonly env?: readonly string[];
@@ -148,7 +148,7 @@ function readDevice(
     { ...(base === undefined ? {} : { type: base.type }), ...fields },
     `--device ${name}`,
   );
-  const merged = { ...base, ...given } as InstanceDevice; // the API checks it
+  const merged = { ...base, ...given } as InstanceDevice; // the API validates the device
   if (base?.disk !== undefined) merged.disk = { ...base.disk, ...merged.disk };
   if (base?.nic !== undefined) merged.nic = { ...base.nic, ...merged.nic };
   return merged;

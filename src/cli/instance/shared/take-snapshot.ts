@@ -16,7 +16,7 @@ export interface SnapshotOrder {
   readonly stateful?: boolean | undefined;
 }
 
-/** Resolves when it is taken. */
+/** Creates a Snapshot, and waits until the snapshot has been taken. */
 export async function takeSnapshotOf(
   connection: Pick<ClusterConnection, 'clusterApi' | 'namespace' | 'signal'>,
   { of, name, expiry, stateful }: SnapshotOrder,

@@ -10,7 +10,7 @@ export interface DiscoverTokenOptions {
   /** `host:port` of this host. */
   readonly address: string;
   readonly initiatorAddress?: string;
-  /** Seconds. */
+  /** How long to search for the other host, in seconds. */
   readonly lookupTimeout: number;
   readonly sessionTimeout: number;
   /** If absent, the user is prompted for it. */

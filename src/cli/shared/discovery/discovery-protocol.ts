@@ -5,7 +5,7 @@ export const discoveryGroup = '239.100.100.100';
 export const discoveryPort = 9_444;
 /** Longer datagrams are ignored. */
 export const longestDatagram = 500;
-/** One line of JSON. */
+/** The maximum length of a message, which is one line of JSON. */
 export const longestMessage = 8_192;
 
 const protocol = 'muster-discovery/1';

@@ -5,11 +5,12 @@ import type { Resource } from '../../../api/resource.ts';
 import { plainLine } from '../../../base/plain-line.ts';
 import { formatRemark } from '../../../documents/document-error.ts';
 import type { YamlNode } from '../../../documents/node.ts';
+import type { Schema } from '../../../documents/to-json.ts';
 import type { LxdForm, Site } from '../../../lxd/forms/lxd-form.ts';
 import { readDocument } from '../../../lxd/forms/read-document.ts';
+import { requestOnce } from '../../../runtime/request.ts';
 import type { ClusterConnection } from '../cluster-connection.ts';
 import { listIfAllowed } from '../../instance/shared/require-existing.ts';
-import { readSchema } from '../read-schema.ts';
 
 export interface InputFlags {
   /** The document on standard input. */
@@ -34,6 +35,17 @@ export interface Input<Spec> {
   readonly write: <T>(send: () => Promise<T>) => Promise<T>;
 }
 
+interface OpenApiDocument {
+  readonly components: { readonly schemas: Readonly<Record<string, PublishedSchema>> };
+}
+
+interface PublishedSchema extends Schema {
+  readonly 'x-kubernetes-group-version-kind'?: readonly { readonly kind: string }[];
+}
+
+const objectMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
+const deadlineMs = 15_000;
+
 /** Reads a document in any of the forms that `edit` and `create` take, and prints the notes of its translation. */
 export async function readInput<Spec extends object>(
   connection: ClusterConnection,
@@ -49,7 +61,7 @@ export async function readInput<Spec extends object>(
   const options = { stored, whenBoth, site: { ...known, ...site, note: (text: string) => notes.add(text) } };
   const { spec, metadata = {}, locate } = readDocument(input, { ...resource, schema, form }, options);
   for (const note of notes) printNote(note);
-  const given = metadata as Partial<ObjectMeta>; // the API validates it
+  const given = metadata as Partial<ObjectMeta>; // the API validates the metadata
   const { labels, annotations } = given;
   return {
     spec,
@@ -80,4 +92,19 @@ export async function readSite(connection: ClusterConnection): Promise<Omit<Site
 
 export function printNote(text: string): void {
   console.error(`note: ${plainLine(text)}`);
+}
+
+/** Returns the schema of a kind's whole object from the cluster's OpenAPI document, which every user may read. */
+async function readSchema(
+  { endpoint, signal }: Pick<ClusterConnection, 'endpoint' | 'signal'>,
+  { apiVersion, kind }: Resource<KubernetesObject>,
+): Promise<Schema> {
+  const path = `/openapi/v3/${apiVersion.includes('/') ? 'apis' : 'api'}/${apiVersion}`;
+  const document = await requestOnce<OpenApiDocument>(endpoint, { method: 'GET', path }, deadlineMs, signal);
+  const { schemas } = document.components;
+  const schema = Object.values(schemas).find(
+    (one) => one['x-kubernetes-group-version-kind']?.[0]?.kind === kind,
+  );
+  if (schema === undefined) throw new Error(`the cluster has no kind ${kind} in ${apiVersion}`);
+  return { ...schema, properties: { ...schema.properties, metadata: schemas[objectMeta] ?? {} } };
 }

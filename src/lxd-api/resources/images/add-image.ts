@@ -94,7 +94,7 @@ async function hasJsonBody({ request, clock, signal }: Call): Promise<boolean> {
   await once(request, 'readable', { signal: deadline.signal }).catch(() => {
     throw new LxdError(408, `The request body did not arrive within ${firstByteMs / 1_000} s`);
   });
-  const first = request.read(1) as Buffer | null; // it has no encoding
+  const first = request.read(1) as Buffer | null; // the stream has no encoding
   if (first === null) throw new LxdError(400, 'The request has no body');
   request.unshift(first);
   return first.toString() === '{';

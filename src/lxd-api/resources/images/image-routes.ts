@@ -1,12 +1,15 @@
+import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { findCondition } from '../../../api/conditions.ts';
 import type { Image } from '../../../api/generated/image.ts';
 import { images } from '../../../api/generated/resources.ts';
 import { isRefreshWanted } from '../../../api/image/image-source.ts';
-import type { Call, Route } from '../../call.ts';
+import { isSameSecret } from '../../../base/is-same-secret.ts';
+import { isTrusted, type Call, type LxdOperation, type Route } from '../../call.ts';
 import { pathOf, replyWithList, widenToAllProjects } from '../../collection.ts';
 import { diskPatienceMs } from '../../instances/follow.ts';
 import { changeObject, listObjects } from '../../objects.ts';
+import { findBySecret } from '../../operation-routes.ts';
 import { LxdError, type Reply } from '../../reply.ts';
 import { waitUntil } from '../../../runtime/wait-for.ts';
 import { readExpiry, show, updateRoutes } from '../requests.ts';
@@ -16,9 +19,10 @@ import { aliasRoutes, note } from './aliases.ts';
 import { buildCatalog, ownProperties, viewImage } from './catalog.ts';
 import { exportImage } from './export-image.ts';
 import { getEntry } from './image-access.ts';
-import { authorize, createSecret } from './image-secrets.ts';
 
 const path = '/images/:fingerprint';
+
+const validMs = 5 * 60_000;
 
 export const imageRoutes: readonly Route[] = [
   ...aliasRoutes,
@@ -118,4 +122,31 @@ async function listImages(call: Call): Promise<Reply> {
   return replyWithList(call, catalog.map(viewImage), ({ fingerprint, project }) =>
     pathOf(['images', fingerprint], project),
   );
+}
+
+/** Lets another server download this image from this member, as the caller. The secret begins with its operation's ID. */
+async function createSecret(call: Call): Promise<Reply> {
+  const [{ fingerprint }, own] = [await getEntry(call), randomBytes(32).toString('hex')];
+  const reply = call.startOperation({
+    description: 'Image download token',
+    mayCancel: true,
+    isForServers: true,
+    lend(asking, secret) {
+      const prefix = asking.param('fingerprint');
+      if (!isSameSecret(own, secret) || !fingerprint.startsWith(prefix)) return undefined;
+      return { ...call, response: asking.response, signal: asking.signal, param: () => fingerprint };
+    },
+    run: ({ clock, signal }) => clock.sleep(validMs, signal),
+  });
+  const shown = reply.metadata as LxdOperation; // as `startOperation` returns it
+  return { ...reply, metadata: { ...shown, metadata: { secret: `${shown.id}.${own}` } } };
+}
+
+/** Returns the call of a trusted client, or that of the secret's owner. */
+async function authorize(call: Call): Promise<Call> {
+  if (isTrusted(call)) return call;
+  const [id = '', secret = ''] = (call.query.get('secret') ?? '').split('.');
+  const lent = (await findBySecret(call, id)).lend?.(call, secret);
+  if (lent === undefined) throw new LxdError(403, 'not authorized');
+  return lent;
 }

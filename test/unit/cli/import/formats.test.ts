@@ -7,7 +7,7 @@ import { formatHeaders } from '../../../../src/base/tar/format-headers.ts';
 import { tarEnd, tarPadding } from '../../../../src/base/tar/header.ts';
 import { readEntries } from '../../../../src/base/tar/read-entries.ts';
 import { unshift, withAclsAsAttributes } from '../../../../src/cli/import/owners.ts';
-import { keepTemplates } from '../../../../src/cli/import/lxd/keep-templates.ts';
+import { keepTemplates } from '../../../../src/cli/import/lxd/split-disks.ts';
 import { parseLxdIndex, readIdRanges } from '../../../../src/cli/import/lxd/parse-index.ts';
 import { parsePctConfig } from '../../../../src/cli/import/parse-pct-config.ts';
 import { Readable } from 'node:stream';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { KubernetesObject } from '../../../../src/api/meta.ts';
 import type { ClusterConnection } from '../../../../src/cli/shared/cluster-connection.ts';
-import { createWithVolumes } from '../../../../src/cli/instance/shared/create-with-volumes.ts';
+import { createWithVolumes } from '../../../../src/cli/instance/launch.ts';
 import { buildInstance } from '../../../support/build-objects.ts';
 import { answerWith } from '../../../support/controllers/answer-with.ts';
 

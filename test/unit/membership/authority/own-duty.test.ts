@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { RotationStep } from '../../../../src/api/cluster/authority.ts';
 import type { CaRotation, OpenRotation } from '../../../../src/membership/authority/rotation-record.ts';
 import { holdAuthority, stateIn } from '../../../../src/membership/authority/held-authority.ts';
-import { planOwnDuty } from '../../../../src/membership/authority/own-duty.ts';
+import { planOwnDuty } from '../../../../src/membership/authority/follow-rotation.ts';
 import { createAuthority, type KeyedCertificate } from '../../../../src/membership/pki/certificates.ts';
 import { createPrivateKeyPem } from '../../../../src/membership/pki/keys.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { linkProxyPath } from '../../../../src/api/link/link.ts';
 import { parseRequestInfo } from '../../../../src/apiserver/http/request-info.ts';
-import { headersBack, headersOn, pathBehind } from '../../../../src/membership/links/proxied-head.ts';
+import { headersBack, headersOn, pathBehind } from '../../../../src/membership/links/pass-on.ts';
 
 const proxy = linkProxyPath('b');
 const web = '/apis/muster.dev/v1alpha1/namespaces/default/instances/web';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { NetworkStatusMember } from '../../../../src/api/generated/network.ts';
-import { evaluateNetworks } from '../../../../src/cli/doctor/evaluate-networks.ts';
+import { evaluateNetworks } from '../../../../src/cli/doctor/evaluate-cluster.ts';
 import { readiness } from '../../../../src/reconcilers/network/readiness.ts';
 import { neverAborted } from '../../../support/build-objects.ts';
 import { buildNetwork } from '../../../support/host/parent-lab.ts';
