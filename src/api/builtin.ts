@@ -16,7 +16,7 @@ export interface ObjectReference {
   fieldPath?: string | undefined;
 }
 
-/** core/v1: what `kubectl describe` and `kubectl events` show. */
+/** A core/v1 Event, as `kubectl describe` and `kubectl events` show it. */
 export interface Event extends KubernetesObject {
   involvedObject: ObjectReference;
   type?: 'Normal' | 'Warning' | undefined;
@@ -51,7 +51,7 @@ export interface Lease extends KubernetesObject {
   spec?: LeaseSpec | undefined;
 }
 
-/** Times carry microseconds. */
+/** The spec of a Lease. Its timestamps have microseconds. */
 export interface LeaseSpec {
   holderIdentity?: string | undefined;
   leaseDurationSeconds?: number | undefined;

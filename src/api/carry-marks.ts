@@ -4,8 +4,8 @@ import { musterGroup } from './meta.ts';
 export type Marks = Pick<ObjectMeta, 'annotations' | 'labels'>;
 
 /**
- * Returns the labels and annotations, except those that Muster or kubectl act on. Owners and finalizers mean nothing in
- * another cluster.
+ * Returns the labels and annotations to copy to another cluster: all except those that Muster or kubectl act on. Owner references
+ * and finalizers are dropped, because they mean nothing there.
  */
 export function carryMarks({ labels = {}, annotations = {} }: Marks): Required<Marks> {
   const keep = (marks: Readonly<Record<string, string>>) =>

@@ -68,10 +68,10 @@ export const defaultClusterGroup = 'default';
 /** The Profile of instances that name none. */
 export const defaultProfile = 'default';
 
-/** `reportingComponent` of Events. */
+/** The names that Muster's components use as the `reportingComponent` of Events. */
 export const controllerComponent = 'muster-controller';
 export const agentComponent = 'muster-agent';
-/** Also reports for GitRepositories and backups. */
+/** The component that reports Events for manifests, and also for GitRepositories and backups. */
 export const manifestsComponent = 'muster-manifests';
 
 export function isOwnComponent(name: unknown): boolean {

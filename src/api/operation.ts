@@ -10,7 +10,7 @@ export function referToTarget({ spec, metadata: { name } }: Instance | StorageVo
   return { kind: 'pool' in spec ? 'StorageVolume' : 'Instance', name };
 }
 
-/** An Operation on the object as the client has seen it, to be created with a generated name. */
+/** Builds an Operation with a generated name, for the instance or volume as the client has last seen it. */
 export function buildOperation(
   target: Instance | StorageVolume,
   request: OperationRequest,
@@ -36,7 +36,7 @@ export function bringsBack({ action }: Pick<OperationSpec, 'action'>): boolean {
   return action === 'RestoreBackup' || action === 'RestoreTrash';
 }
 
-/** The restore of a backup or a trash item. `existing` is the object that it overwrites, as the client has seen it. */
+/** Builds the restore of a backup or a trash item. `existing` is the object to overwrite, as the client has last seen it. */
 export function buildBackupOperation(
   namespace: string,
   request: Pick<OperationSpec, 'keepVolumes' | 'of' | 'overwrite' | 'restorePoint' | 'to' | 'trashItem'>,

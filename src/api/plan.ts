@@ -10,7 +10,7 @@ export interface PlanSpec {
   readonly namespace?: string | undefined;
   /** Manifests, which are planned as `kubectl apply` would send them. */
   readonly files?: readonly { readonly file: string; readonly text: string }[] | undefined;
-  /** Single writes, which follow the files. */
+  /** Individual writes, which are planned after the manifests. */
   readonly changes?: readonly PlanChange[] | undefined;
   /** Makes each apply a server-side apply. */
   readonly serverSide?: { readonly fieldManager: string; readonly force?: boolean | undefined } | undefined;
@@ -26,7 +26,7 @@ export interface PlanChange {
   readonly object: KubernetesObject;
 }
 
-/** In ascending order of severity. */
+/** The levels of a plan's effects, in ascending order of severity. */
 export const planLevels = ['none', 'changes', 'disruption', 'data-loss', 'failure'] as const;
 export type PlanLevel = (typeof planLevels)[number];
 

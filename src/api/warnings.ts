@@ -1,4 +1,4 @@
-/** The request that a Warning answers. */
+/** The request whose response carried a Warning header. */
 export interface WarnedRequest {
   readonly method: string;
   readonly path: string;

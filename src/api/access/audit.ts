@@ -18,7 +18,7 @@ export interface AuditSources {
 }
 
 export interface AuditPage {
-  /** In the order in which they were written. */
+  /** The log entries, in the order in which they were written. */
   readonly items: readonly AuditEntry[];
   /** The start of the next page, which may not be written yet. Absent if there is no log. */
   readonly cursor?: string | undefined;

@@ -10,7 +10,7 @@ export interface AcmeSettings {
   readonly directoryURL: string;
   readonly caBundle: string | undefined;
   readonly httpPort: number;
-  /** Absent for HTTP-01. */
+  /** The program that answers DNS-01 challenges. Absent for HTTP-01. */
   readonly dnsHook: string | undefined;
   readonly dnsWaitSeconds: number;
 }

@@ -23,7 +23,7 @@ export interface RotationView {
   readonly step: RotationStep;
   /** SHA-256 of the new CA's certificate (DER), in lower-case hex. */
   readonly id: string;
-  /** RFC 3339, like the other times. */
+  /** When the rotation started. All times here are in RFC 3339. */
   readonly startedAt: string;
   /** The earliest time at which the old CA stops being trusted. */
   readonly endsAt: string;
@@ -33,7 +33,7 @@ export interface RotationView {
 
 /** The public response at `authorityPath`. */
 export interface AuthorityAnswer {
-  /** PEM, with the signing CA first. */
+  /** The trusted CA certificates as PEM, with the signing CA first. */
   readonly certificates: readonly string[];
   /** When the other CAs stop being trusted. */
   readonly endsAt?: string;

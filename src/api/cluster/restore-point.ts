@@ -24,7 +24,7 @@ export function sumPointBytes(items: readonly PointItem[]): number {
   return items.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0);
 }
 
-/** Such as "2 instances, 1 volume, 1 missing". */
+/** Summarizes a restore point's contents, such as "2 instances, 1 volume, 1 missing". */
 export function countPointItems({ items, omittedItems = 0 }: RestorePointSpec): string {
   const saved = items.filter(({ missing }) => missing !== true);
   const count = (kind: PointItem['kind'], word: string): readonly [number, string] => {

@@ -8,7 +8,7 @@ export interface UpgradeWorld {
   readonly members: readonly Member[];
   /** The StoragePools and the CephCluster. */
   readonly storage: readonly Conditioned[];
-  /** A member that restarts would end the shutdown. */
+  /** Whether the cluster is shutting down. A member that restarts would end the shutdown. */
   readonly isShuttingDown?: boolean;
 }
 

@@ -21,7 +21,7 @@ export interface ExportIndex {
   readonly instance?: Marks & { readonly name: string; readonly spec: InstanceSpec };
   readonly volume?: Marks & { readonly name: string; readonly spec: StorageVolumeSpec };
   readonly disk: ExportedDisk;
-  /** Oldest first. */
+  /** The exported snapshots, oldest first. */
   readonly snapshots: readonly ExportedSnapshot[];
 }
 

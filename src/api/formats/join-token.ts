@@ -11,7 +11,7 @@ export interface JoinToken {
   readonly addresses: readonly string[];
   /** 64 hex digits. The cluster stores only their hash. */
   readonly secret: string;
-  /** RFC 3339. */
+  /** When the token expires, in RFC 3339. */
   readonly expiresAt: string;
 }
 

@@ -117,7 +117,7 @@ function expandAlias(alias: string, seed: string): string {
   }
 }
 
-/** `*`, `5`, `1-5`, `10-20/2`, `mon,wed`. */
+/** Parses one cron field, such as `*`, `5`, `1-5`, `10-20/2` or `mon,wed`. */
 function parseField(text: string, field: Field): ReadonlySet<number> {
   const numbers = new Set<number>();
   for (const part of text.split(',')) {

@@ -1,4 +1,4 @@
-/** The formats have qemu-img's names. */
+/** The formats of VM disk images, as qemu-img names them. */
 export type DiskFormat = 'qcow2' | 'raw' | 'vdi' | 'vhdx' | 'vmdk';
 
 export const diskHeaderBytes = 512;

@@ -6,7 +6,7 @@ export interface RemoteImageList {
 /** The newest version of an image. */
 export interface RemoteImageEntry {
   readonly aliases: readonly string[];
-  /** Debian's name, such as amd64. */
+  /** Debian's name of the architecture, such as amd64. */
   readonly architecture: string;
   readonly version: string;
   readonly description: string;

@@ -3,7 +3,7 @@ import type { Image } from '../generated/image.ts';
 export interface RemoteWord {
   readonly remote: string;
   readonly alias: string;
-  /** Selects the VM variant. */
+  /** Selects the image's VM variant. */
   readonly vm?: boolean | undefined;
 }
 

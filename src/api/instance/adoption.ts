@@ -14,7 +14,7 @@ export const cloudInitIdAnnotation = 'muster.dev/cloud-init-id';
 export interface FillOrder {
   /** The process whose mount namespace is used, because a daemon may have its own. */
   readonly pid: number;
-  /** The query parameter is `folder`. */
+  /** The host directory to copy. Its query parameter is called `folder`. */
   readonly directory: string;
   /** The host ID that owns the files of the container's root user. */
   readonly base: number;

@@ -1,6 +1,6 @@
 import type { InstanceApplicationCapabilities } from '../generated/instance.ts';
 
-/** The index of each is its number in the kernel. */
+/** The Linux capabilities. Each one's index is its number in the kernel. */
 export const capabilityNames: readonly string[] = `
   CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP LINUX_IMMUTABLE
   NET_BIND_SERVICE NET_BROADCAST NET_ADMIN NET_RAW IPC_LOCK IPC_OWNER SYS_MODULE SYS_RAWIO SYS_CHROOT SYS_PTRACE

@@ -117,7 +117,7 @@ function findTransfer({ spec: { hold }, status }: Claimable): Claim | undefined 
   if (hold === undefined) return undefined;
   if (hold === incomingHold)
     return { action: 'Transfer', holder: 'a copy from another server (spec.hold)', keepsStopped: true };
-  // The API server has looked up the Transfer's name, if that is in this cluster.
+  // For a Transfer in this cluster, the API server has already recorded its name in `status.claim`.
   const known = status?.claim?.action === 'Transfer' ? status.claim.holder : undefined;
   const holder = hold === adoptionHold ? '"muster adopt"' : (known ?? 'a Transfer (spec.hold)');
   return { action: 'Transfer', holder, keepsStopped: true };

@@ -122,7 +122,7 @@ function fits(granted: string, asked: string | undefined): boolean {
 
 /** A host resource that is asked for and not granted. */
 export interface Denial {
-  /** In words, such as "the path /srv". */
+  /** The resource as messages describe it, such as "the path /srv". */
   readonly what: string;
   /** The field of a grant that allows it. */
   readonly field: keyof HostAccess;

@@ -27,7 +27,7 @@ export function isInputProblem(reason: string): boolean {
   return /^(?:(?:ConfigMap|Secret)Not(?:Found|Ready)|InvalidInput|KeyNotFound)$/.test(reason);
 }
 
-/** The schema requires exactly one of the four. */
+/** Returns the Secret or ConfigMap that a source refers to. The schema requires exactly one of its four reference fields. */
 export function readReference(
   from: InstanceEnvValueFrom & Pick<InstanceFile, 'configMapRef' | 'secretRef'>,
 ): Reference {

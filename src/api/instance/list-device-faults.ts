@@ -4,7 +4,7 @@ import { parseNatEnds } from './proxy-address.ts';
 import { findStandardNode } from './standard-nodes.ts';
 
 export interface DeviceFault {
-  /** Relative to `devices`. */
+  /** The invalid field's path, relative to `devices`. */
   readonly field: string;
   readonly problem: string;
 }

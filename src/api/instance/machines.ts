@@ -15,7 +15,7 @@ export const newestHardwareVersion = 2;
 export const secureBootTemplate = '/usr/share/OVMF/OVMF_VARS_4M.ms.fd';
 const maxCpus = 255;
 
-/** For a VM that is recreated from an export or a backup. Without a version it would get the newest, like a new VM. */
+/** Pins the hardware version of a VM that is recreated from an export or a backup. It would otherwise get the newest one. */
 export function withOwnHardware(spec: InstanceSpec): InstanceSpec {
   return spec.type === 'virtual-machine' ? { ...spec, hardwareVersion: spec.hardwareVersion ?? 1 } : spec;
 }

@@ -1,7 +1,7 @@
 /** A proxy endpoint that is not a Unix socket, such as `tcp:0.0.0.0:8000-8010`. */
 export interface ProxyAddress {
   readonly protocol: string;
-  /** Without brackets. */
+  /** The IP address, without the brackets of IPv6. */
   readonly host: string;
   readonly firstPort: number;
   readonly lastPort: number;

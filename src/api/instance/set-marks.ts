@@ -1,4 +1,4 @@
-// Apart from `instance-set.ts`, which needs Node's hash function, so that the web page can use them.
+// The labels and annotations of InstanceSets. The web page cannot import them from `instance-set.ts`, which needs Node.
 
 /** Two labels on the instances of a set: the set's name, and the hash of the template that they were created from. */
 export const instanceSetLabel = 'muster.dev/instance-set';

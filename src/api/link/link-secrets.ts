@@ -10,7 +10,7 @@ import { linkTokenPlace } from './link.ts';
 export interface LinkRecord {
   /** The ClusterLink's uid, so that a new link with the same name inherits nothing. */
   readonly uid: string;
-  /** Self-signed; only the key matters. Absent for a public link. */
+  /** This cluster's key for the link, with a self-signed certificate: only the key is checked. Absent for a public link. */
   readonly own?: { readonly certPem: string; readonly keyPem: string };
   /** The token's secret, until the token is used. */
   readonly secret?: string | undefined;

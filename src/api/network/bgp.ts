@@ -1,2 +1,2 @@
-/** In the system namespace. The name is fixed, because members may read only Secrets whose names are known in advance. */
+/** The Secret with the BGP passwords, in muster-system. Its name is fixed, as members may read Secrets only by known names. */
 export const bgpPasswordsSecret = 'bgp-passwords';

@@ -29,7 +29,7 @@ export function validateNicRequests(
   const subnets = own.flatMap(({ routes = [] }) => routes);
   const asked = [...ipv4Routes, ...ipv6Routes];
   const allowed = asked.filter((route) => subnets.some((subnet) => containsSubnet(subnet, route)));
-  // Such an address could be another NIC's, so a grant of a wider subnet is not enough.
+  // An address in the bridge's own subnet could be another NIC's, so it needs its own grant, not that of a wider subnet.
   const onLink = allowed
     .filter((route) => subnets.includes(route) && isOnLink(route, network))
     .map(hostOfCidr);

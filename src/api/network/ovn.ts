@@ -2,9 +2,9 @@ import { decodeSecretText } from '../formats/secret-text.ts';
 import type { Cluster } from '../generated/cluster.ts';
 import type { Network } from '../generated/network.ts';
 
-/** In the system namespace: the CA of the OVN that Muster runs. */
+/** The Secret in muster-system with the CA of the OVN that Muster runs. */
 export const ovnAuthoritySecret = 'ovn-authority';
-/** In the system namespace: the members' client credentials for an external OVN. */
+/** The Secret in muster-system with the members' client credentials for an external OVN. */
 export const ovnClientSecret = 'ovn-client';
 
 export const genevePort = 6081;

@@ -5,7 +5,7 @@ import type { NetworkZone } from '../generated/network-zone.ts';
 import { defaultNamespace } from '../names.ts';
 import { addressesOfPort } from './network.ts';
 
-/** In the system namespace. Each of its keys is the name of a TSIG key, `ZONE_PEER`. */
+/** The Secret in muster-system with the TSIG keys of DNS zones. Each entry is named `ZONE_PEER`. */
 export const zoneKeysSecret = 'zone-keys';
 
 const longestName = 253;

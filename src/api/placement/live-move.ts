@@ -6,7 +6,7 @@ import type { Member } from '../generated/member.ts';
 
 /** The limits of a live move. */
 export interface LiveLimits {
-  /** Infinity for no limit. */
+  /** The bandwidth limit. Infinity means no limit. */
   readonly bytesPerSecond: number;
   readonly pauseMs: number;
 }

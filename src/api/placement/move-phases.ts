@@ -4,7 +4,7 @@ export type MovePhase = NonNullable<InstanceStatusMove['phase']>;
 export type MoveWriter = 'controller' | 'source' | 'target';
 
 interface PhaseRule {
-  /** Shown to users. */
+  /** The phase's description for users. */
   readonly doing: string;
   /** Whether the source must neither start the instance nor change its disk. */
   readonly holdsStill?: true;

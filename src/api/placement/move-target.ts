@@ -3,7 +3,7 @@ import type { Instance } from '../generated/instance.ts';
 import { describeClaim, findClaim, isFinalClaim } from '../instance/claim.ts';
 import { describeMove } from './move.ts';
 
-/** `target` is a member, or a cluster group with a leading `@`. */
+/** Whether the instance has reached `target`, which is a member, or a cluster group with a leading `@`. */
 export function isAtTarget({ status }: Instance, target: string): boolean {
   return target.startsWith('@') ? status?.clusterGroup === target.slice(1) : status?.member === target;
 }

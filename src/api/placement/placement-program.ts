@@ -25,7 +25,7 @@ export interface ProgramInput {
   };
 }
 
-/** Neither compiling nor evaluating throws: errors are returned as `problem`. A filter returns 1 or 0. */
+/** Compiles a placement expression. Compile and evaluation errors are returned as `problem`. A filter evaluates to 1 or 0. */
 export type CompileExpression = (
   source: string,
   role: 'filter' | 'score',

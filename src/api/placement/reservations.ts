@@ -15,7 +15,7 @@ export interface Claim {
 export interface Reserved {
   cpus: number;
   memoryBytes: number;
-  /** By pool. */
+  /** The reserved disk space, by pool. */
   readonly diskBytes: Map<string, number>;
 }
 

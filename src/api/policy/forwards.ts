@@ -11,7 +11,7 @@ import type { PolicyNic } from './compiled-policy.ts';
 
 /** A forward, in the form that every backend implements. One whose ports have different targets becomes several. */
 export interface CompiledForward {
-  /** `NAMESPACE/NAME` */
+  /** The NetworkForward's `NAMESPACE/NAME`. */
   readonly key: string;
   /** The `targetAddress` that these ports share. Such a part takes precedence over the forward's part for all ports. */
   readonly part?: string;

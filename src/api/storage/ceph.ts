@@ -5,7 +5,7 @@ import type { StoragePool } from '../generated/storage-pool.ts';
 
 /** The name of the single CephCluster. */
 export const cephName = 'ceph';
-/** In `muster-system`, with the keys `mon` and `admin`. */
+/** The Secret in muster-system with Ceph's keys `mon` and `admin`. */
 export const cephKeysSecret = 'ceph-keys';
 export const defaultCopies = 3;
 

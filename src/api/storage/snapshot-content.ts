@@ -7,8 +7,8 @@ export const metadataBytesHeader = 'muster-metadata-bytes';
  */
 export const exportedAnnotation = 'muster.dev/exported';
 
-/** Another header of that response: the number of IDs that the disk has reserved, if more than 65,536. */
+/** A response header of `snapshots/NAME/content`: the number of user IDs that the disk has reserved, if more than 65,536. */
 export const idCountHeader = 'muster-id-count';
 
-/** The same number as a property in the metadata, for restoring a backup. */
+/** The image property that holds the disk's number of user IDs, for restoring a backup. */
 export const idCountProperty = 'muster.id-count';

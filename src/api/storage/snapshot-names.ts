@@ -8,7 +8,7 @@ export interface SnapshotWord {
   readonly snapshot: string;
 }
 
-/** Undefined where the word names an instance alone. */
+/** Parses `INSTANCE/SNAPSHOT`. Returns undefined if the argument names only an instance. */
 export function parseSnapshotWord(word: string): SnapshotWord | undefined {
   const [instance = '', ...rest] = word.split('/');
   return rest.length === 0 ? undefined : { instance, snapshot: rest.join('/') };

@@ -6,7 +6,7 @@ import { hasPolicies } from '../policy/compile-policy.ts';
 import type { TraceNic } from './trace-world.ts';
 
 export interface TraceStep {
-  /** An instance, a member, a network or a forward. */
+  /** Where this step of the packet's path happens: an instance, a member, a network or a forward. */
   readonly place: string;
   readonly what: string;
   /** The packet stops here. */

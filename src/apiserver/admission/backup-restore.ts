@@ -16,7 +16,7 @@ export const admitBackupRestore: AdmissionRule = (request, { authorizer }) => {
   const { kind, place, operation, user, subresource } = request;
   if (kind.prefix !== prefix) return undefined;
   const [before, after] = [request.stored, request.object] as unknown as (BackupRestore | undefined)[]; // validated before admission
-  // Otherwise permission to write this status would allow acting as any user.
+  // `status.requester` is immutable, because permission to write the status would otherwise allow acting as any user.
   if (subresource !== undefined && !isDeepStrictEqual(before?.status?.requester, after?.status?.requester))
     throw forbiddenWrite(kind, place.name, 'status.requester cannot be changed');
   if (operation !== 'create' || after === undefined) return undefined;

@@ -7,7 +7,7 @@ import { decodeStoredJson } from '../schema/decode-json.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 
-/** In the order in which a name in `boot.after` is resolved. */
+/** The kinds that a name in `boot.after` can refer to, in the order in which they are tried. */
 const paths = new Map([
   [prefixOf(instances), ['spec', 'boot', 'after']],
   [prefixOf(instanceSets), ['spec', 'template', 'spec', 'boot', 'after']],

@@ -22,7 +22,7 @@ const specPaths: ReadonlyMap<string, readonly string[]> = new Map([
   [instanceSets.plural, ['spec', 'template', 'spec']],
 ]);
 
-/** Rejects new devices and LXC keys that can never work. Those that an earlier release has accepted stay, also in a copy of their object. */
+/** Rejects new devices and LXC keys that can never work. Those that an earlier release accepted may stay, even in a copy. */
 export const admitDevices: AdmissionRule = (request, deps) => {
   const { kind, object, place, stored, subresource } = request;
   const path = kind.served.group === musterGroup ? specPaths.get(kind.served.plural) : undefined;

@@ -26,7 +26,7 @@ export const admitEncryption: AdmissionRule = ({ kind, object, place, stored }, 
     const conflict = port && findEncryptionConflict(all, port);
     if (conflict && findEncryptionConflict(others, port) === undefined)
       throw refuse('spec', `the Cluster has spec.tunnelEncryption, but ${conflict}`);
-    // Encryption may be turned on at the same time.
+    // An OVN network's write is conditional on the Cluster's revision, because encryption may be turned on concurrently.
     const key = storageKey(clusterPrefix, { name: clusterName });
     const isOvn = view.get(networks, place)?.spec.type === 'ovn';
     return isOvn ? { conditions: [{ key, revision: store.get(key)?.revision ?? 0 }] } : undefined;

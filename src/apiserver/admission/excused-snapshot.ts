@@ -28,7 +28,7 @@ function findProblem({ operation, object, stored }: AdmissionRequest): string | 
   if (bears(object, backupLabel) || bears(stored, backupLabel))
     return `the label ${backupLabel} is reserved for the temporary snapshots of cluster backups`;
   if (operation === 'delete') return undefined;
-  // The field creates a second object for an existing snapshot, and deleting either object would remove the data.
+  // `spec.renamedFrom` creates a second object for an existing snapshot, and deleting either object would remove the data.
   if (!isDeepStrictEqual(valueAt(object, ['spec', 'renamedFrom']), valueAt(stored, ['spec', 'renamedFrom'])))
     return 'spec.renamedFrom is set by the cluster when an instance is renamed';
   if (bears(object, standbyLabel) || bears(stored, standbyLabel))

@@ -8,7 +8,7 @@ import { instancePrefix } from '../quota/prefixes.ts';
 import type { AdmissionRule } from './admission-rule.ts';
 import { viewStore, type StoreView } from './store-view.ts';
 
-/** Members of a lower feature level ignore the field, and give every VM version 1. */
+/** Members below this feature level ignore the hardware version, and give every VM version 1. */
 const leastFeatureLevel = 4;
 
 /** Records the hardware version of a new VM, and keeps it through updates that omit it. A VM without one has version 1. */

@@ -43,7 +43,7 @@ export const admitMemberChange: AdmissionRule = (
       `an instance is using the stray volume ${used}; stop or discard that instance first`,
     );
   const [was, is] = [before, after].map((one) => one?.metadata.annotations?.[renameAnnotation]);
-  // Under another name, the host would look as if it had never joined, and would be deleted.
+  // A host that `muster host create` recorded cannot be renamed: it would look as if it had never joined, and be deleted.
   if (
     is !== undefined &&
     is !== was &&

@@ -10,12 +10,12 @@ import type { AdmissionRule } from './admission-rule.ts';
 
 type Json = JsonObject[string];
 
-/** The fields of a status that hold sentences. The others may hold a copy of a spec, which must stay as it is. */
+/** The status fields that hold messages. Other fields may hold a copy of a spec, which must not be rewritten. */
 const messageFields = new Set(['failure', 'message', 'problems', 'refusal', 'summary']);
 
 /**
- * Muster's messages quote the host's errors, and what guests and tenants wrote. In a namespace, they lose the host's paths,
- * because tenants read them, and control characters, because administrators' terminals show them.
+ * Sanitizes messages in a namespace, which may quote host errors, guests and tenants. Host paths are removed because tenants read
+ * the messages, and control characters because administrators' terminals display them.
  */
 export const admitMessages: AdmissionRule = ({ kind, place, object, subresource }, { hideHostPaths }) => {
   if (object === undefined || place.namespace === undefined) return undefined;

@@ -40,8 +40,8 @@ export const admitAcl: AdmissionRule = (request, deps) => {
 };
 
 /**
- * An ACL of the default namespace that a Network lists filters the traffic of every tenant there. So it, and its address sets,
- * take the right to edit that Network.
+ * Changing an ACL of the default namespace that a Network lists, or one of its address sets, requires permission to edit that
+ * Network, because the ACL filters the traffic of every tenant on it.
  */
 export const admitSharedAcl: AdmissionRule = (
   { kind, operation, place, subresource, user },

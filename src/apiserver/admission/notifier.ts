@@ -33,8 +33,8 @@ export const admitNotifier: AdmissionRule = ({ kind, object, subresource, user }
 };
 
 /**
- * Notifiers and administrators trust Events from Muster's own components, and those about the cluster itself. The latter are in
- * the namespace `default`, which may have a tenant.
+ * Keeps tenants from forging the Events that Notifiers and administrators trust: those from Muster's own components, and those
+ * about the cluster itself, which are stored in the namespace `default`.
  */
 export const admitOwnEvent: AdmissionRule = ({ kind, place, object, stored, user }, { authorizer }) => {
   if (kind.prefix !== eventPrefix || object === undefined) return undefined;

@@ -19,7 +19,7 @@ import { checkRestore, listRestoreRights } from './restore-operation.ts';
 import { viewStore, type StoreView } from './store-view.ts';
 import { checkRestoredSettings } from './restored-settings.ts';
 
-/** The fields of each action. Any other would be ignored, so it is refused. */
+/** The spec fields that each action accepts. Any other field would be ignored, so it is rejected. */
 const actionFields: Readonly<Record<OperationSpec['action'], { required?: string[]; optional?: string[] }>> =
   {
     Restart: { optional: ['force'] },
@@ -47,7 +47,7 @@ export const admitOperation: AdmissionRule = (request, deps) => {
   const [before, after] = [request.stored, request.object] as unknown as (Operation | undefined)[]; // validated before admission
   const spec = (before ?? after)?.spec;
   if (spec !== undefined) checkRights(request, deps, spec);
-  // Deleting cancels, but the member would still carry out a request in the spec.
+  // Refuse to delete an Operation whose request is still in the instance's spec, because deleting it would not cancel that.
   const isDue = before?.spec.request !== undefined && before.status?.outcome === undefined;
   if (after === undefined && isDue && user.name !== controllerUser.name)
     throw forbiddenWrite(request.kind, place.name, explainCancel(before.spec));
@@ -77,7 +77,7 @@ export const admitOperation: AdmissionRule = (request, deps) => {
   return { object: { ...after, metadata: { ...after.metadata, finalizers }, status } };
 };
 
-/** Otherwise permission to write this status would allow acting as any user. */
+/** Keeps `status.requester` immutable, because permission to write the status would otherwise allow acting as any user. */
 function checkRequester({ kind, place, subresource, object, stored }: AdmissionRequest): void {
   const path = ['status', 'requester'];
   if (subresource !== undefined && !isDeepStrictEqual(valueAt(object, path), valueAt(stored, path)))

@@ -78,7 +78,7 @@ function grantOfBinding({ place, user, object }: AdmissionRequest, deps: WriteDe
   };
   if (deps.authorizer.decide(user, attributes).isAllowed) return { rules: [], conditions: [] };
   const rules = deps.policies.rulesOf(role, namespace);
-  // Otherwise the user who creates the role later would decide what the binding grants.
+  // The role must exist, because the user who creates it later would otherwise decide what the binding grants.
   if (rules === undefined) throw missingRole(resource, role.name);
   const rolePlace = role.kind === 'Role' ? { namespace, name: role.name } : { name: role.name };
   const key = storageKey(storagePrefix(rbacGroup, resource), rolePlace);

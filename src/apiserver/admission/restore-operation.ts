@@ -18,8 +18,8 @@ interface Right {
 }
 
 /**
- * Like the permissions for a copy. The cluster reads the backup with its own permissions, so nothing rechecks the first
- * two.
+ * Returns the permissions that a restore needs, which resemble those for a copy. The cluster reads the backup with its own
+ * permissions, so the first two entries are checked only here.
  */
 export function listRestoreRights(spec: OperationSpec): readonly Right[] {
   const { of, restorePoint = '', trashItem, overwrite } = spec;

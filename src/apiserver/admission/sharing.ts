@@ -22,7 +22,7 @@ import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rul
 import { immortalNamespaces } from './namespace-lifecycle.ts';
 import { viewStore } from './store-view.ts';
 
-/** The controller that copies shared Images and Profiles may read everything. This rule keeps a user from borrowing that. */
+/** Keeps users from reading other objects through the controller that copies shared Images and Profiles, which may read all. */
 export const admitSharing: AdmissionRule = (request, deps) => {
   const { kind, object, place, subresource, user } = request;
   if (object === undefined || subresource !== undefined || user.groups.includes(controllersGroup))

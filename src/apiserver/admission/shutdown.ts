@@ -7,7 +7,10 @@ import type { AdmissionRule } from './admission-rule.ts';
 const clusterPrefix = prefixOf(clusters);
 const path = ['spec', 'shutdown', 'request'];
 
-/** Refuses the request of a shutdown that has ended. It would be ignored, and the hosts powered off with their instances running. */
+/**
+ * Rejects a `spec.shutdown` request that repeats that of an ended shutdown. The controller would ignore it, and the hosts would
+ * then be powered off with their instances running.
+ */
 export const admitShutdown: AdmissionRule = ({ kind, object, place, stored }) => {
   const request = kind.prefix === clusterPrefix ? valueAt(object, path) : undefined;
   if (request === undefined || request === valueAt(stored, path)) return undefined;

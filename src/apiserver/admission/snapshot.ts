@@ -60,7 +60,7 @@ export const admitSnapshotSettings: AdmissionRule = (request, deps) => {
   return settings === given ? undefined : { object: { ...after, spec: { ...after.spec, settings } } };
 };
 
-/** Returns undefined unless the snapshot is a lasting one of the present disk, and its creator may read the source. */
+/** Returns the source's settings, if this is a lasting snapshot of its current disk and the creator may read the source. */
 function readSettings(
   { place, user }: AdmissionRequest,
   { metadata, spec, status }: Snapshot,

@@ -7,7 +7,7 @@ import { musterGroup } from '../../api/meta.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { ObjectRule } from './admission-rule.ts';
 
-/** Otherwise an invalid schedule would go unnoticed until a snapshot is needed. */
+/** Validates a volume's snapshot schedule. An invalid one would otherwise go unnoticed until a snapshot is needed. */
 export const admitVolumeSchedule: ObjectRule = ({ kind: { served }, object, place }) => {
   if (object === undefined || served.group !== musterGroup || served.plural !== storageVolumes.plural)
     return undefined;

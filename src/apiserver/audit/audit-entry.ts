@@ -11,11 +11,11 @@ import {
 export interface AuditFilter {
   readonly namespace: string | undefined;
   readonly sinceMs: number;
-  /** Matches the sender or the impersonated user. */
+  /** The user to filter by, who may be the sender or the impersonated user. */
   readonly user: string | undefined;
   readonly kind: { readonly group: string; readonly resource: string } | undefined;
   readonly name: string | undefined;
-  /** Empty matches all verbs. */
+  /** The verbs to filter by. An empty list matches all verbs. */
   readonly verbs: readonly string[];
   readonly isDenied: boolean;
 }

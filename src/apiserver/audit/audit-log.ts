@@ -12,7 +12,7 @@ export interface AuditOptions extends LineFileOptions {
   readonly policy?: AuditPolicy;
 }
 
-/** Who did what, when, from where, and with which outcome. */
+/** The audit log, which records who did what, when, from where, and with which outcome. */
 export interface AuditLog {
   levelOf(exchange: Exchange): AuditLevel;
   /** Called when a long-running response starts, such as that of a shell. */

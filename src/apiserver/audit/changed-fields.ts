@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { asObject, isJsonObject } from '../../base/json-object.ts';
 import { lastAppliedAnnotation } from '../managed-fields/last-applied.ts';
 
-/** The server maintains these with every write. */
+/** The metadata fields that the server updates on every write, and that are not reported as changes. */
 const bookkeeping: ReadonlySet<string> = new Set([
   'metadata.generation',
   'metadata.managedFields',

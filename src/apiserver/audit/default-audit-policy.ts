@@ -1,7 +1,7 @@
 import type { AuditPolicy } from './audit-policy.ts';
 import { parseAuditPolicy } from './parse-audit-policy.ts';
 
-/** Logs the changes that users make. Those of members and controllers follow from them, and would drown them out. */
+/** The default policy logs users' changes. The writes of members and controllers follow from them, and would drown them out. */
 export const defaultAuditPolicy: AuditPolicy = parseAuditPolicy(
   `
 apiVersion: audit.k8s.io/v1

@@ -8,7 +8,7 @@ import { instancePrefix } from '../quota/prefixes.ts';
 import { storedKinds } from '../registry/kind-registry.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 
-/** These kinds are left out, because they are numerous and hold no user data. */
+/** The kinds that are left out of the list, because they are numerous and hold no user data. */
 const unlisted = new Set(['events', networkPorts.plural]);
 
 /**
@@ -22,7 +22,7 @@ export function listDependents(
   const kinds = [...storedKinds(registry)].filter(({ served }) => !unlisted.has(served.plural));
   const deleted = new Set([uid]);
   const dependents: Dependent[] = [];
-  // The loop also visits the UIDs that it adds.
+  // The loop also visits the UIDs that it adds, and so finds indirect dependents.
   for (const owner of deleted)
     for (const key of ownership?.dependentsOf(owner) ?? []) {
       const [kind, entry] = [kinds.find(({ prefix }) => key.startsWith(prefix)), store.get(key)];

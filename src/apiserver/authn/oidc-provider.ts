@@ -22,7 +22,7 @@ export interface Provider {
 
 interface Answer {
   readonly status: number;
-  /** Empty unless it is a JSON object. */
+  /** The response's body, or an empty object if it is not a JSON object. */
   readonly body: JsonObject;
 }
 

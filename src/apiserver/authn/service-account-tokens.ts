@@ -11,7 +11,7 @@ import { type User, unauthorized, userOfAccount } from './user.ts';
 
 export const serviceAccountIssuer = 'https://kubernetes.default.svc';
 
-/** A ServiceAccount. */
+/** The ServiceAccount that a token is issued for. */
 export interface TokenBearer {
   readonly namespace: string;
   readonly name: string;
@@ -132,7 +132,7 @@ async function readToken(
       const claims = payload['kubernetes.io'] as Claims; // signed by us
       return { claims, isLasting: payload.exp === undefined };
     } catch {
-      // Another key may have signed it.
+      // Try the next key, because the token may have been signed with another one.
     }
   }
   // The error is the same for every cause, so that an attacker learns nothing.

@@ -18,7 +18,7 @@ export async function collectGarbage(context: ControllerContext): Promise<void> 
     if (owner !== undefined) await settleOwner(context, owner, find);
   }
   for (const key of [...index.suspects]) {
-    // Read each one just in time, because handling one may change the next.
+    // Read each object just before handling it, because handling one may change the next.
     const suspect = find(key);
     if (suspect !== undefined) await settleDependent(context, suspect);
   }

@@ -5,7 +5,7 @@ import { deleteEntries } from './edit-stored.ts';
 const everyMs = 30_000;
 const maxAtOnce = 100;
 
-/** Only a cleanup: a session that has expired, or whose credential was revoked, is already rejected before it is deleted. */
+/** Deletes Sessions that have expired or whose credential was revoked. This is only cleanup: they are already rejected. */
 export function createSessionSweep(): (context: ControllerContext) => Promise<void> {
   let sweptMs = -Infinity;
   return async function sweepSessions(context) {

@@ -1,6 +1,6 @@
 import { type CelType, celTypes, formatType, isDyn } from './cel-type.ts';
 
-/** int is bigint, double is number, list is an array; the rest has classes. */
+/** A CEL value at runtime: an int is a bigint, a double is a number, and a list is an array. CEL's own types have classes. */
 export type CelValue =
   | CelDuration
   | CelMap
@@ -25,7 +25,7 @@ export class CelUint {
   }
 }
 
-/** Nanoseconds since 1970. */
+/** A timestamp, in nanoseconds since 1970. */
 export class CelTimestamp {
   readonly nanos: bigint;
 
@@ -34,7 +34,7 @@ export class CelTimestamp {
   }
 }
 
-/** Nanoseconds. */
+/** A duration, in nanoseconds. */
 export class CelDuration {
   readonly nanos: bigint;
 
@@ -44,7 +44,7 @@ export class CelDuration {
 }
 
 export class CelOptional {
-  /** Undefined when absent. */
+  /** The optional's value, or undefined if it has none. */
   readonly value: CelValue | undefined;
 
   constructor(value: CelValue | undefined) {

@@ -8,7 +8,7 @@ import { resizeProgram, showProgram, type ServedProgram } from './served-program
 import { takeWebSocket, type UpgradeRequest } from './take-connection.ts';
 
 export interface ChannelRequest extends UpgradeRequest {
-  /** Specifies the client's streams. */
+  /** The request's query, which specifies the streams that the client wants. */
   readonly query: URLSearchParams;
   readonly clock: Clock;
   /** Called when the client will not reconnect: it closed cleanly, or received the exit status. */

@@ -43,7 +43,7 @@ function describeFailure(error: unknown): Status {
 
 const maxResizeChars = 4_096;
 
-/** `{"Width": 80, "Height": 24}`, as a client sends it when its window changes. */
+/** Applies the message that a client sends when its terminal is resized, such as `{"Width": 80, "Height": 24}`. */
 export function resizeProgram(program: Pick<ServedProgram, 'resize'>, message: string): void {
   // An invalid size is ignored.
   if (message.length > maxResizeChars) return;

@@ -41,7 +41,7 @@ export function decodeObject(
   throw unrecognized('json parse error: the body is not an object');
 }
 
-/** Any JSON value: a merge patch, a JSON patch. */
+/** Decodes the body of a merge patch or a JSON patch, which may be any JSON value. */
 export function decodePatchBody(body: Buffer): DecodedBody<unknown> {
   try {
     return decodeJson(body);

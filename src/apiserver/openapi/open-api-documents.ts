@@ -16,7 +16,7 @@ export interface OpenApiDocument {
 export interface OpenApiDocuments {
   /** The body of `/openapi/v3`. */
   readonly index: () => JsonObject;
-  /** By the path below `/openapi/v3/`: `api/v1`, `apis/muster.dev/v1alpha1`. */
+  /** Returns the OpenAPI v3 document at a path below `/openapi/v3/`, such as `api/v1` or `apis/muster.dev/v1alpha1`. */
   readonly v3: (path: string) => OpenApiDocument | undefined;
   /** Swagger 2.0 as JSON. */
   readonly v2: () => OpenApiDocument;

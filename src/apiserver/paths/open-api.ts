@@ -54,7 +54,7 @@ function answerV3(exchange: Exchange, documents: OpenApiDocuments, path: string)
     return { code: 301, contentType: 'text/plain', body: '', headers: { location } };
   }
   const answer = documentAnswer(exchange, { contentType: 'application/json', ...document });
-  // The content of a URL with a hash never changes.
+  // A response to a URL with a hash may be cached forever, because its content never changes.
   return wanted === null || wanted === ''
     ? answer
     : { ...answer, headers: { ...answer.headers, 'cache-control': 'public, immutable, max-age=31536000' } };

@@ -6,7 +6,7 @@ import type { ResourceKind } from './resource-kind.ts';
 
 export interface Write {
   readonly operation: WriteOperation;
-  /** Written in the same transaction. */
+  /** Other writes to commit in the same transaction. */
   readonly companions?: readonly WriteOperation[];
   /** The object's own revision, and any other preconditions. */
   readonly conditions: readonly Condition[];

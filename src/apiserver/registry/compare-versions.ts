@@ -4,7 +4,7 @@ const ranks = new Map([
   ['beta', 2],
 ]);
 
-/** Best first, as kubectl prefers them: v2, v1, v2beta1, v1beta2, v1alpha1; names of other forms come last. */
+/** Sorts API versions in kubectl's order of preference: v2, v1, v2beta1, v1beta2, v1alpha1. Names of other forms come last. */
 export function compareVersions(left: string, right: string): number {
   const [a, b] = [weigh(left), weigh(right)];
   if (a === undefined || b === undefined) {

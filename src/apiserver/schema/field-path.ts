@@ -1,4 +1,4 @@
-/** `spec` + `ports` → `spec.ports`; the root is the empty path. */
+/** Appends a key to a field path: `spec` and `ports` give `spec.ports`. The root is the empty path. */
 export function childPath(path: string, key: string): string {
   return path === '' ? key : `${path}.${key}`;
 }

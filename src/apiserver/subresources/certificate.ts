@@ -65,7 +65,7 @@ function readPublicKey({ publicKey }: JsonObject, name: string): string {
     const isPublic = !String(publicKey).includes('PRIVATE KEY');
     if (isP256 && isPublic) return key.export({ type: 'spki', format: 'pem' }).toString();
   } catch {
-    // Reported below. The parser's details would not help the user.
+    // A parse error is reported below as an invalid key. The parser's details would not help the user.
   }
   // The value is not echoed, because it may be a private key that was sent by mistake.
   const problem = 'must be a P-256 public key in PEM ("BEGIN PUBLIC KEY")';

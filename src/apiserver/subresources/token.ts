@@ -17,7 +17,7 @@ export interface TokenDeps extends ReadDeps {
 
 const seconds = { byDefault: 3_600, min: 600, max: 2 ** 32 };
 
-/** `kubectl create token`. The token is returned, and never stored. */
+/** Issues a ServiceAccount token, for `kubectl create token`. The token is returned, and never stored. */
 export async function issueToken(deps: TokenDeps, context: ResourceContext): Promise<PlainAnswer> {
   const { value } = await readObject(context.exchange, tokenDocument.kind);
   const spec = asObject(value['spec']);

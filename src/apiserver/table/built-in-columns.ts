@@ -105,7 +105,7 @@ function describeRoles(node: JsonObject): string {
   return roles.toSorted().join(',') || '<none>';
 }
 
-/** Uses kubectl's format: `cpu: 3/8, secrets: 1/10`. */
+/** Formats a quota's usage as kubectl does: `cpu: 3/8, secrets: 1/10`. */
 function describeQuota({ status }: JsonObject, isShown: (name: string) => boolean): string {
   const { hard, used } = isJsonObject(status) ? status : {};
   if (!isJsonObject(hard)) return '';

@@ -8,7 +8,7 @@ export type ColumnDefinition = Required<Omit<PrinterColumn, 'jsonPath'>>;
 
 export interface Column {
   readonly definition: ColumnDefinition;
-  /** `now` in milliseconds, for ages. */
+  /** Returns the cell's value. `now` is the current time in milliseconds, from which ages are computed. */
   readonly cell: (object: JsonObject, now: number) => unknown;
 }
 

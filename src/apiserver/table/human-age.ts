@@ -3,7 +3,7 @@ const hour = 60 * minute;
 const day = 24 * hour;
 const year = 365 * day;
 
-/** `5s`, `3m20s`, `45m`, `5h10m`, `30h`, `3d4h`, `20d`, `3y40d`: two units only while the smaller one still matters. */
+/** Formats an age as kubectl does, such as `5s`, `3m20s`, `30h` or `3d4h`: two units only while the smaller one matters. */
 export function formatAge(seconds: number): string {
   // A clock up to a second ahead of ours is normal. A time further ahead is invalid.
   if (seconds < -1) return '<invalid>';

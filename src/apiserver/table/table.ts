@@ -11,7 +11,7 @@ export interface TableRequest {
   readonly includeObject: IncludeObject;
   /** `meta.k8s.io/v1`, or `v1beta1` for old clients. */
   readonly apiVersion: string;
-  /** Milliseconds, for ages. */
+  /** The current time in milliseconds, from which ages are computed. */
   readonly now: number;
   /** Omits managedFields from each row's metadata. */
   readonly hidesOwners?: boolean;

@@ -1,7 +1,7 @@
 import type { Exchange } from '../http/exchange.ts';
 
 export interface Cookie {
-  /** With the prefix, browsers accept the cookie only from this exact host, over HTTPS. */
+  /** With the `__Host-` prefix, browsers accept the cookie only from this exact host, over HTTPS. */
   readonly name: `__Host-${string}`;
   readonly sameSite: 'Lax' | 'Strict';
   readonly lifeMs: number;
@@ -9,7 +9,7 @@ export interface Cookie {
 
 /** The longest that a session lasts, however much it is used. */
 export const sessionCookie: Cookie = { name: '__Host-muster', sameSite: 'Strict', lifeMs: 7 * 86_400_000 };
-/** Lax, because the browser must send it when it returns from the provider's site. */
+/** The sign-on cookie is `SameSite=Lax`, because the browser must send it when it returns from the identity provider. */
 export const signOnCookie: Cookie = { name: '__Host-muster-sign-on', sameSite: 'Lax', lifeMs: 600_000 };
 
 /** Sets a cookie on the response, including an error response. An empty value deletes it. */

@@ -33,7 +33,7 @@ export function createSeals(keys: TokenKeys, clock: Clock): Seals {
           });
           return { content: payload['content'], untilMs: (payload.exp ?? 0) * 1_000 };
         } catch {
-          // It may have been sealed with another key.
+          // Try the next key, because the string may have been encrypted with another one.
         }
       }
       return undefined;

@@ -21,7 +21,7 @@ const contentTypes: ReadonlyMap<string, string> = new Map([
   ['.webmanifest', 'application/manifest+json'],
   ['.woff2', 'font/woff2'],
 ]);
-/** In order of preference. */
+/** The supported compression formats, in order of preference. */
 const packings = [
   { encoding: 'br', suffix: '.br' },
   { encoding: 'gzip', suffix: '.gz' },

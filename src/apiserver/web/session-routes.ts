@@ -154,7 +154,7 @@ async function readSecrets(exchange: Exchange): Promise<{ readonly code?: string
   throw apiError('BadRequest', 'to sign in, send {"code": "..."} or {"token": "..."} as application/json');
 }
 
-/** For the audit log. */
+/** Records the request's user for the audit log. */
 function note({ log }: Exchange, { user }: Pick<Sender, 'user'>): void {
   log.sender = user;
   log.user = user.name;

@@ -14,7 +14,7 @@ import { formatDuration, formatTimestamp } from './format-time.ts';
 const clause = /%(?:%|(?:\.(\d+))?([sdfeboxX])|.?)/gsu;
 const maxPrecision = 100;
 
-/** `"%s is %d".format([name, count])`. */
+/** Implements CEL's `format`, as in `"%s is %d".format([name, count])`. */
 export function formatText(pattern: string, values: readonly CelValue[]): string {
   let next = 0;
   return pattern.replaceAll(clause, (whole: string, precision?: string, verb?: string) => {

@@ -4,7 +4,7 @@ import { CelDuration, CelTimestamp, CelUint } from '../cel-value.ts';
 const intLimit = 2n ** 63n;
 const uintLimit = 2n ** 64n;
 const nanosPerSecond = 1_000_000_000n;
-/** The years 1 to 9999. */
+/** CEL timestamps cover the years 1 to 9999. */
 const firstSecond = -62_135_596_800n;
 const lastSecond = 253_402_300_799n;
 

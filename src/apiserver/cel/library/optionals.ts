@@ -24,7 +24,7 @@ export const optionalOverloads: readonly Overload[] = [
   overload('optional<A>.or(optional<A>): optional<A>', (one: CelOptional, other: CelOptional) =>
     one.value === undefined ? other : one,
   ),
-  // A present null counts as a value.
+  // An optional that holds null has a value, so `??` cannot be used.
   overload('optional<A>.orValue(A): A', ({ value }: CelOptional, otherwise: CelValue) =>
     value === undefined ? otherwise : value,
   ),

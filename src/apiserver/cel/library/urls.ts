@@ -5,7 +5,7 @@ import { type Overload, costing, overload, scan } from '../overload.ts';
 class CelUrl extends CelOpaque {
   readonly typeName = 'url';
   readonly url: URL;
-  /** An absolute path has no scheme and no host. */
+  /** Whether the URL is only an absolute path, without a scheme and a host. */
   readonly isPathOnly: boolean;
 
   constructor(url: URL, isPathOnly: boolean) {

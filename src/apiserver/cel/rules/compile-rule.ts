@@ -34,7 +34,7 @@ export interface CompiledRule {
   readonly isTransition: boolean;
 }
 
-/** Throws `CelCompileError`. */
+/** Compiles a validation rule. Throws `CelCompileError` if it is invalid. */
 export function compileRule(definition: RuleDefinition, self: CelType): CompiledRule {
   const variables = variablesOf(definition, self);
   const program = compileCel(definition.rule, variables, { wanted: celTypes.bool });

@@ -6,7 +6,7 @@ import { normalizeElement, type PathElement } from './path-element.ts';
 /** In FieldsV1 a leaf is `{}`, and this key marks a node with children as a member itself. */
 const selfKey = '.';
 
-/** FieldsV1 as JSON, keys in a stable order. The root is never a member. */
+/** Encodes a field set as FieldsV1 JSON, with its keys in a stable order. The root is never a member of the set. */
 export function encodeFields({ children }: FieldSet): JsonObject {
   return encodeChildren(children);
 }

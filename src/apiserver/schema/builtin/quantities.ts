@@ -5,7 +5,7 @@ import type { OpenApiSchema } from '../open-api-schema.ts';
 import { nanosPerUnit, parseQuantity } from '../../../api/formats/parse-quantity.ts';
 import { field } from './schema-parts.ts';
 
-/** Quantities by resource: `cpu: 2`, `memory: 4Gi`. */
+/** Returns the schema of a map from resource names to quantities, such as `cpu: 2` or `memory: 4Gi`. */
 export function quantityMap(description: string): OpenApiSchema {
   const quantity = 'A quantity, such as 10, 500M or 4Gi.';
   return field.map(description, { description: quantity, 'x-kubernetes-int-or-string': true });

@@ -11,7 +11,7 @@ const times = {
   window: field.text('The interval over which CPU usage is averaged.'),
 };
 
-/** For `kubectl top pods`. */
+/** The usage of instances as PodMetrics, for `kubectl top pods`. */
 export const podMetricsKind = builtInKind({
   ...group,
   kind: 'PodMetrics',
@@ -34,7 +34,7 @@ export const podMetricsKind = builtInKind({
   },
 });
 
-/** For `kubectl top nodes`. */
+/** The usage of members as NodeMetrics, for `kubectl top nodes`. */
 export const nodeMetricsKind = builtInKind({
   ...group,
   kind: 'NodeMetrics',

@@ -100,7 +100,7 @@ function* checkKeywords(schema: OpenApiSchema, path: string): Generator<StatusCa
   }
 }
 
-/** Otherwise an invalid pattern would be noticed only when the first object is written. */
+/** Checks that a pattern compiles. An invalid one would otherwise be noticed only when the first object is written. */
 function* checkPattern({ pattern }: OpenApiSchema, path: string): Generator<StatusCause> {
   if (pattern === undefined) return;
   try {
