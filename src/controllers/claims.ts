@@ -2,27 +2,27 @@ import { instances as resource } from '../api/generated/resources.ts';
 import { keyBeside } from '../api/resource.ts';
 import { endLapsedClaims, mayLapse } from '../reconcilers/instance/end-claim.ts';
 import { ownKeys } from '../runtime/key-stream.ts';
-import { createWorkQueue } from '../runtime/work-queue.ts';
 import { commitDraft } from './commit-draft.ts';
-import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import type { Controller, ControllerTools } from './controller.ts';
+import { createKeyedController } from './keyed-controller.ts';
 import type { World } from './views/world.ts';
 
-const name = 'claims';
-const deadlineMs = 60_000;
 const recheckMs = 2_000;
 
 /** Ends the claims on instances whose holders are gone or have exceeded their deadline. */
 export function createClaimController(
   { informers: { backupRestores, instances, operations } }: World,
-  { clusterApi, clock, random, logger }: ControllerTools,
+  tools: ControllerTools,
 ): Controller {
-  const queue = createWorkQueue({
-    name,
-    deadlineMs,
-    clock,
-    random,
-    logger,
+  const { clusterApi, clock } = tools;
+  const keys = ownKeys(
+    instances,
+    ({ before, after }) => after !== undefined && mayLapse(after) && !(before && mayLapse(before)),
+  );
+  return createKeyedController(tools, {
+    name: 'claims',
     workers: 1,
+    keys,
     async handle(key, signal) {
       const stored = instances.get(key);
       if (stored === undefined || !mayLapse(stored)) return undefined;
@@ -35,9 +35,4 @@ export function createClaimController(
       return { recheckMs };
     },
   });
-  const keys = ownKeys(
-    instances,
-    ({ before, after }) => after !== undefined && mayLapse(after) && !(before && mayLapse(before)),
-  );
-  return createQueueController(name, queue, keys);
 }

@@ -22,7 +22,7 @@ export function createDisruptionBudgetController(
       alsoOn: [
         relatedKeys(
           informers.instances,
-          // Changes are batched, because each count reads the whole namespace.
+          // Instance changes are batched, because recounting a budget reads its whole namespace.
           (change) =>
             indexes.budgetsByNamespace
               .of(parseKey(change.key).namespace ?? '')

@@ -6,24 +6,20 @@ import { isDeleting } from '../reconcilers/finalizers.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { ownKeys } from '../runtime/key-stream.ts';
-import { createWorkQueue } from '../runtime/work-queue.ts';
-import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
-
-const name = 'ephemeral-instances';
+import type { Controller, ControllerTools } from './controller.ts';
+import { createKeyedController } from './keyed-controller.ts';
 
 /** Deletes each ephemeral instance that its member reports as ended. A member may not delete objects itself. */
 export function createEphemeralInstancesController(
   instances: Informer<Instance>,
   clusterApi: Pick<ClusterWriter, 'delete'>,
-  { clock, events, random, logger }: ControllerTools,
+  tools: ControllerTools,
 ): Controller {
-  const queue = createWorkQueue({
-    name,
+  const { events } = tools;
+  return createKeyedController(tools, {
+    name: 'ephemeral-instances',
     workers: 2,
-    deadlineMs: 60_000,
-    clock,
-    random,
-    logger,
+    keys: ownKeys(instances, ({ after }) => isDue(after)),
     async handle(key, signal) {
       const stored = instances.get(key);
       if (!isDue(stored)) return undefined;
@@ -38,11 +34,6 @@ export function createEphemeralInstancesController(
       return undefined;
     },
   });
-  return createQueueController(
-    name,
-    queue,
-    ownKeys(instances, ({ after }) => isDue(after)),
-  );
 }
 
 function isDue(instance: Instance | undefined): instance is Instance {

@@ -12,9 +12,9 @@ import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import type { InformerChange } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
-import { createWorkQueue } from '../runtime/work-queue.ts';
 import { commitDraft } from './commit-draft.ts';
-import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import type { Controller, ControllerTools } from './controller.ts';
+import { createKeyedController } from './keyed-controller.ts';
 import { isBeside, isReferenceChange, onChange } from './views/wakers.ts';
 import type { World } from './views/world.ts';
 
@@ -24,20 +24,11 @@ type PortWriter = Pick<ClusterWriter, 'create' | 'delete' | 'mergePatch'>;
 export function createInstancePortsController(
   world: World,
   clusterApi: PortWriter,
-  { clock, random, logger }: ControllerTools,
+  tools: ControllerTools,
 ): Controller {
+  const { clock } = tools;
   const { indexes, informers, references } = world;
   const { instances, networkPorts, networks, profiles } = informers;
-  const name = 'instance-ports';
-  const queue = createWorkQueue({
-    name,
-    workers: 8,
-    deadlineMs: 60_000,
-    clock,
-    random,
-    logger,
-    handle: (key, signal) => reconcilePorts(world, clusterApi, key, signal),
-  });
   const keys = mergeKeys(
     ownKeys(instances, concernsPorts),
     relatedKeys(networkPorts, (change) => {
@@ -63,7 +54,12 @@ export function createInstancePortsController(
   const [concerned] = keys.split(
     (key) => indexes.portsByInstance.of(key).length > 0 || networks.list().some(spansMembers),
   );
-  return createQueueController(name, queue, concerned);
+  return createKeyedController(tools, {
+    name: 'instance-ports',
+    workers: 8,
+    keys: concerned,
+    handle: (key, signal) => reconcilePorts(world, clusterApi, key, signal),
+  });
 }
 
 function concernsPorts(change: InformerChange<Instance>): boolean {

@@ -8,17 +8,16 @@ import { evaluateHold, planRebalance, type RebalanceDeps } from '../reconcilers/
 import { planRelease } from '../reconcilers/maintenance/return.ts';
 import { burstKeys, mergeKeys, periodicKeys } from '../runtime/key-stream.ts';
 import { isOtherSpec } from '../runtime/what-changed.ts';
-import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
+import type { WorkResult } from '../runtime/work-queue.ts';
 import { commitDraft } from './commit-draft.ts';
-import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import type { Controller, ControllerTools } from './controller.ts';
+import { createKeyedController } from './keyed-controller.ts';
 import { createOwnWrites } from './own-writes.ts';
 import { listMaintained, viewMaintenance } from './views/maintenance-view.ts';
 import type { World } from './views/world.ts';
 
 type Write = Partial<Entry> & Pick<Entry, 'instance'>;
 
-const name = 'maintenance';
-const deadlineMs = 60_000;
 const quietMs = 20;
 // Polls for what causes no event: capacity on another member, or the end of a hold time.
 const lookEveryMs = 10_000;
@@ -30,7 +29,7 @@ const writesMax = 32;
  */
 export function createMaintenanceController(world: World, tools: ControllerTools): Controller {
   const { clusters, disruptionBudgets, instances, members } = world.informers;
-  const { clock, random, logger } = tools;
+  const { clock } = tools;
   const view = viewMaintenance(world, clock);
   const ownWrites = createOwnWrites();
   let written: readonly string[] = [];
@@ -75,7 +74,6 @@ export function createMaintenanceController(world: World, tools: ControllerTools
     return due.length === 0 ? undefined : { recheckMs: quietMs };
   }
 
-  const queue = createWorkQueue({ name, deadlineMs, clock, random, logger, handle, workers: 1 });
   const window = { quietMs, clock };
   const evacuations = () => ['evacuations'];
   const keys = mergeKeys(
@@ -90,8 +88,13 @@ export function createMaintenanceController(world: World, tools: ControllerTools
     burstKeys(clusters, isOtherSpec, () => ['balance'], window),
     periodicKeys(() => ['evacuations', 'balance'], lookEveryMs, clock),
   );
-  queue.add('evacuations');
-  return createQueueController(name, queue, keys);
+  return createKeyedController(tools, {
+    name: 'maintenance',
+    keys,
+    initialKeys: ['evacuations'],
+    handle,
+    workers: 1,
+  });
 }
 
 function planEvacuations({ indexes }: World, view: RebalanceDeps): readonly Write[] {

@@ -49,7 +49,7 @@ export function createRemovalActions({ informers }: World, { clock, clusterApi, 
       }
     },
     deleteInstance: (key, signal) => clusterApi.delete(instances, parseKey(key), {}, signal),
-    // Conditional, because the removal may just have been cancelled.
+    // The deletion is conditional on the resourceVersion, because the removal may just have been cancelled.
     deleteMember: ({ metadata: { name, resourceVersion = '' } }, signal) =>
       clusterApi.delete(members, { name }, { resourceVersion }, signal),
   } satisfies Partial<DecommissionDeps>;

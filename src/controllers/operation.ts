@@ -12,8 +12,9 @@ import { commit } from '../runtime/commit.ts';
 import type { ClusterApiConnection } from '../runtime/create-cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
-import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
-import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import type { WorkResult } from '../runtime/work-queue.ts';
+import type { Controller, ControllerTools } from './controller.ts';
+import { createKeyedController } from './keyed-controller.ts';
 import type { ControllerInformers } from './informers.ts';
 
 export interface OperationTools extends ControllerTools {
@@ -28,17 +29,7 @@ const longestTimerMs = 3_600_000;
 
 /** Runs each Operation through the steps in `src/operations`, and deletes it when it expires. */
 export function createOperationController(informers: ControllerInformers, tools: OperationTools): Controller {
-  const { clock, random, logger } = tools;
   const { operations } = informers;
-  const queue = createWorkQueue({
-    name: resource.plural,
-    workers: 8,
-    deadlineMs: 60_000,
-    clock,
-    random,
-    logger,
-    handle: (key, signal) => reconcile(tools, key, signal),
-  });
   const onChangeOf = <T extends KubernetesObject>(informer: Informer<T>): KeyStream =>
     relatedKeys(informer, ({ key }) => {
       const { namespace, name } = parseKey(key);
@@ -56,7 +47,12 @@ export function createOperationController(informers: ControllerInformers, tools:
     onChangeOf(snapshots),
     onChangeOf(images),
   );
-  return createQueueController(resource.plural, queue, keys);
+  return createKeyedController(tools, {
+    name: resource.plural,
+    workers: 8,
+    keys,
+    handle: (key, signal) => reconcile(tools, key, signal),
+  });
 }
 
 async function reconcile(

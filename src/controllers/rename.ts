@@ -12,21 +12,20 @@ import {
 } from '../reconcilers/instance/rename.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
-import { createWorkQueue } from '../runtime/work-queue.ts';
 import { commitDraft } from './commit-draft.ts';
-import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import type { Controller, ControllerTools } from './controller.ts';
+import { createKeyedController } from './keyed-controller.ts';
 import type { World } from './views/world.ts';
 
-const name = 'renames';
-const deadlineMs = 60_000;
 const recheckMs = 1_000;
 
 /** Makes a rename's changes to the former instance, its snapshots and its forwards. The member renames the disk. */
 export function createRenameController(
   { informers: { instances } }: World,
   clusterApi: ClusterApi,
-  { clock, events, random, logger }: ControllerTools,
+  tools: ControllerTools,
 ): Controller {
+  const { events } = tools;
   async function advance(former: Instance, heir: Instance | undefined, signal: AbortSignal): Promise<void> {
     const step = planRename(former, heir);
     if (step === undefined) return;
@@ -50,13 +49,16 @@ export function createRenameController(
     await commitDraft(clusterApi, change, signal).catch(reportRefusal);
   }
 
-  const queue = createWorkQueue({
-    name,
-    deadlineMs,
-    clock,
-    random,
-    logger,
+  const keys = mergeKeys(
+    ownKeys(instances, ({ after }) => (after?.spec.renamedFrom ?? after?.status?.renamedTo) !== undefined),
+    relatedKeys(instances, ({ before }) =>
+      before?.spec.renamedFrom === undefined ? [] : [keyBeside(before, before.spec.renamedFrom)],
+    ),
+  );
+  return createKeyedController(tools, {
+    name: 'renames',
     workers: 1,
+    keys,
     async handle(key, signal) {
       const stored = instances.get(key);
       if (stored === undefined) return undefined;
@@ -76,13 +78,6 @@ export function createRenameController(
       return { recheckMs };
     },
   });
-  const keys = mergeKeys(
-    ownKeys(instances, ({ after }) => (after?.spec.renamedFrom ?? after?.status?.renamedTo) !== undefined),
-    relatedKeys(instances, ({ before }) =>
-      before?.spec.renamedFrom === undefined ? [] : [keyBeside(before, before.spec.renamedFrom)],
-    ),
-  );
-  return createQueueController(name, queue, keys);
 }
 
 /** Completes a rename. The former instance is deleted last, so that a new leader can tell from it what is left to do. */

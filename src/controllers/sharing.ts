@@ -11,8 +11,8 @@ import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import { mergeDiff } from '../runtime/commit.ts';
 import type { Informer, InformerChange } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
-import { createWorkQueue } from '../runtime/work-queue.ts';
-import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import type { Controller, ControllerTools } from './controller.ts';
+import { createKeyedController } from './keyed-controller.ts';
 import type { ControllerInformers } from './informers.ts';
 
 type Writer = Pick<ClusterWriter, 'create' | 'delete' | 'mergePatch'>;
@@ -25,21 +25,29 @@ export function createSharingController(
   kind: SharedKind,
   informers: ControllerInformers,
   clusterApi: Writer,
-  { clock, events, random, logger }: ControllerTools,
+  tools: ControllerTools,
 ): Controller {
+  const { events } = tools;
   const name = `shared-${kind}`;
   const objects: Informer<Image | Profile> = informers[kind];
   const listIn = (namespace: string) =>
     objects.list().filter(({ metadata }) => metadata.namespace === namespace);
   const listSharing = (): string[] =>
     informers.namespaces.list().flatMap((one) => (isSharing(one, kind) ? [one.metadata.name] : []));
-  const queue = createWorkQueue({
+  const namespacesOf = (object: Image | Profile): readonly string[] => {
+    const { namespace = '' } = object.metadata;
+    if (namespace === defaultNamespace) return listSharing();
+    return originalOf(object) !== undefined || isSharing(informers.namespaces.get(namespace), kind)
+      ? [namespace]
+      : [];
+  };
+  const ofChange = ({ before, after }: InformerChange<Image | Profile>): readonly string[] =>
+    [before, after].flatMap((one) => (one === undefined ? [] : namespacesOf(one)));
+  const keys = mergeKeys(ownKeys(informers.namespaces), relatedKeys(objects, ofChange));
+  return createKeyedController(tools, {
     name,
     workers: 2,
-    deadlineMs: 60_000,
-    clock,
-    random,
-    logger,
+    keys,
     async handle(key, signal) {
       const namespace = informers.namespaces.get(key);
       if (namespace === undefined || namespace.metadata.deletionTimestamp !== undefined) return undefined;
@@ -59,17 +67,6 @@ export function createSharingController(
       return isRefused ? { recheckMs: retryMs } : undefined;
     },
   });
-  const namespacesOf = (object: Image | Profile): readonly string[] => {
-    const { namespace = '' } = object.metadata;
-    if (namespace === defaultNamespace) return listSharing();
-    return originalOf(object) !== undefined || isSharing(informers.namespaces.get(namespace), kind)
-      ? [namespace]
-      : [];
-  };
-  const ofChange = ({ before, after }: InformerChange<Image | Profile>): readonly string[] =>
-    [before, after].flatMap((one) => (one === undefined ? [] : namespacesOf(one)));
-  const keys = mergeKeys(ownKeys(informers.namespaces), relatedKeys(objects, ofChange));
-  return createQueueController(name, queue, keys);
 }
 
 async function write(clusterApi: Writer, { stored, wanted }: CopyChange, signal: AbortSignal): Promise<void> {

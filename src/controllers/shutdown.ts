@@ -5,13 +5,12 @@ import { clusters as resource, instances as instanceResource } from '../api/gene
 import { clusterName, controllerComponent } from '../api/names.ts';
 import { planShutdown } from '../reconcilers/cluster/shutdown.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
-import { createWorkQueue } from '../runtime/work-queue.ts';
 import { commitDraft } from './commit-draft.ts';
-import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import type { Controller, ControllerTools } from './controller.ts';
+import { createKeyedController } from './keyed-controller.ts';
 import { viewBoot } from './views/maintenance-view.ts';
 import type { World } from './views/world.ts';
 
-const name = 'shutdown';
 const recheckMs = 250;
 /** Bounds a pass, so that progress is reported, and a cancellation is seen, while thousands of instances are written. */
 const maxWrites = 200;
@@ -23,7 +22,7 @@ export function createShutdownController(
   tools: ControllerTools,
 ): Controller {
   const { clusters, instances, members } = world.informers;
-  const { clock, clusterApi, events, logger, random } = tools;
+  const { clock, clusterApi, events } = tools;
   const { bootOf } = viewBoot(world);
   let atStart: { readonly request: string | undefined } | undefined;
 
@@ -38,13 +37,18 @@ export function createShutdownController(
       .catch(ignoreReasons('NotFound'));
   }
 
-  const queue = createWorkQueue({
-    name,
+  const keys = mergeKeys(
+    ownKeys(clusters, ({ before, after }) => before?.metadata.generation !== after?.metadata.generation),
+    // Requeue for held instances too, because the cache may show a hold only after the shutdown has ended.
+    relatedKeys(instances, ({ after }) => (after?.status?.heldForShutdown === true ? [clusterName] : []), {
+      quietMs: recheckMs,
+      clock,
+    }),
+  );
+  return createKeyedController(tools, {
+    name: 'shutdown',
     workers: 1,
-    deadlineMs: 60_000,
-    clock,
-    random,
-    logger,
+    keys,
     async handle(_key, signal) {
       const stored = clusters.get(clusterName);
       if (stored === undefined) return undefined;
@@ -57,11 +61,11 @@ export function createShutdownController(
         nowMs: clock.now(),
       });
       await Promise.all(hold.slice(0, maxWrites).map((instance) => mark(instance, true, signal)));
-      // One at a time, so that a member never sees an instance released before one that boots earlier.
+      // Release the instances one at a time, so that a member never sees one released before another that boots earlier.
       for (const instance of release.slice(0, maxWrites)) await mark(instance, null, signal);
       const draft = { ...stored, status: { ...stored.status, shutdown: status } };
       const written = await commitDraft(clusterApi, { resource, stored, draft }, signal);
-      // Otherwise a copy of the Cluster that is saved now, and applied after a later shutdown, would start another one.
+      // Clear the ended request. A manifest that is saved now, and applied after a later shutdown, would otherwise start another.
       if (status?.state === 'Ended' && findShutdown(stored) !== undefined) {
         const cleared = { ...written, spec: { ...written.spec, shutdown: undefined } };
         await commitDraft(clusterApi, { resource, stored: written, draft: cleared }, signal);
@@ -72,13 +76,4 @@ export function createShutdownController(
       return isAtRest && release.length === 0 ? undefined : { recheckMs };
     },
   });
-  const keys = mergeKeys(
-    ownKeys(clusters, ({ before, after }) => before?.metadata.generation !== after?.metadata.generation),
-    // The cache may show a hold only after the shutdown has ended.
-    relatedKeys(instances, ({ after }) => (after?.status?.heldForShutdown === true ? [clusterName] : []), {
-      quietMs: recheckMs,
-      clock,
-    }),
-  );
-  return createQueueController(name, queue, keys);
 }

@@ -9,11 +9,10 @@ import { buildScheduled, findDue, type Scheduled } from '../reconcilers/snapshot
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { periodicKeys } from '../runtime/key-stream.ts';
-import { createWorkQueue } from '../runtime/work-queue.ts';
-import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import type { Controller, ControllerTools } from './controller.ts';
+import { createKeyedController } from './keyed-controller.ts';
 import type { World } from './views/world.ts';
 
-const deadlineMs = 60_000;
 // Less than a minute, so that no scheduled minute is missed.
 const lookEveryMs = 30_000;
 
@@ -45,17 +44,24 @@ export function createSnapshotScheduleController(
   sources: Pick<Informer<Scheduled>, 'get' | 'list'>,
   { informers: { members } }: World,
   clusterApi: Pick<ClusterWriter, 'create'>,
-  { clock, events, random, logger }: ControllerTools,
+  tools: ControllerTools,
 ): Controller {
+  const { clock, events } = tools;
   /** The due time of the last snapshot, by key, so that one that a user has deleted is not taken again. */
   const taken = new Map<string, number>();
-  const queue = createWorkQueue({
-    name,
-    deadlineMs,
+  const keys = periodicKeys(
+    () =>
+      sources
+        .list()
+        .filter(({ spec }) => spec.snapshots?.schedule !== undefined)
+        .map(keyOf),
+    lookEveryMs,
     clock,
-    random,
-    logger,
+  );
+  return createKeyedController(tools, {
+    name,
     workers: 2,
+    keys,
     async handle(key, signal) {
       const source = sources.get(key);
       if (source === undefined || isDeleting(source.metadata)) {
@@ -81,14 +87,4 @@ export function createSnapshotScheduleController(
       return undefined;
     },
   });
-  const keys = periodicKeys(
-    () =>
-      sources
-        .list()
-        .filter(({ spec }) => spec.snapshots?.schedule !== undefined)
-        .map(keyOf),
-    lookEveryMs,
-    clock,
-  );
-  return createQueueController(name, queue, keys);
 }

@@ -5,26 +5,24 @@ import { listSpecOperations } from '../operations/spec-requests.ts';
 import type { Target } from '../operations/step.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, type KeyStream } from '../runtime/key-stream.ts';
-import { createWorkQueue } from '../runtime/work-queue.ts';
-import { createQueueController, type Controller } from './controller.ts';
+import type { Controller } from './controller.ts';
+import { createKeyedController } from './keyed-controller.ts';
 import type { ControllerInformers } from './informers.ts';
 import type { OperationTools } from './operation.ts';
-
-const name = 'spec-requests';
 
 /** Creates an Operation for each pending `spec.restore` and `spec.rebuild`. */
 export function createSpecRequestController(
   informers: ControllerInformers,
-  { clusterApi, clock, random, logger }: OperationTools,
+  tools: OperationTools,
 ): Controller {
+  const { clusterApi } = tools;
   const { instances, storageVolumes } = informers;
-  const queue = createWorkQueue({
-    name,
+  const withRequests = <T extends Target>(informer: Informer<T>): KeyStream =>
+    ownKeys(informer, ({ after }) => after !== undefined && listSpecOperations(after).length > 0);
+  return createKeyedController(tools, {
+    name: 'spec-requests',
     workers: 2,
-    deadlineMs: 60_000,
-    clock,
-    random,
-    logger,
+    keys: mergeKeys(withRequests(instances), withRequests(storageVolumes)),
     async handle(key, signal) {
       const wanted = [instances.get(key), storageVolumes.get(key)].flatMap((target) =>
         target === undefined ? [] : listSpecOperations(target),
@@ -39,7 +37,4 @@ export function createSpecRequestController(
       return undefined;
     },
   });
-  const withRequests = <T extends Target>(informer: Informer<T>): KeyStream =>
-    ownKeys(informer, ({ after }) => after !== undefined && listSpecOperations(after).length > 0);
-  return createQueueController(name, queue, mergeKeys(withRequests(instances), withRequests(storageVolumes)));
 }

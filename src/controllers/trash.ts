@@ -12,18 +12,17 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { dropTrashItem } from '../runtime/drop-trash-item.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
-import { createWorkQueue } from '../runtime/work-queue.ts';
-import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import type { Controller, ControllerTools } from './controller.ts';
+import { createKeyedController } from './keyed-controller.ts';
 import type { ControllerInformers } from './informers.ts';
-
-const name = 'trash';
 
 /** Handles the deletion of a TrashItem's namespace, pool or member, which the item's own member cannot do. */
 export function createTrashController(
   { members, namespaces: allNamespaces, storagePools, trashItems }: ControllerInformers,
   clusterApi: ClusterApi,
-  { clock, events, random, logger }: ControllerTools,
+  tools: ControllerTools,
 ): Controller {
+  const { events } = tools;
   async function release({ metadata }: TrashItem, signal: AbortSignal): Promise<void> {
     const { resourceVersion, finalizers = [] } = metadata;
     const patch = {
@@ -74,10 +73,6 @@ export function createTrashController(
     relatedKeys(informer, ({ after }) =>
       after === undefined || isDeleting(after.metadata) ? trashItems.list().map(keyOf) : [],
     );
-  const queue = createWorkQueue({ name, workers: 2, deadlineMs: 60_000, clock, random, logger, handle });
-  return createQueueController(
-    name,
-    queue,
-    mergeKeys(ownKeys(trashItems), onEnd(members), onEnd(storagePools), onEnd(allNamespaces)),
-  );
+  const keys = mergeKeys(ownKeys(trashItems), onEnd(members), onEnd(storagePools), onEnd(allNamespaces));
+  return createKeyedController(tools, { name: 'trash', workers: 2, keys, handle });
 }

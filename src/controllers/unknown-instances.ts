@@ -4,13 +4,10 @@ import { isUnheard } from '../api/healing/is-unheard.ts';
 import type { Draft } from '../reconcilers/draft.ts';
 import { looksKnown, reportUnknown } from '../reconcilers/instance/unknown.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../runtime/key-stream.ts';
-import { createWorkQueue } from '../runtime/work-queue.ts';
 import { commitDraft } from './commit-draft.ts';
-import { type Controller, type ControllerTools, createQueueController } from './controller.ts';
+import type { Controller, ControllerTools } from './controller.ts';
+import { createKeyedController } from './keyed-controller.ts';
 import type { World } from './views/world.ts';
-
-const name = 'unknown-instances';
-const deadlineMs = 60_000;
 
 /**
  * Marks the state of an offline member's instances as unknown. Their host reverts that when the member is online again: see
@@ -18,17 +15,21 @@ const deadlineMs = 60_000;
  */
 export function createUnknownInstancesController(
   { informers: { instances, members }, ledger }: World,
-  { clusterApi, clock, random, logger }: ControllerTools,
+  tools: ControllerTools,
 ): Controller {
+  const { clusterApi, clock } = tools;
   const isDue = (instance: Instance): boolean => looksKnown(instance, (member) => members.get(member));
-  const queue = createWorkQueue({
-    name,
-    deadlineMs,
-    clock,
-    random,
-    logger,
+  const keys = mergeKeys(
+    ownKeys(instances, ({ after }) => after !== undefined && isDue(after)),
+    relatedKeys(members, ({ key, before, after }) =>
+      isUnheard(after) && !isUnheard(before) ? ledger.keysOn(key) : [],
+    ),
+  );
+  return createKeyedController(tools, {
+    name: 'unknown-instances',
     // One write at a time, because a member may have thousands of instances and other writers must not be starved.
     workers: 1,
+    keys,
     async handle(key, signal) {
       const stored = instances.get(key);
       if (stored === undefined || !isDue(stored)) return undefined;
@@ -38,11 +39,4 @@ export function createUnknownInstancesController(
       return undefined;
     },
   });
-  const keys = mergeKeys(
-    ownKeys(instances, ({ after }) => after !== undefined && isDue(after)),
-    relatedKeys(members, ({ key, before, after }) =>
-      isUnheard(after) && !isUnheard(before) ? ledger.keysOn(key) : [],
-    ),
-  );
-  return createQueueController(name, queue, keys);
 }

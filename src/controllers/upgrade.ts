@@ -7,8 +7,9 @@ import { commit } from '../runtime/commit.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { ownKeys } from '../runtime/key-stream.ts';
 import { readUpgradeWorld } from '../runtime/read-upgrade-world.ts';
-import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
-import { createQueueController, type Controller, type ControllerTools } from './controller.ts';
+import type { WorkResult } from '../runtime/work-queue.ts';
+import type { Controller, ControllerTools } from './controller.ts';
+import { createKeyedController } from './keyed-controller.ts';
 
 type Tools = ControllerTools & { readonly clusterApi: ClusterApi };
 
@@ -16,18 +17,13 @@ const lookEveryMs = 2_000;
 
 /** Upgrades the members as the Cluster's `spec.upgrade` requests. */
 export function createUpgradeController(clusters: Informer<Cluster>, tools: Tools): Controller {
-  const { clock, random, logger } = tools;
-  const queue = createWorkQueue({
+  return createKeyedController(tools, {
     name: 'upgrade',
     workers: 1,
-    deadlineMs: 60_000,
-    clock,
-    random,
-    logger,
+    keys: ownKeys(clusters),
     handle: (name, signal) =>
       isAtRest(clusters.get(name)) ? Promise.resolve(undefined) : reconcile(tools, name, signal),
   });
-  return createQueueController('upgrade', queue, ownKeys(clusters));
 }
 
 function isAtRest(cluster: Cluster | undefined): boolean {

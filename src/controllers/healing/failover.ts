@@ -1,12 +1,11 @@
 import { clusterLinks, storageVolumes } from '../../api/generated/resources.ts';
 import { findSilence, evaluateFailover } from '../../reconcilers/clusterlink/failover.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
-import { createWorkQueue } from '../../runtime/work-queue.ts';
-import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
+import type { Controller, ControllerTools } from '../controller.ts';
+import { createKeyedController } from '../keyed-controller.ts';
 import type { World } from '../views/world.ts';
 import { carryOutFailover, type TakeOverTools } from './take-over.ts';
 
-const name = 'failover';
 // Polled, because neither an unreachable cluster nor an aging replica causes an event.
 const recheckMs = 5_000;
 // The deadline is long, because each of several fence devices may take a minute to fail.
@@ -17,16 +16,18 @@ export function createFailoverController(
   { informers, indexes, references }: World,
   tools: ControllerTools & TakeOverTools,
 ): Controller {
-  const { clock, clusterApi, random, logger } = tools;
+  const { clock, clusterApi } = tools;
   // Timed on this leader's own clock, because the stored time may predate an outage of this whole cluster.
   const silences = new Map<string, { readonly silence: string | undefined; readonly sinceMs: number }>();
-  const queue = createWorkQueue({
-    name,
+  const keys = ownKeys(
+    informers.links,
+    ({ before, after }) => before?.metadata.generation !== after?.metadata.generation,
+  );
+  return createKeyedController(tools, {
+    name: 'failover',
     deadlineMs,
-    clock,
-    random,
-    logger,
     workers: 4,
+    keys,
     async handle(key, signal) {
       const link = await clusterApi.get(clusterLinks, { name: key }, signal);
       const silence = link && findSilence(link);
@@ -50,9 +51,4 @@ export function createFailoverController(
       return verdict && { recheckMs };
     },
   });
-  const keys = ownKeys(
-    informers.links,
-    ({ before, after }) => before?.metadata.generation !== after?.metadata.generation,
-  );
-  return createQueueController(name, queue, keys);
 }

@@ -11,8 +11,8 @@ import { isBeingHealed } from '../../reconcilers/healing/lease.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { isOtherSpec } from '../../runtime/what-changed.ts';
-import { createWorkQueue } from '../../runtime/work-queue.ts';
-import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
+import type { Controller, ControllerTools } from '../controller.ts';
+import { createKeyedController } from '../keyed-controller.ts';
 import { onChange } from '../views/wakers.ts';
 import type { World } from '../views/world.ts';
 import type { FenceAgents } from './fence-agents.ts';
@@ -20,11 +20,9 @@ import { Healer, type HealerDeps } from './healer.ts';
 import { createPowerCuts } from './power-cuts.ts';
 import { viewFailure } from '../views/failure-view.ts';
 
-const name = 'healing';
-const deadlineMs = 60_000;
 // Polled, because neither missing heartbeats nor the expiry of a lease cause an event.
 const awayRecheckMs = 1_000;
-// Picks up changes to profiles and images, which affect whether an instance is healable.
+// The periodic resync picks up changes to profiles and images, which affect whether an instance is healable.
 const resyncMs = 60_000;
 const quietMs = 50;
 
@@ -35,26 +33,11 @@ export function createHealingController(
   tools: ControllerTools & { readonly clusterApi: ClusterApi },
 ): Controller {
   const { clusters, instances, members, snapshots } = world.informers;
-  const { clock, random, logger } = tools;
+  const { clock } = tools;
   const over = new AbortController();
   const view = viewWorld(world, tools);
   const powerCuts = createPowerCuts({ ...tools, devicesOf: view.devicesOf, ...agents }, over.signal);
   const healer = new Healer({ ...tools, ...view, powerCuts });
-  const queue = createWorkQueue({
-    name,
-    deadlineMs,
-    clock,
-    random,
-    logger,
-    workers: 1,
-    async handle(key, signal) {
-      const member = members.get(key);
-      if (member === undefined) return undefined;
-      await healer.look(member, signal);
-      if (view.settings().thresholdMs === 0) return undefined;
-      return { recheckMs: isUnheard(member) ? awayRecheckMs : resyncMs };
-    },
-  });
   const memberOf = (object: { status?: { member?: string | undefined } | undefined } | undefined) =>
     object?.status?.member === undefined ? [] : [object.status.member];
   const keys = mergeKeys(
@@ -63,7 +46,19 @@ export function createHealingController(
     relatedKeys(instances, ({ after }) => (isConcerned(after) ? memberOf(after) : []), { quietMs, clock }),
     relatedKeys(snapshots, ({ before, after }) => memberOf(after ?? before), { quietMs, clock }),
   );
-  return createQueueController(name, queue, keys, (signal) => over.abort(signal.reason));
+  return createKeyedController(tools, {
+    name: 'healing',
+    workers: 1,
+    keys,
+    close: (signal) => over.abort(signal.reason),
+    async handle(key, signal) {
+      const member = members.get(key);
+      if (member === undefined) return undefined;
+      await healer.look(member, signal);
+      if (view.settings().thresholdMs === 0) return undefined;
+      return { recheckMs: isUnheard(member) ? awayRecheckMs : resyncMs };
+    },
+  });
 }
 
 function isConcerned(instance: Instance | undefined): instance is Instance {

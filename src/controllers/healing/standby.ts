@@ -10,9 +10,9 @@ import { planStandby, describeStandby, type StandbyFacts } from '../../reconcile
 import { findRootDisk } from '../../reconcilers/instance/devices.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
-import { createWorkQueue } from '../../runtime/work-queue.ts';
 import { commitDraft } from '../commit-draft.ts';
-import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
+import type { Controller, ControllerTools } from '../controller.ts';
+import { createKeyedController } from '../keyed-controller.ts';
 import { listCarriedVolumes } from '../views/carried-volumes.ts';
 import { keyOfStandby } from '../views/indexes.ts';
 import { findSharedPool } from '../views/shared-storage.ts';
@@ -21,23 +21,23 @@ import { findAllowedGroups } from '../views/place-finder.ts';
 
 type Tools = ControllerTools & { readonly clusterApi: ClusterApi };
 
-const name = 'standby';
 const freshCondition = 'StandbyFresh';
-const deadlineMs = 60_000;
 // Polled, because an aging copy causes no event.
 const recheckMs = 5_000;
 
 /** Requests standby copies when they are due, with Snapshots that exist until they have been fetched. */
 export function createStandbyController(world: World, tools: Tools): Controller {
   const { informers } = world;
-  const { clock, random, logger } = tools;
-  const queue = createWorkQueue({
-    name,
-    deadlineMs,
-    clock,
-    random,
-    logger,
+  const keys = mergeKeys(
+    ownKeys(informers.instances, ({ before, after }) => isConcerned(after ?? before)),
+    relatedKeys(informers.snapshots, ({ after }) =>
+      [after && keyOfStandby(after)].filter((key) => key !== undefined),
+    ),
+  );
+  return createKeyedController(tools, {
+    name: 'standby',
     workers: 2,
+    keys,
     async handle(key, signal) {
       const stored = informers.instances.get(key);
       const written =
@@ -48,13 +48,6 @@ export function createStandbyController(world: World, tools: Tools): Controller 
       return isConcerned(written) ? { recheckMs } : undefined;
     },
   });
-  const keys = mergeKeys(
-    ownKeys(informers.instances, ({ before, after }) => isConcerned(after ?? before)),
-    relatedKeys(informers.snapshots, ({ after }) =>
-      [after && keyOfStandby(after)].filter((key) => key !== undefined),
-    ),
-  );
-  return createQueueController(name, queue, keys);
 }
 
 function isConcerned(instance: Instance | undefined): instance is Instance {

@@ -8,9 +8,10 @@ import { isSameMessage } from '../../api/shown-text.ts';
 import { evaluateSurvival, isSet, type Workload } from '../../reconcilers/healing/survival.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { mergeKeys, relatedKeys } from '../../runtime/key-stream.ts';
-import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft } from '../commit-draft.ts';
-import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
+import type { Controller, ControllerTools } from '../controller.ts';
+import { createKeyedController } from '../keyed-controller.ts';
 import { listWorkloads, viewFailure } from '../views/failure-view.ts';
 import type { World } from '../views/world.ts';
 
@@ -25,7 +26,7 @@ const resyncMs = 60_000;
 /** Reports the condition `Survivable`. One pass covers all workloads, because they compete for the same spare capacity. */
 export function createSurvivalController(world: World, tools: ControllerTools): Controller {
   const { informers } = world;
-  const { clock, logger, random } = tools;
+  const { clock } = tools;
   const deps = viewFailure(world, clock);
   const last = { hasSubjects: false, tookMs: 0 };
 
@@ -41,9 +42,7 @@ export function createSurvivalController(world: World, tools: ControllerTools): 
     return { recheckMs: resyncMs };
   }
 
-  const queue = createWorkQueue({ name, deadlineMs, clock, random, logger, handle, workers: 1 });
-  queue.add(name);
-  // The pause keeps the passes below a twentieth of the leader's time.
+  // Wait 20 times as long as the last pass took, so that passes use at most a twentieth of the leader's time.
   const window = { clock, quietMs: () => Math.max(minQuietMs, 20 * last.tookMs) };
   const follow = <T extends KubernetesObject>(
     informer: Informer<T>,
@@ -61,7 +60,7 @@ export function createSurvivalController(world: World, tools: ControllerTools): 
     follow(informers.clusters),
     follow(informers.images),
   );
-  return createQueueController(name, queue, keys);
+  return createKeyedController(tools, { name, deadlineMs, keys, initialKeys: [name], handle, workers: 1 });
 }
 
 function isConcerned({ spec, status }: Subject): boolean {
@@ -82,7 +81,7 @@ async function report(
   else setCondition(status, { type: survivableCondition, ...verdict }, clock.now());
   const resource: Resource<KubernetesObject> = isSet(stored) ? instanceSets : instances;
   const draft = { ...stored, status };
-  // The change that causes a conflict also starts another pass.
+  // A write conflict is ignored, because the conflicting change triggers another pass.
   const written = await commitDraft(clusterApi, { resource, stored, draft }, signal).catch(
     ignoreReasons('Conflict', 'NotFound'),
   );

@@ -15,7 +15,7 @@ export interface OvnAuthority {
   readonly certPem: string;
   /** Returns the given certificate while it is valid, or a new one. Undefined for an invalid key. */
   certify(name: string, publicKeyPem: string, certPem: string | undefined): Promise<string | undefined>;
-  /** The controllers' credentials. */
+  /** The credentials with which the controllers connect to OVN. */
   readonly credentials: OvnCredentials;
 }
 

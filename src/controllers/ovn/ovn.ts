@@ -6,8 +6,8 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { burstKeys, mergeKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { differsIn } from '../../runtime/what-changed.ts';
-import { createWorkQueue } from '../../runtime/work-queue.ts';
-import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
+import type { Controller, ControllerTools } from '../controller.ts';
+import { createKeyedController } from '../keyed-controller.ts';
 import type { ControllerInformers } from '../informers.ts';
 import { createAuthorityReader } from './authority.ts';
 import { reconcileDeployment } from './reconcile-deployment.ts';
@@ -31,7 +31,7 @@ export function createOvnController(
   { clusterApi, clusterId, ovnSigner }: OvnControllerDeps,
   tools: ControllerTools,
 ): Controller {
-  const { clock, logger, random } = tools;
+  const { clock } = tools;
   const term: OvnTerm = {
     ...tools,
     clusterApi,
@@ -43,20 +43,6 @@ export function createOvnController(
     hasRows: true,
   };
   const isInUse = (): boolean => informers.clusters.get(clusterName)?.status?.ovn !== undefined;
-  const queue = createWorkQueue({
-    name: 'ovn',
-    workers: 2,
-    deadlineMs: 120_000,
-    clock,
-    random,
-    logger,
-    async handle(key, signal) {
-      const cluster = informers.clusters.get(clusterName);
-      if (cluster === undefined || !(isInUse() || informers.networks.list().some(isOvn))) return undefined;
-      return (key === 'deployment' ? reconcileDeployment : reconcileNetworks)(term, cluster, signal);
-    },
-  });
-  for (const key of both) queue.add(key);
   const on = <T extends KubernetesObject>(
     informer: Informer<T>,
     keys: readonly string[],
@@ -66,32 +52,32 @@ export function createOvnController(
       (isInUse() || informer === (informers.networks as unknown)) && differsIn(what)(change);
     return burstKeys(informer, matters, () => keys, { quietMs, clock });
   };
-  return createQueueController(
-    'ovn',
-    queue,
-    mergeKeys(
-      on(informers.clusters, both, ({ spec, status }) => [spec?.ovn, status?.ovn]),
-      on(informers.networks, both, ({ metadata, status }) => [
-        metadata.uid,
-        metadata.generation,
-        status?.ipv4Address,
-        status?.ipv6Address,
-      ]),
-      on(informers.members, both, (member) => [
-        member.spec.roles,
-        member.status?.ovn,
-        unavailability(member),
-      ]),
-      on(informers.networkPorts, ['networks'], ({ metadata, spec, status }) => [
-        metadata.labels,
-        spec,
-        status,
-      ]),
-      on(informers.acls, ['networks'], ({ spec }) => spec),
-      on(informers.addressSets, ['networks'], ({ spec }) => spec),
-      on(informers.forwards, ['networks'], viewForward),
-      on(informers.namespaces, ['networks'], ({ metadata }) => metadata.labels),
-      on(informers.instances, ['networks'], liveTargetOf),
-    ),
+  const keys = mergeKeys(
+    on(informers.clusters, both, ({ spec, status }) => [spec?.ovn, status?.ovn]),
+    on(informers.networks, both, ({ metadata, status }) => [
+      metadata.uid,
+      metadata.generation,
+      status?.ipv4Address,
+      status?.ipv6Address,
+    ]),
+    on(informers.members, both, (member) => [member.spec.roles, member.status?.ovn, unavailability(member)]),
+    on(informers.networkPorts, ['networks'], ({ metadata, spec, status }) => [metadata.labels, spec, status]),
+    on(informers.acls, ['networks'], ({ spec }) => spec),
+    on(informers.addressSets, ['networks'], ({ spec }) => spec),
+    on(informers.forwards, ['networks'], viewForward),
+    on(informers.namespaces, ['networks'], ({ metadata }) => metadata.labels),
+    on(informers.instances, ['networks'], liveTargetOf),
   );
+  return createKeyedController(tools, {
+    name: 'ovn',
+    workers: 2,
+    deadlineMs: 120_000,
+    keys,
+    initialKeys: both,
+    async handle(key, signal) {
+      const cluster = informers.clusters.get(clusterName);
+      if (cluster === undefined || !(isInUse() || informers.networks.list().some(isOvn))) return undefined;
+      return (key === 'deployment' ? reconcileDeployment : reconcileNetworks)(term, cluster, signal);
+    },
+  });
 }

@@ -35,7 +35,7 @@ export const apply: Phase = async (passage) => {
   for (const pair of listPairs(passage)) originals.set(pair, await requireOriginal(passage, pair));
   for (const original of originals.values()) if (isInstance(original)) await carryAlong(passage, original);
   const pending: Disk[] = [];
-  // Volumes first, because the instance may refer to a new one.
+  // Restore the volumes before the instance, because its spec may refer to a new volume.
   for (const [pair, original] of [...originals].toReversed()) {
     const copy = await requireCopy(passage, pair);
     const restore = { snapshot: namePassSnapshot(passage, pair.copy) };

@@ -138,7 +138,7 @@ export const tidy: Phase = async (passage) => {
     }
     await deleteSnapshots(passage, target);
   };
-  // Concurrently, so that a reachable side does not wait for an unreachable one.
+  // Clean up both sides concurrently, so that a reachable cluster does not wait for an unreachable one.
   const ends = status.disks === undefined ? [] : await Promise.allSettled([tidySource(), tidyTarget()]);
   for (const end of ends) if (end.status === 'rejected') throw end.reason as Error;
   return hasFailed ? 'Failed' : 'Completed';

@@ -14,16 +14,17 @@ import { findOldestCopy, evaluateLag, reportRun } from '../../reconcilers/replic
 import { digestOf } from '../../reconcilers/transfer/name-snapshots.ts';
 import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { isOtherSpec } from '../../runtime/what-changed.ts';
-import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft } from '../commit-draft.ts';
-import { createQueueController, type Controller } from '../controller.ts';
+import type { Controller } from '../controller.ts';
+import { createKeyedController } from '../keyed-controller.ts';
 import type { ControllerInformers } from '../informers.ts';
 import { beginRun } from './begin-run.ts';
 import type { TransferTools } from './transfer.ts';
 
 interface ReplicatorTools extends TransferTools {
   readonly informers: Pick<ControllerInformers, 'namespaces' | 'replicators' | 'transfers'>;
-  /** Cached by key, because finding a due time can mean scanning a year minute by minute. */
+  /** Each replicator's due times, cached because finding one can mean scanning a year minute by minute. */
   readonly times: Map<string, Times>;
 }
 
@@ -42,17 +43,7 @@ export function createReplicatorController(
   given: TransferTools,
 ): Controller {
   const tools: ReplicatorTools = { ...given, informers, times: new Map() };
-  const { clock, random, logger } = tools;
-  const queue = createWorkQueue({
-    name: resource.plural,
-    workers: 2,
-    spareWorkers: 4,
-    deadlineMs: 300_000,
-    clock,
-    random,
-    logger,
-    handle: (key, signal) => reconcile(tools, key, signal),
-  });
+  const { clock } = tools;
   const ofTransfers = relatedKeys(
     informers.transfers,
     ({ before, after: one = before }) => {
@@ -61,11 +52,14 @@ export function createReplicatorController(
     },
     { quietMs, clock },
   );
-  return createQueueController(
-    resource.plural,
-    queue,
-    mergeKeys(ownKeys(informers.replicators, isOtherSpec), ofTransfers),
-  );
+  return createKeyedController(tools, {
+    name: resource.plural,
+    workers: 2,
+    spareWorkers: 4,
+    deadlineMs: 300_000,
+    keys: mergeKeys(ownKeys(informers.replicators, isOtherSpec), ofTransfers),
+    handle: (key, signal) => reconcile(tools, key, signal),
+  });
 }
 
 async function reconcile(

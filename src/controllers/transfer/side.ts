@@ -30,7 +30,7 @@ const fieldManager = 'muster-transfer';
 
 /** Access to one namespace of one cluster, for one pass. Names from the other side cannot reach outside that namespace. */
 export class Side {
-  /** For messages: "here", "in namespace shop" or "in cluster paris". */
+  /** The side's location for messages: "here", "in namespace shop" or "in cluster paris". */
   readonly where: string;
   readonly #api: ClusterApi;
   readonly #namespace: string;

@@ -15,9 +15,10 @@ import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { ownKeys } from '../../runtime/key-stream.ts';
 import { isOtherSpec } from '../../runtime/what-changed.ts';
-import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
+import type { WorkResult } from '../../runtime/work-queue.ts';
 import { commitDraft } from '../commit-draft.ts';
-import { createQueueController, type Controller, type ControllerTools } from '../controller.ts';
+import type { Controller, ControllerTools } from '../controller.ts';
+import { createKeyedController } from '../keyed-controller.ts';
 import { apply } from './apply.ts';
 import { fetchDisks, fetchHistory } from './fetch-disks.ts';
 import { handOver, requireHeld, stop, tidy } from './hand-over.ts';
@@ -51,24 +52,20 @@ const longestMessage = 1_000;
 
 /** Drives both sides through their APIs, so the code is the same whichever side is this cluster. */
 export function createTransferController(transfers: Informer<Transfer>, tools: TransferTools): Controller {
-  const { clock, random, logger } = tools;
-  const queue = createWorkQueue({
-    name: resource.plural,
-    workers: 4,
-    spareWorkers: 4,
-    deadlineMs: 120_000,
-    clock,
-    random,
-    logger,
-    handle: (key, signal) => reconcile(tools, key, signal),
-  });
   const keys = ownKeys(
     transfers,
     (change) =>
       isOtherSpec(change) ||
       change.before?.metadata.deletionTimestamp !== change.after?.metadata.deletionTimestamp,
   );
-  return createQueueController(resource.plural, queue, keys);
+  return createKeyedController(tools, {
+    name: resource.plural,
+    workers: 4,
+    spareWorkers: 4,
+    deadlineMs: 120_000,
+    keys,
+    handle: (key, signal) => reconcile(tools, key, signal),
+  });
 }
 
 async function reconcile(

@@ -2,14 +2,23 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import { findActiveMove } from '../../api/instance/claim.ts';
 import { findOwningSet } from '../../api/instance/instance-set.ts';
-import { instanceSetLabel } from '../../api/instance/set-marks.ts';
 import { isAddressRefused } from '../../api/instance/is-address-refused.ts';
-import { keyBeside } from '../../api/resource.ts';
+import { instanceSetLabel } from '../../api/instance/set-marks.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
+import { keyBeside, keyOf } from '../../api/resource.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
+import type { Informer } from '../../runtime/informer.ts';
 import type { ControllerInformers } from '../informers.ts';
-import { createObjectIndex } from './object-index.ts';
 
 export type Indexes = ReturnType<typeof createIndexes>;
+
+/** An incrementally maintained index of a cache's objects, by group. */
+interface ObjectIndex<T> {
+  readonly of: (group: string) => readonly T[];
+  /** Returns the objects that are in any group. */
+  readonly list: () => readonly T[];
+  readonly close: () => void;
+}
 
 export function createIndexes({
   instances,
@@ -50,4 +59,35 @@ export function keyOfStandby(snapshot: Snapshot): string | undefined {
   const { of } = snapshot.spec;
   const name = snapshot.metadata.labels?.[standbyLabel];
   return name && keyBeside(snapshot, of.kind === 'Instance' ? of.name : name);
+}
+
+/** `groupOf` returns an object's group or groups, or undefined if it is in none. */
+function createObjectIndex<T extends KubernetesObject>(
+  informer: Informer<T>,
+  groupOf: (object: T) => readonly string[] | string | undefined,
+): ObjectIndex<T> {
+  const groups = new Map<string, Map<string, T>>();
+  const listGroups = (object: T): readonly string[] => {
+    const found = groupOf(object) ?? [];
+    return typeof found === 'string' ? [found] : found;
+  };
+  const add = (object: T): void => {
+    for (const group of listGroups(object))
+      groups.set(group, (groups.get(group) ?? new Map<string, T>()).set(keyOf(object), object));
+  };
+  const remove = (object: T): void => {
+    for (const group of listGroups(object)) {
+      groups.get(group)?.delete(keyOf(object));
+      if (groups.get(group)?.size === 0) groups.delete(group);
+    }
+  };
+  for (const object of informer.list()) add(object);
+  return {
+    of: (group) => [...(groups.get(group)?.values() ?? [])],
+    list: () => [...groups.values()].flatMap((group) => [...group.values()]),
+    close: informer.subscribe(({ before, after }) => {
+      if (before !== undefined) remove(before);
+      if (after !== undefined) add(after);
+    }),
+  };
 }

@@ -35,7 +35,7 @@ export interface References {
   countUsers(resource: AnyResource, key: string): number;
   /** Returns the keys of the objects of one kind that the instance refers to. */
   keysNamedBy(instance: Instance, resource: AnyResource): readonly string[];
-  /** Searches all namespaces. */
+  /** Returns the instances, in any namespace, that reserve this address. */
   instancesWithAddress(reservation: Reservation): readonly Instance[];
   /** Returns the instances, in any namespace, that have this MAC address without setting it. */
   instancesWithDefaultHwaddr(reservation: Reservation): readonly Instance[];
@@ -76,7 +76,7 @@ export function createReferences({ instances, profiles }: ControllerInformers): 
 
   // Cached because seven controllers query both sides of each change, one after the other.
   let listed = new WeakMap<Instance, readonly string[]>();
-  // Subscribed before the referrers, which query again when a profile changes.
+  // Drop the cached references when a profile changes. Subscribes before the referrer indexes, which then query them again.
   const stopForgetting = profiles.subscribe(() => {
     listed = new WeakMap();
   });

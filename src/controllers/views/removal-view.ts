@@ -12,7 +12,7 @@ export function viewRemoval({ informers, database, ledger }: World): RemovalFact
     imagesOnlyOn: (member) => listImagesOnlyOn(member, images.list()),
     volumesOnlyOn: (member) => listVolumesOnlyOn(member, storageVolumes.list(), storagePools.list()),
     cephPartsOn: (member) => listCephPartsOn(member, cephClusters.get(cephName), cephDisks.list()),
-    // A Member whose host has not joined yet does not count.
+    // Count the database's nodes, so that a Member whose host has not joined yet is left out.
     countMembers: () => (database.nodes() ?? members.list()).length,
     countOtherVoters: (member) => countOtherVoters(database, member),
   };

@@ -33,9 +33,9 @@ export function onAvailability<T extends KubernetesObject>(
 }
 
 export interface Concern<S extends KubernetesObject, T extends KubernetesObject> {
-  /** Called once per change, to skip irrelevant changes cheaply. */
+  /** Whether a change is relevant at all. Called once per change, so it should be cheap. */
   readonly when?: (change: InformerChange<S>) => boolean;
-  /** Called for each target. */
+  /** Whether the change concerns this target. Called for each target. */
   readonly concerns?: (target: T, change: InformerChange<S>) => boolean;
 }
 

@@ -1,13 +1,15 @@
 import { clusterSettings, type ClusterSettings } from '../../api/defaults.ts';
+import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
 import type { CompileExpression } from '../../api/placement/placement-program.ts';
+import { keyOf } from '../../api/resource.ts';
 import { isOnline } from '../../reconcilers/member/availability.ts';
-import type { Claims } from '../../reconcilers/network/claims.ts';
+import { Claims, claimsOfNetwork, claimsOfPort, type Claim } from '../../reconcilers/network/claims.ts';
 import type { FindPlace } from '../../reconcilers/placement/place.ts';
+import type { Informer } from '../../runtime/informer.ts';
 import type { ControllerInformers } from '../informers.ts';
 import { createBookkeeping, type Bookkeeping } from './bookkeeping.ts';
 import type { DatabaseView } from './database-view.ts';
-import { followClaims } from './held-claims.ts';
 import { createIndexes, type Indexes } from './indexes.ts';
 import { createPlaceFinder } from './place-finder.ts';
 import { createReferences, type References } from './references.ts';
@@ -55,5 +57,26 @@ export function createWorld(
     hasMember: (name) => informers.members.get(name) !== undefined || database.nodeOf(name) !== undefined,
     listOnlineMembers: () =>
       books.ledger.hosts.filter(({ member }) => isOnline(member)).map(({ name }) => name),
+  };
+}
+
+/** Keeps the claims in sync with the caches. A network's key has no slash, so it never collides with a port's. */
+function followClaims({ networks, networkPorts }: ControllerInformers) {
+  const claims = new Claims();
+  const follow = <T extends KubernetesObject>(
+    informer: Informer<T>,
+    claimsOf: (object: T) => readonly Claim[],
+  ) => {
+    for (const object of informer.list()) claims.set(keyOf(object), claimsOf(object));
+    return informer.subscribe(({ key, after }) => {
+      claims.set(key, after === undefined ? [] : claimsOf(after));
+    });
+  };
+  const ends = [follow(networks, claimsOfNetwork), follow(networkPorts, claimsOfPort)];
+  return {
+    claims,
+    close(): void {
+      for (const end of ends) end();
+    },
   };
 }
