@@ -19,7 +19,7 @@ export interface HostPaths {
   readonly resolve: ResolvePath;
   /** Records a granted directory. From now on, no symlink below it is followed, even after the grant is revoked. */
   recordGrant(path: string, signal: AbortSignal): Promise<void>;
-  /** Refuses mounts through which an instance could replace a part of this path. Throws if one may have done so. */
+  /** Refuses mounts through which an instance could replace a part of the pool's path. Throws if one may have done so. */
   guardPool(
     pool: { readonly name: string; readonly path: string; readonly isNew: boolean },
     signal: AbortSignal,

@@ -71,38 +71,38 @@ export interface Host {
   readonly commands: CommandRunner;
   readonly storage: StorageDrivers;
   readonly networks: NetworkDrivers;
-  /** Absent where networks are simulated. */
+  /** The local OVN chassis. Absent where networks are simulated. */
   readonly ovn?: OvnHost;
-  /** Absent where networks are simulated. */
+  /** The interface that encrypts tunnels. Absent where networks are simulated. */
   readonly wireGuard?: WireGuardDevice;
-  /** Absent where storage is simulated. */
+  /** The local Ceph daemons. Absent where storage is simulated. */
   readonly ceph?: CephHost;
   readonly instances: InstanceDriver;
-  /** A hybrid layout counts as v1. Absent where instances are simulated. */
+  /** The host's cgroup version. A hybrid layout counts as v1. Absent where instances are simulated. */
   readonly cgroupVersion?: 'v1' | 'v2' | undefined;
-  /** Returns undefined if VMs cannot run. */
+  /** Returns the accelerator for VMs, or undefined if VMs cannot run. */
   readonly findAccelerator?: () => Promise<Accelerator | undefined>;
   readonly guard: Guard;
   readonly imageStore: ImageStore;
-  /** Absent where instances are simulated. */
+  /** Compresses images. Absent where instances are simulated. */
   readonly compress?: Compress;
-  /** Absent where instances are simulated. */
+  /** Looks up images in OCI registries. Absent where instances are simulated. */
   readonly findInRegistry?: FindInRegistry;
   readonly virtualAddress: VirtualAddressDriver;
   readonly zones: ZoneServer;
   readonly bgp: BgpSpeaker;
-  /** Absent where networks are simulated. */
+  /** Finds other firewalls that block a bridge. Absent where networks are simulated. */
   readonly findObstacles?: FindObstacles;
-  /** Absent where instances are simulated. */
+  /** Reads the host's settings for the Member's status. Absent where instances are simulated. */
   readonly readSettings?: (signal: AbortSignal) => Promise<HostSettings>;
   readonly places: HostPlaces;
-  /** Absent where instances are simulated. */
+  /** Guards host paths against symlinks that instances have created. Absent where instances are simulated. */
   readonly paths?: HostPaths;
-  /** Absent where volumes have no files. */
+  /** Copies a host directory into a volume. Absent where volumes have no files. */
   readonly fill?: (filling: Filling, report: ReportProgress, signal: AbortSignal) => Promise<boolean>;
-  /** Absent where volumes have no files. */
+  /** Receives a volume by rsync from a peer outside the cluster. Absent where volumes have no files. */
   readonly receiveFromPeer?: (reception: PeerReception, signal: AbortSignal) => AsyncIterable<Buffer>;
-  /** Absent where volumes have no owners. */
+  /** The allocator of the volumes' user ID ranges. Absent where volumes have no owners. */
   readonly ids?: Pick<IdBook, 'hold' | 'release' | 'share'>;
 }
 

@@ -1,5 +1,7 @@
 import { rm } from 'node:fs/promises';
+import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { addAbortSignal } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
@@ -14,14 +16,13 @@ import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import type { HostPlaces } from '../host-places.ts';
 import type { SpeakerSpec } from './plan-speaker.ts';
 import { renderSpeaker, type Setting } from './render-speaker.ts';
-import { Vty } from './vty.ts';
 
 interface BgpSpeakerDeps {
   readonly commands: CommandRunner;
   readonly clock: Clock;
-  /** Owned by the user that bgpd runs as. */
+  /** The speaker's directory, which is owned by the user that bgpd runs as. */
   readonly directory: string;
-  /** This file lies outside `directory`. */
+  /** The file that records the settings sent to bgpd. It lies outside `directory`. */
   readonly recordPath: string;
 }
 
@@ -34,6 +35,47 @@ interface Told {
 
 const bgpdProgram = '/usr/lib/frr/bgpd';
 const answerMs = 30_000;
+
+const maxBytes = 4 * 1024 ** 2;
+// A response ends with three zero bytes and a status byte.
+const endBytes = 4;
+
+/**
+ * A client for the command line of an FRR daemon, on the socket that vtysh uses. Starting vtysh for each poll
+ * would cost far more, and would expose passwords.
+ */
+class Vty implements Disposable {
+  readonly #socket: Socket;
+  readonly #chunks: AsyncIterator<Buffer, undefined>;
+
+  constructor(path: string, signal: AbortSignal) {
+    this.#socket = addAbortSignal(signal, connect(path));
+    this.#chunks = this.#socket[Symbol.asyncIterator]();
+  }
+
+  async try(line: string): Promise<{ readonly isDone: boolean; readonly text: string }> {
+    this.#socket.write(`${line}\0`);
+    let answer = Buffer.alloc(0);
+    while (answer.length < endBytes || answer.readUIntBE(answer.length - endBytes, 3) !== 0) {
+      const { value } = await this.#chunks.next();
+      if (value === undefined || answer.length > maxBytes)
+        throw new HostError('CommandFailed', 'querying bgpd: unexpected response');
+      answer = Buffer.concat([answer, value]);
+    }
+    return { isDone: answer.at(-1) === 0, text: answer.subarray(0, -endBytes).toString() };
+  }
+
+  async ask(line: string): Promise<string> {
+    const { isDone, text } = await this.try(line);
+    if (isDone) return text;
+    const said = line.includes(' password ') ? 'a password' : `"${line}": ${text.trim()}`;
+    throw new HostError('CommandFailed', `configuring bgpd: it refused ${said}`);
+  }
+
+  [Symbol.dispose](): void {
+    this.#socket.destroy();
+  }
+}
 
 /**
  * Manages the member's own bgpd, which outlives musterd. It runs without zebra and listens on no port, so it

@@ -8,7 +8,7 @@ import type { NetworkHost } from '../network/driver.ts';
 
 export interface Announcement {
   readonly prefix: string;
-  /** The default is the member's end of the session. */
+  /** The announced next hop. The default is the member's end of the BGP session. */
   readonly nextHop?: string | undefined;
 }
 

@@ -64,7 +64,7 @@ export class CephHost {
     return (await listDirectory(placeOf(this.tools, 'mon')))[0];
   }
 
-  /** Also removes the manager and the metadata server. */
+  /** Removes the monitor, together with the manager and the metadata server of the same name. */
   async removeMonitor(name: string, signal: AbortSignal): Promise<void> {
     for (const kind of ['mds', 'mgr', 'mon']) {
       await this.daemons.stop(`${kind}.${name}`, signal);

@@ -5,7 +5,7 @@ import { compareText } from '../../base/compare-text.ts';
 export interface CephConfig {
   readonly directory: string;
   readonly fsid: string;
-  /** IP addresses. */
+  /** The IP addresses of the monitors. */
   readonly monitors: readonly string[];
   /** This host's name in the CRUSH map. */
   readonly host: string;
@@ -47,10 +47,10 @@ export function formatConfig(config: CephConfig): string {
     // The Redundant condition reports single-copy pools, so Ceph's warning would only hide other problems.
     mon_allow_pool_size_one: 'true',
     mon_warn_on_pool_no_redundancy: 'false',
-    // BlueStore's checksums identify the correct copy.
+    // Automatic repair is safe, because BlueStore's checksums identify the correct copy.
     osd_scrub_auto_repair: 'true',
     mon_cluster_log_to_file: 'false',
-    // In percent. The monitor shares its disk with the host, and Ceph's default of 30 assumes a dedicated disk.
+    // Warn at 10% free space: the monitor shares its disk with the host, and Ceph's default of 30% assumes a dedicated disk.
     mon_data_avail_warn: '10',
     mgr_initial_modules: 'iostat',
     // A manager loads every module that is not listed here, even if unused, at a cost of a second and 10 MB each.

@@ -3,7 +3,7 @@ import { compareText } from '../../base/compare-text.ts';
 import { askCephJson, type CephTools } from './ceph-tools.ts';
 
 export interface OsdMap {
-  /** Separated by commas. */
+  /** Ceph's flags, separated by commas. */
   readonly flags?: string;
   readonly osds: readonly (Readonly<Record<'in' | 'osd' | 'up_from' | 'up', number>> & {
     readonly uuid: string;

@@ -11,8 +11,8 @@ import { admitsNamespace, describeNotAdmitted, spansMembers } from '../../api/ne
 import { validateNicRequests } from '../../api/network/nic-grants.ts';
 import { isParentType, parentOn } from '../../api/network/parent-network.ts';
 import type { NetworkHost } from '../network/driver.ts';
+import { networkLabel } from '../network/names.ts';
 import { describeNic, wireToParent } from '../network/parent/describe-nic.ts';
-import { wireNic } from '../network/wire-nic.ts';
 import type { DeviceTrouble, NicAttachment, NicSpec, ResolvedNic } from './driver.ts';
 import { describeUnserved, isServed, withPort } from './with-port.ts';
 
@@ -145,4 +145,12 @@ export function buildNetworkHost(
     ...(admitsNamespace(network, namespace) ? {} : { isBarred: true }),
     ...(isAddressRefused({ status }) && !isOwnHwaddr ? { isRefused: true } : {}),
   };
+}
+
+/** Returns how a network's NICs are attached, and their default MTU. */
+function wireNic(network: Network): Pick<NicSpec, 'bridge' | 'mtu' | 'network'> {
+  const name = networkLabel(network.metadata.name, network.spec.type);
+  if (network.spec.type === 'bridge') return { bridge: name, mtu: networkSettings(network).bridge.mtu };
+  if (network.spec.type === 'ovn') return { network: name, mtu: networkSettings(network).bridge.mtu };
+  return { network: name };
 }

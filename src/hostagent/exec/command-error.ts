@@ -22,7 +22,7 @@ export function toCommandError(
   const said = summarizeStderr(stderrTail);
   const hangs = isStuck ? `, and cannot be killed: ${whyStuck}` : '';
   const doing = `running ${basename(command.program)} ${what}${hangs}${said === '' ? '' : `: ${said}`}`;
-  return new HostError(isNoSpace(stderrTail) ? 'NoSpace' : code, doing, { failed });
+  return new HostError(noSpace.test(stderrTail) ? 'NoSpace' : code, doing, { failed });
 }
 
 function explain(command: Command, ending: CommandEnding): readonly [HostErrorCode, string] {
@@ -48,10 +48,6 @@ function explain(command: Command, ending: CommandEnding): readonly [HostErrorCo
         ? ['NotFound', 'could not start: is it installed?']
         : ['CommandFailed', `could not start: ${ending.message}`];
   }
-}
-
-function isNoSpace(stderrTail: string): boolean {
-  return noSpace.test(stderrTail);
 }
 
 /**

@@ -8,9 +8,9 @@ export interface TerminalSize {
 
 /** A program and its streams. A slow reader blocks only that program. */
 export interface Session {
-  /** Ending this stream closes the program's input. */
+  /** The program's input. Ending the stream closes it. */
   readonly stdin: Writable;
-  /** With a terminal, this carries all output. */
+  /** The program's output. With a terminal, it includes standard error. */
   readonly stdout: Readable;
   readonly stderr: Readable;
   resize(size: TerminalSize): void;

@@ -9,11 +9,11 @@ import { isPublicAddress } from '../image/remote/is-public-address.ts';
 import { isBelow } from '../image/remote/open-url.ts';
 
 export interface GitServer {
-  /** Normalized, so that git parses it the same way as the checks here. */
+  /** The repository's URL, normalized so that git parses it the same way as this module's checks. */
   readonly url: URL;
   /** The only addresses that git may use for the host name. Empty if the URL has an IP address. */
   readonly addresses: readonly string[];
-  /** Present if it is reached through a proxy. */
+  /** Present if the server is reached through a proxy. */
   readonly proxied?: { readonly isNamed: boolean };
 }
 
@@ -59,7 +59,7 @@ async function findAddresses(url: URL, isNamed: boolean, isProxied: boolean): Pr
     Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
   );
   const open = found.filter((address) => isNamed || (isPublicAddress(address) && !own.has(address)));
-  // A proxy may pick any address of the name.
+  // Behind a proxy, all of the host name's addresses must be allowed, because the proxy may pick any of them.
   if (open.length >= (isProxied ? found.length : 1)) return isIP(host) === 0 ? open : [];
   throw new GitError('Misconfigured', `${host} is not on the public Internet; ${advice}`);
 }

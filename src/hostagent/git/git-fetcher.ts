@@ -29,7 +29,7 @@ export function createGitFetcher(
     async fetch(request, signal) {
       const { spec, known } = request;
       if (known !== undefined && spec.commit === known) return undefined;
-      // Removes, once, the leftovers of an earlier process that was killed.
+      // The first fetch removes the files that a killed musterd has left behind.
       await (clearing ??= rm(directory, { recursive: true, force: true }).catch(() => undefined));
       await mkdir(directory, { recursive: true, mode: 0o700 });
       const server = await findServer(request);

@@ -16,7 +16,7 @@ export type Compress = (
 export function createCompressor(sessions: SessionRunner): Compress {
   return async function* (program, input, signal) {
     const failed = new AbortController();
-    // Without this, the program would wait forever for the rest of its input.
+    // Abort if the input fails, because the compressor would otherwise wait forever for the rest.
     input.on('error', (error) => failed.abort(error));
     const args = ['--stdout', ...(program === 'gzip' ? ['--no-name', '--rsyncable'] : [])];
     const command = { program, args, doing: `compressing an image with ${program}` };

@@ -1,6 +1,6 @@
 import { HostError } from '../exec/host-error.ts';
 
-/** A failure before the download began, so a retry is cheap and may succeed. */
+/** An import error that occurred before the image's download began, so a retry is cheap and may succeed. */
 export class NotFetchedError extends HostError {
   constructor(doing: string) {
     super('NotSupported', doing);

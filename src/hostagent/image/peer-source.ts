@@ -28,7 +28,7 @@ const progressEveryMs = 10_000;
 const stalledAfterMs = 30_000;
 const resumeMs = 1_000;
 const maxCuts = 20;
-// The limit of attempts without progress. It is low, because another member may have the image too.
+// The limit of download attempts without progress. It is low, because another member may have the image too.
 const maxFutileAttempts = 3;
 
 /** Reads an image from another member, and resumes after a broken connection. The digest verifies the joined pieces. */

@@ -1,14 +1,21 @@
-import type { Instance } from '../../api/generated/instance.ts';
+import { isDeepStrictEqual } from 'node:util';
 import { isApiError } from '../../api/api-error.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { expandPresent } from '../../api/instance/expand-instance.ts';
+import type { HostAccess } from '../../api/instance/host-access.ts';
+import { isHeld } from '../../api/placement/evacuation.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
 import { uidOf } from '../agent-tools.ts';
+import { findNodes } from '../device/find-nodes.ts';
 import { findJoined } from '../move/finish-join.ts';
 import { awaitingRelease, withJoinedVolumes } from '../move/joined-disks.ts';
-import { endStaleNat } from './spec/end-stale-nat.ts';
-import { findHold } from './start/find-hold.ts';
-import { lookAfterStrays, type StrayDeps } from './strays/look-after-strays.ts';
+import { applyPlan, type ApplyPlanDeps } from './apply-plan.ts';
+import { hasInputs } from './backend/has-inputs.ts';
+import { assignCloudInitId, type SeedDeps } from './cloud-init/prepare-seed.ts';
+import { prepareDisk, type PrepareDiskDeps } from './disk/prepare-disk.ts';
+import type { Uses } from './instance-tools.ts';
+import { checkLiveness } from './liveness/check-liveness.ts';
 import { hostNameOf, volumeName } from './names.ts';
-import { ownsContainer } from './strays/owns-container.ts';
 import type { Pass } from './pass.ts';
 import {
   findRestart,
@@ -17,22 +24,21 @@ import {
   planWithRestarts,
   type PlanDeps,
 } from './plan-with-restarts.ts';
-import { assignCloudInitId, type SeedDeps } from './cloud-init/prepare-seed.ts';
-import { readInputs, supplyInputs, type InputDeps } from './inputs/supply-inputs.ts';
-import { prepareDisk, type PrepareDiskDeps } from './disk/prepare-disk.ts';
-import { resolveInstance } from './spec/resolve-instance.ts';
-import { applyPlan, type ApplyPlanDeps } from './apply-plan.ts';
-import { reportStatus, type ReportStatusDeps } from './status/report-status.ts';
-import { withHostNodes } from './spec/with-host-nodes.ts';
+import type { InstancePlan } from './plan.ts';
 import { detachRemovedNics, type DetachNicsDeps } from './spec/removed-nics.ts';
+import {
+  resolveInstance,
+  listSoundDevices,
+  type InstanceParts,
+  type Resolution,
+} from './spec/resolve-instance.ts';
 import { worldOf } from './spec/world-of.ts';
-import { isHeld } from '../../api/placement/evacuation.ts';
 import { findBootEntry } from './start/boot-order.ts';
 import { decideLifecycle } from './start/decide-lifecycle.ts';
-import { expandPresent } from '../../api/instance/expand-instance.ts';
-import type { Uses } from './instance-tools.ts';
-import { checkLiveness } from './liveness/check-liveness.ts';
-import type { InstancePlan } from './plan.ts';
+import { findHold } from './start/find-hold.ts';
+import { reportStatus, type ReportStatusDeps } from './status/report-status.ts';
+import { lookAfterStrays, type StrayDeps } from './strays/look-after-strays.ts';
+import { ownsContainer } from './strays/owns-container.ts';
 
 export type ConvergeDeps = DetachNicsDeps &
   InputDeps &
@@ -68,6 +74,8 @@ const steps: readonly ((deps: ConvergeDeps, pass: Pass, signal: AbortSignal) => 
 // The limit of rounds in one pass: one to define the instance, one to start it, and one to verify the result.
 const roundsMax = 3;
 const joinedRecheckMs = 200;
+
+type InputDeps = Uses<'driver' | 'inputSources'>;
 
 /** Brings the instance on this host to its desired state, and reports its status. */
 export async function converge(
@@ -231,4 +239,54 @@ function updateBootOrder({ bootOrder, informers }: ConvergeDeps, pass: Pass): vo
 function keepsBootPlace({ observed, plan, resolution }: Pass): boolean {
   if (observed?.state === 'Running') return false;
   return plan.wait !== undefined || (resolution.kind === 'blocked' && resolution.reason.endsWith('NotReady'));
+}
+
+/** Sets `pass.inputs` to the current values of the Secrets and ConfigMaps that the instance references. */
+async function readInputs({ inputSources }: InputDeps, pass: Pass): Promise<void> {
+  const { observed, resolution, stored, world } = pass;
+  // Leave the inputs unchanged while a profile is missing, because the instance would otherwise lose that profile's
+  // files.
+  if (resolution.kind === 'blocked' && resolution.reason === 'ProfileNotFound') return;
+  const inputs = await inputSources.resolve(stored, world.getProfile);
+  const known = resolution.kind === 'resolved' ? resolution : resolution.meanwhile;
+  if ([known?.parts.inputs, observed?.spec, observed?.runsWith].some(hasInputs)) pass.inputs = inputs;
+}
+
+/** Gives a running instance the current values, and removes those of a stopped instance from the host. */
+async function supplyInputs({ driver }: InputDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+  const { hostName, inputs, observed } = pass;
+  if (observed?.state === 'Stopped') await driver.supply(hostName, undefined, signal);
+  if (observed?.state !== 'Running' || inputs === undefined) return;
+  await driver.supply(hostName, inputs.values, signal);
+  if (observed.spec?.machine !== undefined) pass.observed = await driver.observe(hostName, signal);
+}
+
+/** Adds the device nodes of the GPUs and USB devices that this host currently has to the resolution. */
+async function withHostNodes(resolution: Resolution, access: HostAccess): Promise<Resolution> {
+  const known = resolution.kind === 'resolved' ? resolution.parts : resolution.meanwhile?.parts;
+  if (known?.followed === undefined) return resolution;
+  const { nodes, trouble } = await findNodes(known.followed, access);
+  const parts: InstanceParts = { ...known, devices: [...known.devices, ...nodes] };
+  if (resolution.kind === 'blocked')
+    return { ...resolution, meanwhile: { missingDevices: [], ...resolution.meanwhile, parts } };
+  if (trouble === undefined) return { kind: 'resolved', parts };
+  return { kind: 'blocked', ...trouble, meanwhile: { parts, missingDevices: [] } };
+}
+
+/**
+ * Removes outdated NAT proxies before any step can fail. An instance whose spec cannot be applied keeps its
+ * devices, but its network still follows the spec, and may lease a released address to another instance.
+ */
+async function endStaleNat(deps: ApplyPlanDeps, pass: Pass, signal: AbortSignal): Promise<void> {
+  const { hostName: name, observed, stored, world } = pass;
+  const { runsWith, state } = observed ?? {};
+  if (state !== 'Running' || runsWith === undefined) return;
+  const proxies = runsWith.devices.filter((device) => 'natRules' in device);
+  if (proxies.length === 0) return;
+  const sound = listSoundDevices(stored, world);
+  const stale = proxies.filter((proxy) => !sound.some((device) => isDeepStrictEqual(device, proxy)));
+  if (stale.length === 0) return;
+  pass.plan = { steps: stale.map((device) => ({ action: 'unplug', name, device })) };
+  await applyPlan(deps, pass, signal);
+  pass.observed = await deps.driver.observe(name, signal);
 }

@@ -1,27 +1,27 @@
 import type { Instance } from '../../api/generated/instance.ts';
-import { findLiveRequest } from '../../api/link/live-transfer.ts';
-import { isHeldStill } from '../../api/placement/move.ts';
-import { defaultNamespace, instanceFinalizer } from '../../api/names.ts';
-import { parseKey } from '../../api/resource.ts';
 import { isGivenUp } from '../../api/healing/is-given-up.ts';
 import { isUnclaimed } from '../../api/healing/run-lease.ts';
+import { findLiveRequest } from '../../api/link/live-transfer.ts';
+import { defaultNamespace, instanceFinalizer } from '../../api/names.ts';
+import { isHeldStill } from '../../api/placement/move.ts';
+import { parseKey } from '../../api/resource.ts';
 import type { WorkResult } from '../../runtime/work-queue.ts';
-import type { Reconcile } from '../agent-tools.ts';
+import { say, uidOf, type Reconcile } from '../agent-tools.ts';
 import { arrive, type ArriveDeps } from '../move/arrive.ts';
 import { awaitsVolumes } from '../move/carried-volumes.ts';
 import { finishJoin, type FinishJoinDeps } from '../move/finish-join.ts';
 import { giveBack, type GiveBackDeps } from '../move/give-back.ts';
-import { stopForHandover, type HandoverDeps } from '../move/stop-for-handover.ts';
 import { leave } from '../move/leave.ts';
 import { moveLiveOverLink, type LinkedLiveDeps } from '../move/linked-live.ts';
 import { settleCopy } from '../move/settle-copy.ts';
-import { converge, type ConvergeDeps } from './converge.ts';
-import type { Watches } from './instance-tools.ts';
+import { stopForHandover, type HandoverDeps } from '../move/stop-for-handover.ts';
 import { takeUpDisk, type TakeUpDeps } from '../move/take-up-disk.ts';
-import { lookAfterUnknown } from './strays/look-after-strays.ts';
+import { converge, type ConvergeDeps } from './converge.ts';
+import type { Watches, Uses } from './instance-tools.ts';
+import { instanceHostName, hostNameOf } from './names.ts';
 import { removeDeleted, type RemoveDeletedDeps } from './remove-instance.ts';
-import { drainInstance, type DrainInstanceDeps } from './drain/drain-instance.ts';
-import { instanceHostName } from './names.ts';
+import { commitReport, type CommitReportDeps } from './status/commit-report.ts';
+import { lookAfterUnknown } from './strays/look-after-strays.ts';
 
 type InstanceAgentDeps = ArriveDeps &
   ConvergeDeps &
@@ -69,6 +69,8 @@ const deletionSteps: readonly Step[] = [
   removeDeleted,
 ];
 
+type DrainInstanceDeps = CommitReportDeps & Uses<'clock' | 'drains' | 'driver'>;
+
 /** Reconciles one instance that is placed on this member. */
 export function createInstanceAgent(deps: InstanceAgentDeps): Reconcile {
   return async (key, signal) => {
@@ -113,4 +115,28 @@ function isComingLive(instance: Instance | undefined): boolean {
 
 function isWanted(instance: Instance | undefined): instance is Instance {
   return instance !== undefined && instance.metadata.deletionTimestamp === undefined;
+}
+
+/** The step before a deletion or a handover. Returns undefined once the instance may stop, and reports the wait until then. */
+async function drainInstance(
+  deps: DrainInstanceDeps,
+  stored: Instance,
+  signal: AbortSignal,
+): Promise<WorkResult | undefined> {
+  const { clock, drains, driver } = deps;
+  if (!drains.concerns(stored)) return undefined;
+  // An error is ignored here, because the next step also observes the instance, and reports the error.
+  const observed = await driver.observe(hostNameOf(stored), signal).catch(() => undefined);
+  const wait = observed?.uid === uidOf(stored) ? await drains.wait(stored, observed) : undefined;
+  if (wait === undefined) return undefined;
+  const { reason, message, ms } = wait;
+  const draft = structuredClone(stored);
+  const status = (draft.status ??= {});
+  status.state = 'Stopping';
+  say(draft, status, 'Running', { status: 'True', reason, message }, clock.now());
+  // During a deletion, the controller writes Ready.
+  if (stored.metadata.deletionTimestamp === undefined)
+    say(draft, status, 'Ready', { status: 'False', reason, message }, clock.now());
+  await commitReport(deps, stored, draft, signal);
+  return { recheckMs: ms };
 }

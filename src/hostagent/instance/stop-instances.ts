@@ -34,7 +34,7 @@ const maxMs = 10 * 60_000;
 const killedMs = 20_000;
 const recheckMs = 200;
 
-/** The result is keyed by the instances' names on this host. */
+/** Returns each instance's stop order, keyed by its name on this host. */
 export function listStopOrders(
   instances: readonly Instance[],
   profiles: readonly Profile[],

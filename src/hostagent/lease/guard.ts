@@ -1,4 +1,7 @@
-/** Kills instances whose run leases have expired, and keeps them from booting, even without musterd. Uses host-local names. */
+/**
+ * Kills instances whose run leases have expired, and keeps them from booting, even while musterd is down. Instances are
+ * identified by their names on this host.
+ */
 export interface Guard {
   /** The lease clock, which is monotonic across restarts of musterd. */
   nowMs(): number;

@@ -97,7 +97,7 @@ export function addInstance(queue: WorkQueue, hostName: string): void {
   if (name !== undefined) queue.add(formatKey(name));
 }
 
-/** Queues and returns the names that the cache does not know. The others are reconciled anyway. */
+/** Queues and returns the instance names that are not in the cache. Cached instances are reconciled anyway. */
 export function addUnknown(
   queue: WorkQueue,
   known: Informer<Instance>,

@@ -1,17 +1,23 @@
 import { join } from 'node:path';
+import type { NetworkForward } from '../../api/generated/network-forward.ts';
+import { clusterName } from '../../api/names.ts';
+import { isOvn } from '../../api/network/ovn.ts';
+import { awaitsMember } from '../../api/policy/draining.ts';
+import { describeError } from '../../base/describe-error.ts';
+import { acknowledgeForward } from '../../runtime/acknowledge-forward.ts';
+import type { Informer } from '../../runtime/informer.ts';
+import type { AgentTools } from '../agent-tools.ts';
+import type { BgpAgent } from '../bgp/bgp-agent.ts';
+import { HostError } from '../exec/host-error.ts';
+import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
 import { hasPortsOn, listNetworkHosts } from '../instance/spec/network-ports.ts';
 import type { StrayList } from '../instance/strays/stray-list.ts';
 import { createNetworkAgent, type NetworkRecord } from '../network/network-agent.ts';
-import { createPolicyReconciler } from '../network/policy-reconciler.ts';
+import { createPolicyReconciler, type ReconcilePolicies } from '../network/policy-reconciler.ts';
 import { createRecordStore } from '../record-store.ts';
-import type { HostAgentDeps } from '../host-agent-deps.ts';
-import type { BgpAgent } from '../bgp/bgp-agent.ts';
-import { HostError } from '../exec/host-error.ts';
 import { queueOf } from './loop.ts';
 import type { WireGuardLoop } from './wireguard-loop.ts';
-import { clusterName } from '../../api/names.ts';
-import { withAcknowledgements } from '../network/with-acknowledgements.ts';
 
 export function createNetworkLoop(
   deps: HostAgentDeps,
@@ -45,4 +51,34 @@ export function createNetworkLoop(
     hasPortsOn: (bridge, signal) => hasPortsOn(host.instances, bridge, signal),
   });
   return { queue: queueOf(deps, 'networks', 1, reconcile), records };
+}
+
+/** Once a network's rules are in force, acknowledges the targets that they no longer contain. For OVN, the leader does that. */
+function withAcknowledgements(
+  { clusterApi, logger, memberName }: AgentTools,
+  forwards: Informer<NetworkForward>,
+  reconcile: ReconcilePolicies,
+): ReconcilePolicies {
+  return async (network, signal) => {
+    // Read before the reconcile, so that the rules are planned from these versions or later ones.
+    const pending = forwards
+      .list()
+      .filter(
+        (forward) => forward.spec.network === network.metadata.name && awaitsMember(forward, memberName),
+      );
+    await reconcile(network, signal);
+    if (isOvn(network)) return;
+    // A lost acknowledgement only delays a stop until its deadline, so it must not put the network into an error state.
+    await Promise.all(
+      pending.map((forward) =>
+        acknowledgeForward(clusterApi, forward, [memberName], signal).catch((error: unknown) => {
+          signal.throwIfAborted();
+          logger.warn(
+            { forward: forward.metadata.name, cause: describeError(error) },
+            'cannot acknowledge a forward',
+          );
+        }),
+      ),
+    );
+  };
 }

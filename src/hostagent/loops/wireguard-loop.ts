@@ -20,9 +20,9 @@ export interface WireGuardLoop {
   readonly findProblem: () => string | undefined;
 }
 
-// Polled, because wireguard-go may exit.
+// The WireGuard interface is polled, because wireguard-go may exit.
 const recheckMs = 5_000;
-// Not every pass, because listing the interfaces of thousands of instances is slow.
+// Only some passes look for unencrypted tunnels, because listing the interfaces of thousands of instances is slow.
 const sweepingPasses = 20;
 
 export const isOtherEncryption = differsIn((cluster: Cluster) => [

@@ -5,7 +5,7 @@ import { isHostError } from '../exec/host-error.ts';
 import { createJobs, type Jobs, type ReportProgress, type Work } from '../jobs.ts';
 
 export interface CopyPass {
-  /** Identifies the pass. A pass with another ID is different work. */
+  /** Identifies one pass of the disk copy. A request with another ID replaces the running pass. */
   readonly id: string;
   readonly namespace: string;
   /** The instance is stopped during this pass. */

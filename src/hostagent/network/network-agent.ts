@@ -3,16 +3,17 @@ import { networkSettings } from '../../api/defaults.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Network, NetworkStatusMember } from '../../api/generated/network.ts';
 import { networks as resource } from '../../api/generated/resources.ts';
-import { spansMembers } from '../../api/network/network.ts';
+import { spansMembers, hasTunnels, isJoinedBridge } from '../../api/network/network.ts';
 import { lacksParent } from '../../api/network/parent-network.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { containsSubnet } from '../../base/net/subnets.ts';
 import { orAborted } from '../../base/or-aborted.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { AgentTools, Reconcile } from '../agent-tools.ts';
 import { HostError, isHostError } from '../exec/host-error.ts';
 import { createMemberPartAgent } from '../member-part-agent.ts';
 import type { RecordStore } from '../record-store.ts';
-import { buildNetworkSpec } from './build-network-spec.ts';
+import { buildNetworkSpec, findNode } from './build-network-spec.ts';
 import type {
   NetworkDriver,
   NetworkHost,
@@ -21,7 +22,6 @@ import type {
   NetworkSpec,
   NetworkStep,
 } from './driver.ts';
-import { awaitsNode } from './evaluate-node.ts';
 import { planHosts, planNetwork, planNetworkRemoval } from './plan.ts';
 import type { ReconcilePolicies } from './policy-reconciler.ts';
 
@@ -195,4 +195,26 @@ function requireDriver(drivers: NetworkDrivers, type: NetworkDriver['type'], doi
   const driver = drivers[type];
   if (driver !== undefined) return driver;
   throw new HostError('NotSupported', `${doing}: this member does not support networks of type ${type}`);
+}
+
+/** Whether the controller has yet to allocate this member's node in a joined bridge. Throws if the allocation is unusable. */
+export function awaitsNode(network: Network, memberName: string): boolean {
+  if (!isJoinedBridge(network)) return false;
+  const node = findNode(network, memberName);
+  const { ipv4Address, ipv6Address, nodes = [], tunnelId } = network.status ?? {};
+  if (node === undefined || (hasTunnels(network) && tunnelId === undefined)) return true;
+  const refuse = (problem: string): never => {
+    throw new HostError('NotSupported', `joining network ${network.metadata.name}: ${problem}`);
+  };
+  if (ipv4Address !== undefined && !containsSubnet(ipv4Address, node.ipv4Address ?? ''))
+    refuse('no IPv4 address is left for this member; use a larger subnet');
+  if (ipv6Address?.endsWith('/64') === false)
+    refuse('the IPv6 subnet of a bridge that spans members must be a /64');
+  if (!hasTunnels(network)) return false;
+  if (node.tunnelAddress === undefined)
+    refuse("this member's address is a host name; set its tunnel endpoint in spec.members[].tunnelAddress");
+  const families = new Set(nodes.flatMap(({ tunnelAddress }) => tunnelAddress?.includes(':') ?? []));
+  if (families.size > 1 && node.tunnelAddress?.includes(':') === true)
+    refuse("the other members' tunnels use IPv4; set an IPv4 spec.members[].tunnelAddress for this one");
+  return false;
 }

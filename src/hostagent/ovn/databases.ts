@@ -31,7 +31,7 @@ interface RaftStatus {
   readonly isConnected: boolean;
   readonly isLeader: boolean;
   readonly hasLeft: boolean;
-  /** IP addresses. */
+  /** The IP addresses of the database servers. */
   readonly servers: readonly string[];
 }
 

@@ -1,15 +1,17 @@
-import { findShutdown } from '../../api/cluster/shutdown.ts';
+import { findShutdown, shutdownHold } from '../../api/cluster/shutdown.ts';
 import type { ClusterStatusShutdown } from '../../api/generated/cluster.ts';
+import type { Instance } from '../../api/generated/instance.ts';
 import type { MemberStatus, MemberStatusShutdown } from '../../api/generated/member.ts';
-import { members } from '../../api/generated/resources.ts';
+import { members, instances } from '../../api/generated/resources.ts';
 import { isUnheard } from '../../api/healing/is-unheard.ts';
 import { clusterName } from '../../api/names.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { pause } from '../../runtime/backoff.ts';
 import { stopInTime } from '../../runtime/stop-in-time.ts';
+import { commitDraft, say } from '../agent-tools.ts';
 import type { HostAgentDeps } from '../host-agent-deps.ts';
 import type { AgentInformers } from '../informers.ts';
-import { reportStopped } from './report-stopped.ts';
+import { hostNameOf } from '../instance/names.ts';
 import { announceShutdown } from '../lease/lease-agent.ts';
 import { closeSharedPools, stopCeph, stopHostInstances } from './shut-down-host.ts';
 
@@ -18,6 +20,8 @@ type Progress = Omit<MemberStatusShutdown, 'request'>;
 
 const recheckMs = 200;
 const reportMs = 10_000;
+
+const limitMs = 10_000;
 
 /**
  * Runs the agent's loops, except during the last steps of a cluster's shutdown. The loops would open the pools and start
@@ -53,7 +57,7 @@ function findHostStep({ clusters }: Watched): ClusterStatusShutdown | undefined 
   return shutdown?.state === 'StoppingInstances' ? undefined : shutdown;
 }
 
-/** A process that starts during a shutdown stands for a host that is back. The leader decides whether that ends the shutdown. */
+/** Reports a start of musterd during a cluster shutdown as the host's return. The leader decides if that ends the shutdown. */
 async function reportRestart(
   deps: HostAgentDeps,
   { clusters, members }: Watched,
@@ -88,8 +92,8 @@ async function followShutdown(deps: HostAgentDeps, informers: Watched, signal: A
 
 async function closePools(deps: HostAgentDeps): Promise<Progress> {
   const { host, logger } = deps;
-  // The time is up, so orders and long grace periods no longer count. An instance that was never asked, as on a member that was
-  // offline until now, still gets the default grace period.
+  // The deadline has passed, so stop orders and long grace periods are ignored. An instance that was never asked to stop, as on a
+  // member that was offline until now, still gets the default grace period.
   const areStopped = await stopHostInstances(deps, new Map());
   await announceShutdown({ ...deps, guard: host.guard }).catch((error: unknown) => {
     logger.warn({ err: error }, 'cannot notify the cluster that this stop is planned');
@@ -97,7 +101,7 @@ async function closePools(deps: HostAgentDeps): Promise<Progress> {
   return { state: 'PoolsClosed', failed: !(await closeSharedPools(deps)) || !areStopped };
 }
 
-/** The caller repeats a report that failed. */
+/** Writes this member's progress to its status. The caller retries a write that failed. */
 async function report(
   { clock, clusterApi, logger, memberName: name }: HostAgentDeps,
   status: MemberStatus,
@@ -107,4 +111,37 @@ async function report(
   await clusterApi
     .mergePatch(members, { name }, { status }, { subresource: 'status' }, deadline.signal)
     .catch((error: unknown) => logger.debug({ err: error }, 'cannot report a step of the shutdown'));
+}
+
+/**
+ * Reports the instances that stopped after the agent's loops had ended, or while the member counted as offline. Never rejects,
+ * because the caller repeats it.
+ */
+async function reportStopped(
+  deps: HostAgentDeps,
+  placed: readonly Instance[],
+  parent: AbortSignal,
+): Promise<void> {
+  const stale = placed.filter(({ status }) => status?.pid !== undefined || status?.state === 'Unknown');
+  if (stale.length === 0) return;
+  using deadline = createDeadline(deps.clock, limitMs, 'reporting the stopped instances', parent);
+  try {
+    for (const stored of stale) {
+      const observed = await deps.host.instances.observe(hostNameOf(stored), deadline.signal);
+      if (observed !== undefined && observed.state !== 'Stopped') continue;
+      const draft = structuredClone(stored);
+      const status = (draft.status ??= {});
+      Object.assign(status, {
+        state: 'Stopped',
+        pid: undefined,
+        runsWith: undefined,
+        startedAt: undefined,
+        addresses: undefined,
+      });
+      for (const type of ['Running', 'Ready']) say(draft, status, type, shutdownHold, deps.clock.now());
+      await commitDraft(deps, instances, stored, draft, deadline.signal);
+    }
+  } catch (error) {
+    deps.logger.debug({ err: error }, 'cannot report the stopped instances');
+  }
 }

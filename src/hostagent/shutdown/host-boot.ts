@@ -13,7 +13,7 @@ export async function readHostBoot(recordsDirectory: string): Promise<string> {
   return sha256Hex(`${await readBootId()} ${shutdown}`).slice(0, 16);
 }
 
-/** Makes the next start count as a boot even if the kernel keeps running, as in a soft reboot. */
+/** Records a shutdown, so that musterd's next start counts as a host boot even if the kernel keeps running (a soft reboot). */
 export function noteShutdown(recordsDirectory: string): Promise<void> {
   return writeFileAtomic(join(recordsDirectory, fileName), randomUUID());
 }

@@ -5,7 +5,7 @@ import { isJsonObject } from '../../base/json-object.ts';
 import { writeFileAtomic } from '../exec/write-file-atomic.ts';
 import { defaultStopOrder, type StopOrder } from '../instance/stop-instances.ts';
 
-/** Keyed by the instances' names on this host. */
+/** The boot priority and grace period of each instance, keyed by its name on this host. */
 export type StopOrders = ReadonlyMap<string, StopOrder>;
 
 const fileName = 'stop-orders.json';
@@ -28,7 +28,7 @@ export async function readStopOrders(recordsDirectory: string): Promise<StopOrde
   }
 }
 
-/** Leaves out default orders, so that launching or deleting an ordinary instance writes nothing. */
+/** Writes only the non-default stop orders, so that launching or deleting an ordinary instance writes nothing. */
 export async function writeStopOrders(recordsDirectory: string, orders: StopOrders): Promise<void> {
   const special = new Map([...orders].filter(([, order]) => !isDeepStrictEqual(order, defaultStopOrder)));
   if (isDeepStrictEqual(special, await readStopOrders(recordsDirectory))) return;

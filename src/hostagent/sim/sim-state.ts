@@ -15,7 +15,7 @@ export interface SimNetwork {
   readonly uid: string;
   /** The digest of each applied part of the network. */
   readonly pieces: Readonly<Record<string, string>>;
-  /** In CIDR form; absent without a subnet. */
+  /** The gateway in CIDR notation. Absent if the network has no subnet. */
   readonly gateway?: string | undefined;
   readonly hosts: Readonly<Record<string, NetworkHost>>;
 }

@@ -3,7 +3,7 @@ import type { CopiedDisk } from '../../api/healing/standby.ts';
 import { instanceHostName, storageVolumeName, volumeName } from '../instance/names.ts';
 import type { StandbyDisk } from './name-slot.ts';
 
-/** Written before any data of the disk. */
+/** This host's record of one disk of a standby copy. It is written before any of the disk's data. */
 export interface StandbyRecord extends CopiedDisk, StandbyDisk {
   /** The timestamp (`at`) of the last complete copy. That copy may have been reported already, so it is not fetched again. */
   readonly doneAt?: string;
@@ -17,7 +17,7 @@ export function describeDisk(
   return { ...disk, hostName: instanceHostName(namespace, name), volume: volumeName(owner, disk.uid) };
 }
 
-/** `ownerOfVolume` extracts the instance's name from this ID. */
+/** Returns the record's ID, from which `ownerOfVolume` can extract the instance's name. */
 export function idOfRecord({ hostName, pool, volume }: StandbyDisk): string {
   return volumeName(hostName, `${pool} ${volume}`);
 }

@@ -28,7 +28,7 @@ export interface PeerReception extends RsyncOptions {
 const nodesLibrary = join(dirname(diskProgram), 'muster-nodes');
 // Giving any xattr filter also makes rsync transfer the attributes that hold ACLs.
 const sharedOptions = ['--numeric-ids', '--sparse', '--delete', '--xattrs', '--filter=-x security.selinux'];
-// The peer sends no keepalives, and may work on one large file for long.
+// The timeout is four hours, because the peer sends no keepalives, and may work on one large file for a long time.
 const timeout = '--timeout=14400';
 // The exit code for files that vanished at a running sender, which then sends another pass.
 const vanished = 24;

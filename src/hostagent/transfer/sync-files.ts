@@ -21,7 +21,7 @@ type FilesCall = Extract<TransferCall, { kind: 'files' }>;
 const everything = '-lHogDtpAXXrS';
 // The capabilities that an rsync client of version 3.2 or later announces to its server.
 const abilities = 'e.iLsfxCIvu';
-// Holes are sent as zeros. This compression level costs almost nothing, and reduces them to almost nothing.
+// rsync sends holes as zeros. The fast compression level costs almost no CPU time, and reduces them to almost nothing.
 const compression = ['--compress', '--compress-choice=zstd', '--compress-level=-5'];
 // The exit codes for files that vanished or changed while they were read.
 const rsyncRaces = [23, 24];

@@ -30,7 +30,7 @@ interface Place {
 /** The arguments with which a storage step and its job put the content that they replace into the trash. */
 export interface Keeping {
   readonly keepAs: string | undefined;
-  /** Call this after the step, and before it is recorded as done. */
+  /** Creates the TrashItem. Call it after the storage step, and before that step is recorded as done. */
   readonly record: () => Promise<void>;
 }
 
@@ -75,7 +75,7 @@ export class Trash {
     );
   }
 
-  /** Keeps the disk of a deleted object, with its snapshots. Nothing may use it. Does nothing if the pool does not have it. */
+  /** Moves a deleted object's disk, which must be unused, to the trash with its snapshots. Does nothing if the pool lacks it. */
   async keepDeleted(owner: DiskOwner, place: Place, signal: AbortSignal): Promise<void> {
     const { clusterApi, disks } = this.#deps;
     const { namespace = 'default', name, labels = {}, ownerReferences } = owner.metadata;

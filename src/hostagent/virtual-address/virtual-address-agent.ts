@@ -1,3 +1,4 @@
+import { BlockList, isIP } from 'node:net';
 import { findCondition, type ConditionText } from '../../api/conditions.ts';
 import type { Cluster, ClusterSpec } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
@@ -6,7 +7,6 @@ import { describeError } from '../../base/describe-error.ts';
 import { canonicalIp } from '../../base/net/canonical-ip.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import { commitDraft, say, type AgentTools, type Reconcile } from '../agent-tools.ts';
-import { chooseLink } from './choose-link.ts';
 import type { HostLink, VirtualAddressDriver } from './driver.ts';
 
 export interface VirtualAddressAgentDeps extends AgentTools {
@@ -107,4 +107,29 @@ async function report(
   if (saying === undefined) status.conditions = status.conditions?.filter(({ type }) => type !== condition);
   else say(draft, status, condition, saying, deps.clock.now());
   await commitDraft(deps, resource, stored, draft, signal);
+}
+
+/** Returns the interface for the address: the one that is named, or one that has another address in the same subnet. */
+export function chooseLink(
+  address: string,
+  wanted: string | undefined,
+  links: readonly HostLink[],
+): { readonly link: string } | { readonly problem: string } {
+  if (wanted !== undefined) {
+    const isThere = links.some(({ name }) => name === wanted);
+    return isThere ? { link: wanted } : { problem: `this host has no interface ${wanted}` };
+  }
+  const found = links.find(({ addresses }) => addresses.some((own) => isInSubnet(address, own)));
+  if (found !== undefined) return { link: found.name };
+  return { problem: `no interface of this host has an address in the subnet of ${address}` };
+}
+
+function isInSubnet(address: string, own: HostLink['addresses'][number]): boolean {
+  const family = isIP(address);
+  // A /32 or /128 has no neighbors, and is the form of the virtual address itself.
+  if (family !== isIP(own.address) || own.prefixLength >= (family === 6 ? 128 : 32)) return false;
+  const type = family === 6 ? 'ipv6' : 'ipv4';
+  const subnet = new BlockList();
+  subnet.addSubnet(own.address, own.prefixLength, type);
+  return subnet.check(address, type);
 }

@@ -3,7 +3,7 @@ import { systemNamespace } from '../../api/names.ts';
 import { zoneKeysSecret } from '../../api/network/zone-records.ts';
 import { HostError } from '../exec/host-error.ts';
 
-/** The user that Debian's package creates. */
+/** The user that Debian's Knot DNS package creates. */
 export const knotUser = 'knot';
 
 export function buildServerConfig(directory: string, port: number): string {

@@ -14,7 +14,7 @@ export interface ServedZone {
   readonly name: string;
   readonly port: number;
   readonly peersConfig: string;
-  /** Absent leaves the file unchanged. */
+  /** The zone file's content. If it is undefined, the file is left unchanged. */
   readonly zoneFile: string | undefined;
 }
 

@@ -15,7 +15,7 @@ export interface HeldCertificate {
 
 export interface AcmeWorld {
   readonly settings: AcmeSettings;
-  /** A digest of the settings. */
+  /** A digest of the ACME settings. */
   readonly digest: string;
   readonly held: HeldCertificate | undefined;
   readonly status: AcmeStatus | undefined;

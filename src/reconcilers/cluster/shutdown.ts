@@ -14,7 +14,7 @@ export interface ShutdownFacts {
   readonly members: readonly Member[];
   readonly instances: readonly Instance[];
   readonly bootOf: BootOf;
-  /** The request that was stored when the cluster started after all hosts were off. */
+  /** The `spec.shutdown` request that was already stored when the cluster started after all hosts were off. */
   readonly outdatedRequest: string | undefined;
   readonly nowMs: number;
 }
@@ -22,7 +22,7 @@ export interface ShutdownFacts {
 export interface ShutdownPlan {
   readonly status: Shutdown | undefined;
   readonly hold: readonly Instance[];
-  /** In boot order. */
+  /** The instances that may start again, in boot order. */
   readonly release: readonly Instance[];
 }
 
@@ -37,7 +37,7 @@ const hostSteps = {
   StoppingCeph: { done: 'CephStopped', next: 'Down', action: 'stop its storage daemons' },
 } as const satisfies Record<string, HostStep>;
 
-/** Above a host's own limits, so that Ceph is not stopped under a VM that is still saving its memory. */
+/** The timeout of a step exceeds a host's own timeouts, so that Ceph is not stopped while a VM is still saving its memory. */
 const hostStepMs = 15 * 60_000;
 const maxProblems = 100;
 
@@ -48,9 +48,9 @@ export function planShutdown(cluster: Cluster, facts: ShutdownFacts): ShutdownPl
   const since = formatTimestamp(facts.nowMs);
   const only = (status: Shutdown): ShutdownPlan => ({ status, hold: [], release: [] });
   if (request !== undefined && request !== stored?.request) {
-    // The hosts keep following a shutdown that only gets a new name, so nothing starts in between.
+    // A new request during a shutdown only renames it. The hosts keep following it, so no instance starts in between.
     if (current !== undefined) return only({ ...current, request });
-    // A member that is out of service may be rebooting for another reason.
+    // Leave out offline and evacuated members, which may be rebooting for another reason.
     const members = facts.members
       .filter((member) => isOnline(member) && member.spec.evacuated !== true)
       .map(({ metadata }) => metadata.name);
@@ -95,7 +95,7 @@ function needsHold(instance: Instance): boolean {
   return heldForShutdown !== true && member !== undefined && (pid !== undefined || shouldRun(instance));
 }
 
-/** Each namespace has its own order, so that no tenant uses up another's time. `elapsed` is a share of the time limit. */
+/** Each namespace stops in its own order, so that no tenant uses up another's time. `elapsed` is a fraction of the timeout. */
 function stopInstances(current: Shutdown, elapsed: number, facts: ShutdownFacts): ShutdownPlan {
   const { bootOf, instances, members } = facts;
   const online = new Set(members.filter(isOnline).map(({ metadata }) => metadata.name));
@@ -137,7 +137,7 @@ function awaitHosts(current: Shutdown, step: HostStep, isLate: boolean, facts: S
     if (isOnline(member)) return `member ${name} did not ${step.action} in time`;
     return member.spec.evacuated === true ? [] : describeOffline(name);
   });
-  // A member that has failed meanwhile must not start the cluster when it returns, while the hosts are being powered off.
+  // Drop members that went offline, so that their return does not end the shutdown while the hosts are being powered off.
   const members = current.members?.filter((name) => !problems.includes(describeOffline(name)));
   return enter({ ...current, members }, step.next, problems, facts);
 }
@@ -146,7 +146,7 @@ function describeOffline(member: string): string {
   return `member ${member} is offline, so its instances may still run`;
 }
 
-/** Drops the problem of each member that has caught up since. */
+/** Removes the reported problem of each member that has caught up with the shutdown since. */
 function withoutReturned(current: Shutdown, { members }: ShutdownFacts): Shutdown {
   const solved = members
     .filter(

@@ -11,7 +11,7 @@ import type { Member } from '../../api/generated/member.ts';
 
 export interface UpgradePlan {
   readonly status: ClusterStatusUpgrade | undefined;
-  /** A merge patch for a Member's spec, repeated until the cache shows it. */
+  /** A merge patch for a Member's spec. It is sent again until the cache shows it. */
   readonly order?: { readonly member: string; readonly spec: object };
 }
 

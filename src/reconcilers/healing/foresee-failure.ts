@@ -35,7 +35,7 @@ export interface FailureDeps {
   readonly findStorageLoss: (
     away: ReadonlySet<string>,
   ) => { readonly message: string; readonly affects: (instance: Instance) => boolean } | undefined;
-  /** Runs `ask` while placement takes the members for offline. Until it returns, `assign` gives an instance to a member. */
+  /** Runs `ask` while placement treats these members as offline. Until it returns, `assign` places an instance hypothetically. */
   readonly supposeLost: <T>(
     lost: readonly string[],
     ask: (assign: (instance: Instance, member: string) => void) => T,
@@ -48,7 +48,7 @@ export type Fate = Outcome & Pick<Listed, 'name' | 'stopped'>;
 
 export interface Failure {
   readonly quorumProblem: string | undefined;
-  /** By the instance's key. An instance that is not affected has no entry. */
+  /** The predicted outcome for each instance, by key. An unaffected instance has no entry. */
   readonly fates: ReadonlyMap<string, Fate>;
 }
 
@@ -112,7 +112,7 @@ function findCommonObstacle(
     : undefined;
 }
 
-/** The order decides which instance gets the last capacity. */
+/** Sorts instances as the healing controller does, because the order decides which one gets the last capacity. */
 function orderLikeHealer(instances: readonly Instance[], { bootOf, evaluateHealable }: FailureDeps) {
   const cases = sortByPriority(orderWaiting(instances), (one) => bootOf(one).priority).map((instance) => ({
     instance,
@@ -164,7 +164,7 @@ function hasImageSource(image: Image | undefined, away: ReadonlySet<string>): bo
   return image !== undefined && holdersOf(image).some((member) => !away.has(member));
 }
 
-/** A healed instance does not start while one that it starts after is down. */
+/** Applies `spec.boot.after`: a healed instance does not start while one of its dependencies is down. */
 function followDependencies(
   outcomes: ReadonlyMap<Instance, Outcome>,
   findDependency: FindDependency,

@@ -6,7 +6,7 @@ import { isHandedOver } from '../../api/placement/move.ts';
 
 export interface HealableFacts {
   readonly isHealingOn: boolean;
-  /** Includes the devices of its profiles. */
+  /** The instance's devices, including those of its profiles. */
   readonly devices: ReadonlyMap<string, InstanceDevice>;
   /** The evacuation mode, with profiles applied. */
   readonly evacuation: EvacuationMode;

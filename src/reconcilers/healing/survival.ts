@@ -81,7 +81,7 @@ export async function evaluateSurvival(
   return new Map(workloads.map((one) => [one, verdicts.get(one) ?? survives(one)]));
 }
 
-/** A cheap test, which saves the placement of a member's instances. */
+/** Whether the failure could affect any workload. A cheap check that avoids simulating the placement of a member's instances. */
 function mayAffect({ members: lost }: Loss, workloads: readonly Workload[], deps: FailureDeps): boolean {
   if (workloads.length === 0) return false;
   const members = deps.listMembers();

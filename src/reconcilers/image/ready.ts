@@ -42,7 +42,7 @@ export const ready: Step<Draft<Image>, ReadyDeps> = {
 function findTrouble({ metadata: { generation }, status }: Draft<Image>): string | undefined {
   const imported = findCondition(status, 'Imported');
   const hasFailed = imported?.status === 'False';
-  // A failure of an earlier generation does not apply to the current attempt.
+  // Ignore an import failure that was reported for an earlier generation of the spec.
   if (hasFailed && (imported.observedGeneration ?? generation) !== generation) return undefined;
   const failed = status.members?.find(({ state }) => state === 'Failed');
   return failed?.message ?? (hasFailed ? imported.message : undefined);

@@ -1,5 +1,6 @@
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import { locateCopy } from '../../api/healing/standby.ts';
 import { isQueued } from '../../api/instance/claim.ts';
 import { enterPhase } from '../../api/placement/move-phases.ts';
 import { cannotMoveReason, isHandedOver, type Move } from '../../api/placement/move.ts';
@@ -7,12 +8,11 @@ import { keyOf } from '../../api/resource.ts';
 import type { Draft } from '../draft.ts';
 import { begin, beginAgain, hasOtherDisks } from '../move/begin.ts';
 import { end, findEnding, findGraceMs } from '../move/end.ts';
-import { handOver } from '../move/hand-over.ts';
 import type { MoveDeps } from '../move/move-deps.ts';
 import { findObstacle, findRetryMs, findTarget, findTargetObstacle } from '../move/obstacles.ts';
 import { settled, type Step } from '../step.ts';
 import { findDesiredMember, noteGroup } from './desired-member.ts';
-import { dropStaleClaim } from './pool-change.ts';
+import { dropStaleClaim, exchangeDisks } from './pool-change.ts';
 
 const capacityRecheckMs = 30_000;
 const queueRecheckMs = 1_000;
@@ -78,4 +78,32 @@ function advance(draft: Draft<Instance>, current: Move, deps: MoveDeps): void {
   else if (phase === 'Pending') begin(draft, current, deps);
   else if (hasOtherDisks(draft, current, deps)) beginAgain(draft, current, deps);
   else if (phase === 'Copied') handOver(draft, current, deps);
+}
+
+function handOver({ status }: Draft<Instance>, current: Move, deps: MoveDeps): void {
+  const { to } = current;
+  // In a live move the source never reports a stop, so reset the conditions that later signal the start on the target.
+  if (current.live === true)
+    status.conditions = status.conditions?.map((known) =>
+      ['Ready', 'Running', 'Serving'].includes(known.type)
+        ? {
+            ...known,
+            status: 'False',
+            reason: 'Moving',
+            message: `moving live to member ${to}`,
+            lastTransitionTime: formatTimestamp(deps.nowMs()),
+          }
+        : known,
+    );
+  // Drop a standby copy on the source: healing has turned it into the instance's disk, and after the move its record would look
+  // like a valid copy on another member.
+  if (locateCopy(status.standby)?.member === status.member) delete status.standby;
+  if (current.pool !== undefined) exchangeDisks(status, to, current.pool);
+  status.member = to;
+  status.epoch = (status.epoch ?? 0) + 1;
+  if (status.runLease !== undefined) status.runLease = { epoch: status.epoch, unclaimed: true };
+  status.move = {
+    ...enterPhase('controller', current, 'Starting'),
+    handedOverAt: formatTimestamp(deps.nowMs()),
+  };
 }

@@ -22,7 +22,7 @@ export interface ReplicaChange {
 
 /** The end state of a successful rollout. Changes are listed from the highest ordinal down. */
 export interface ReplicasPlan {
-  /** Includes replicas that are being deleted, and will be recreated. */
+  /** The replicas to create, including those that are being deleted and will be recreated. */
   readonly create: readonly Instance[];
   readonly remove: readonly Instance[];
   /** The replicas that are deleted with their root disks, and created again. */
@@ -39,7 +39,7 @@ export interface ReplicasPlan {
 
 const surgeAnnotation = 'muster.dev/surge';
 
-/** `set` must have its stored status, which holds the former templates and a failed rollout. */
+/** Plans the set's replicas. `set` must have its stored status, which holds the former templates and a failed rollout. */
 export function planReplicas(set: InstanceSet, owned: readonly Instance[]): ReplicasPlan {
   const { replicas, paused = false, restartedAt } = set.spec;
   const { isInPlace, maxSurge } = rolloutSettings(set);

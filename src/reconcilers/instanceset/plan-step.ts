@@ -1,8 +1,13 @@
-import type { InstanceSet, InstanceSetStatus } from '../../api/generated/instance-set.ts';
+import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import type {
+  InstanceSet,
+  InstanceSetStatus,
+  InstanceSetStatusRevision,
+} from '../../api/generated/instance-set.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { buildVolumes, hashTemplate, readTemplateHash } from '../../api/instance/instance-set.ts';
-import { instanceSetLabel, templateHashLabel } from '../../api/instance/set-marks.ts';
 import { rolloutSettings } from '../../api/instance/rollout.ts';
+import { instanceSetLabel, templateHashLabel } from '../../api/instance/set-marks.ts';
 import { defaultNamespace } from '../../api/names.ts';
 import { isDeleting } from '../finalizers.ts';
 import type { Outcome } from '../step.ts';
@@ -10,7 +15,6 @@ import { isProven, waitFor } from './pace.ts';
 import { isSurge, planReplicas } from './plan-replicas.ts';
 import { planRollout } from './plan-rollout.ts';
 import { isAvailable, isServing } from './replica-state.ts';
-import { recordRevisions } from './revisions.ts';
 import { markChanged } from './rollout-record.ts';
 import { waiting, type RolloutStep, type Situation, type Surroundings, type Write } from './rollout-step.ts';
 
@@ -20,6 +24,9 @@ export interface SetStep {
   readonly batches: readonly (readonly Write[])[];
   readonly outcome: Outcome;
 }
+
+const changeCauseAnnotation = 'kubernetes.io/change-cause';
+const maxBytes = 256 * 1024;
 
 /** Decides one pass of the controller: which parts of `planReplicas` are due now. */
 export function planStep(set: InstanceSet, surroundings: Surroundings, nowMs: number): SetStep {
@@ -125,4 +132,42 @@ function chooseOutcome(
 ): Outcome {
   if (rollout !== undefined && rollout.phase !== 'Updating') return outcome;
   return scaling ?? (outcome.kind === 'settled' ? (others ?? outcome) : outcome);
+}
+
+/** Returns the history with the current template last. A template that a replica has, or may be rolled back to, is never dropped. */
+export function recordRevisions(
+  set: InstanceSet,
+  owned: readonly Instance[],
+  nowMs: number,
+): InstanceSetStatusRevision[] {
+  const { revisions = [], stableHash, rollout } = set.status ?? {};
+  const hash = hashTemplate(set);
+  const last = revisions.at(-1);
+  const changeCause = set.metadata.annotations?.[changeCauseAnnotation]?.slice(0, 256);
+  const current = {
+    ...(last?.hash === hash
+      ? last
+      : {
+          revision: (last?.revision ?? 0) + 1,
+          hash,
+          createdAt: formatTimestamp(nowMs),
+          template: set.spec.template,
+        }),
+    ...(changeCause !== undefined && { changeCause }),
+  };
+  const needed = new Set([
+    stableHash,
+    ...owned.map(readTemplateHash),
+    ...(rollout?.replicas ?? []).map((one) => one.hash),
+  ]);
+  const { historyLimit } = rolloutSettings(set);
+  let bytes = 0;
+  const former = revisions
+    .filter((one) => one.hash !== hash)
+    .toReversed()
+    .filter((one, index) => {
+      bytes += Buffer.byteLength(JSON.stringify(one.template));
+      return needed.has(one.hash) || (index < historyLimit && bytes <= maxBytes);
+    });
+  return [...former.toReversed(), current];
 }

@@ -1,24 +1,32 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
+import { sortByPriority, bootsBefore, isDelaying } from '../../api/instance/boot-sequence.ts';
 import { findActiveMove } from '../../api/instance/claim.ts';
-import { isParked } from '../../api/placement/evacuation.ts';
+import { isParked, isHeldForEvacuation } from '../../api/placement/evacuation.ts';
 import type { Move } from '../../api/placement/move.ts';
 import { keyOf } from '../../api/resource.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { Counts } from '../../base/counts.ts';
 import { hasFreeWorker } from '../../base/fair-queue.ts';
 import { isDeleting } from '../finalizers.ts';
+import { findMovingPeer } from './find-moving-peer.ts';
 import { isStopMode } from './find-tie.ts';
 import { followMove, mustKeepOff, planLeave } from './leave.ts';
 import { Round, type Entry, type MaintenanceDeps, type Turn } from './plan.ts';
 import { planReturn } from './return.ts';
-import { sortByPriority } from '../../api/instance/boot-sequence.ts';
-import { findPredecessor } from './boot-turn.ts';
-import { findMovingPeer } from './find-moving-peer.ts';
 import { planStranded } from './stranded.ts';
 
 // Moves share the member's disk and network, so more at once would only lengthen each instance's downtime.
 const movesAtOnce = 8;
+
+interface BootTurn {
+  /** All instances that are on the member or were evacuated from it. */
+  readonly concerned: readonly Instance[];
+  /** The instances that are planned so far, which include all with a higher boot priority. */
+  readonly decided: readonly Entry[];
+  /** Whether the evacuation stops the instance instead of moving it. */
+  readonly isToStop: (instance: Instance) => boolean;
+}
 
 /**
  * Plans which instances still have to leave a member or return to it. Depends only on the objects, so any leader can resume.
@@ -111,4 +119,25 @@ function isConcerned(instance: Instance, member: Member): boolean {
   const { name } = member.metadata;
   if (mustKeepOff(instance, member)) return host === name ? !leavesByItself(instance) : move?.from === name;
   return evacuation?.from === name && (move === undefined || move.to === name || move.from === name);
+}
+
+/** Returns the instance that a due move or stop has to wait for. Moves go by descending boot priority, stops by ascending. */
+function findPredecessor(
+  { instance, action }: Entry,
+  { concerned, decided, isToStop }: BootTurn,
+  { bootOf, nowMs }: Pick<MaintenanceDeps, 'bootOf' | 'nowMs'>,
+): Instance | undefined {
+  if (action === 'Stop' || action === 'Save')
+    return concerned.find(
+      (other) =>
+        bootsBefore(instance, other, bootOf) &&
+        !isParked(other) &&
+        (isHeldForEvacuation(other) || isToStop(other)),
+    );
+  if (action !== 'Move') return undefined;
+  const moving = decided.filter((entry) => entry.action === 'Move').map((entry) => entry.instance);
+  return (
+    moving.find((other) => bootsBefore(other, instance, bootOf)) ??
+    concerned.find((other) => bootsBefore(other, instance, bootOf) && isDelaying(other, bootOf, nowMs()))
+  );
 }

@@ -6,15 +6,15 @@ import { isOnline } from './availability.ts';
 import type { OnlineDeps } from './online.ts';
 
 export interface AwaitedDeps extends Pick<OnlineDeps, 'nowMs' | 'offlineThresholdMs' | 'silenceOf'> {
-  /** Whether this leader is the first since all hosts were off. */
+  /** Whether this leader is the first one since all hosts were powered off. */
   readonly isColdStart: boolean;
   readonly coldStartMs: () => number;
   readonly isShuttingDown: () => boolean;
 }
 
 /**
- * Marks a member whose absence is expected. The mark is stored, so that it outlasts this leader, and this step precedes
- * `online`, so that the member is never seen offline without it.
+ * Marks a member whose absence is expected, as after a cluster shutdown. The mark is stored, so that it outlasts this leader.
+ * This step runs before `online`, so that the member is never seen offline without the mark.
  */
 export const awaited: Step<Draft<Member>, AwaitedDeps> = {
   run(draft, { coldStartMs, isColdStart, isShuttingDown, nowMs, offlineThresholdMs, silenceOf }) {

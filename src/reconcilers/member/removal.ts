@@ -45,14 +45,14 @@ export interface RemovalDeps extends RemovalFacts {
   readonly deleteCephDisks: (member: string, signal: AbortSignal) => Promise<void>;
   /** Deletes the trash items in its local pools. Returns false while it may still erase their disks. */
   readonly emptyTrash: (member: string, signal: AbortSignal) => Promise<boolean>;
-  /** Takes `namespace/name`. Succeeds if the instance is already gone. */
+  /** Deletes the instance with the key `namespace/name`. Succeeds if it is already gone. */
   readonly deleteInstance: (key: string, signal: AbortSignal) => Promise<void>;
 }
 
 export interface RemovalManner {
-  /** Data that only this member has is abandoned. */
+  /** Whether the removal is forced, which abandons the data that only this member has. */
   readonly isForced: boolean;
-  /** An attacker may have the member's disk. */
+  /** Whether the member is marked as compromised: an attacker may have its disk. */
   readonly isCompromised: boolean;
 }
 

@@ -6,7 +6,7 @@ export interface MovingDisks {
   readonly carried: readonly string[];
   /** The instance's volumes that stay in shared pools. */
   readonly shared: readonly StorageVolume[];
-  /** See `findPoolChange`. */
+  /** The root disk's new pool, if the disk enters or leaves a shared pool. */
   readonly newPool?: string | undefined;
 }
 

@@ -11,9 +11,9 @@ export interface MoveDeps extends Pick<PlacementDeps, 'assume' | 'findPlace'> {
   readonly awaitsNetwork: (instance: Instance, member: string) => boolean;
   /** Returns the volumes that would move with the instance. */
   readonly listCarried: (instance: Instance) => readonly StorageVolume[];
-  /** Returns its volumes in shared pools. */
+  /** Returns the instance's volumes in shared pools. */
   readonly listShared: (instance: Instance) => readonly StorageVolume[];
-  /** See `findPoolChange`. */
+  /** Returns the root disk's new pool, if the disk enters or leaves a shared pool. */
   readonly findNewPool: (instance: Instance) => string | undefined;
   readonly getVolume: (name: string) => StorageVolume | undefined;
   /** Looks up an instance in the same namespace. */

@@ -20,7 +20,7 @@ export interface EncryptedDeps {
 /** The number of host addresses in 169.254.112.0/20, which no router forwards and no known metadata service uses. */
 const addressCount = 4_094;
 
-/** Publishes each member's key and addresses. A member keeps its address, because its tunnels must work while its musterd is stopped. */
+/** Publishes the members' WireGuard keys and addresses. Addresses are stable, as tunnels must work while musterd is down. */
 export const wireGuardPeers: Step<Draft<Cluster>, WireGuardPeersDeps> = {
   run(draft, { listMembers, listNetworks }) {
     const held = new Map(draft.status.wireGuardPeers?.map(({ member, address }) => [member, address]));
@@ -41,7 +41,7 @@ export const wireGuardPeers: Step<Draft<Cluster>, WireGuardPeersDeps> = {
   },
 };
 
-/** Starts at a hash, so that a new member is unlikely to get the address of a removed one. */
+/** Picks a free tunnel address, starting at a hash of the UID, so that a new member rarely gets a removed member's address. */
 function chooseAddress(uid: string, used: ReadonlySet<string>): string {
   const first = createHash('sha256').update(uid).digest().readUInt32BE();
   for (let step = 0; step < addressCount; step += 1) {
@@ -57,7 +57,7 @@ export const encrypted: Step<Draft<Network>, EncryptedDeps> = {
   run(draft, { getCluster }) {
     const port = findWireGuardPort(getCluster());
     draft.status.wireGuardPort = hasTunnels(draft) ? port : undefined;
-    // Admission refuses this, unless the network was created while encryption was being turned on.
+    // Admission refuses an OVN network with encryption, but one may have been created while encryption was being turned on.
     return port !== undefined && draft.spec.type === 'ovn'
       ? blocked('NotEncrypted', 'the Cluster has spec.tunnelEncryption, which OVN does not support', true)
       : settled;

@@ -5,15 +5,17 @@ import { addressesOfPort, arePeers } from '../../api/network/network.ts';
 import { isOvn, logicalName } from '../../api/network/ovn.ts';
 import { compareText } from '../../base/compare-text.ts';
 import { canonicalSubnet, containsSubnet } from '../../base/net/subnets.ts';
-import { renderAddressSets } from './acls.ts';
+import { renderAddressSets, renderAcls } from './acls.ts';
+import { renderBalancers, renderDrainingBalancer } from './balancers.ts';
 import { gatewaysOf, type LogicalNetwork, type LogicalPort, type Segment } from './logical-network.ts';
-import { renderNetwork } from './render-network.ts';
-import { hashOf, present, type Row } from './rows.ts';
+import { renderRouter, renderRouterLink } from './router.ts';
+import { hashOf, present, row, type Row } from './rows.ts';
+import { renderNames, renderPorts } from './switch-ports.ts';
 import { planWays, routerHwaddr, type WayVerdict } from './uplinks.ts';
 
 export interface OvnWorld {
   readonly clusterId: string;
-  /** Networks of all types. */
+  /** All networks, not only those of type OVN. */
   readonly networks: readonly Network[];
   readonly members: readonly Member[];
   readonly ports: readonly NetworkPort[];
@@ -33,6 +35,12 @@ export interface RenderedCluster {
   readonly ways: ReadonlyMap<string, WayVerdict>;
   /** An entry for each network that has rows. */
   readonly problems: ReadonlyMap<string, readonly string[]>;
+}
+
+interface RenderedNetwork {
+  readonly rows: readonly Row[];
+  /** What exceeds OVN's limits, and is omitted or blocked. */
+  readonly problems: readonly string[];
 }
 
 /** Returns all rows that the northbound database must hold for this cluster. */
@@ -107,4 +115,26 @@ function renderSharedSets(prefix: string, networks: readonly Network[]): readonl
 
 function isPrivate({ spec }: Network): boolean {
   return spec.namespaces !== undefined;
+}
+
+/** Returns all northbound rows of one network. */
+function renderNetwork(logical: LogicalNetwork): RenderedNetwork {
+  const { network } = logical;
+  const problems: string[] = [];
+  const ports = renderPorts(logical);
+  const balancers = renderBalancers(logical, problems);
+  const inside = row('Logical_Switch', 'inside', {
+    name: logicalName(network.metadata),
+    ports: [renderRouterLink(network, 'inside'), ...ports.values()],
+    dns_records: renderNames(logical),
+    load_balancer: balancers,
+  });
+  return {
+    rows: [
+      inside,
+      ...renderRouter(logical, [...balancers, ...renderDrainingBalancer(logical)]),
+      ...renderAcls(logical, ports, problems),
+    ],
+    problems,
+  };
 }

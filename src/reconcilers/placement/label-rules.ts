@@ -148,7 +148,7 @@ function spread(
   return { filters: [filter], scores: [] };
 }
 
-/** Undefined for a member without the label. */
+/** Returns the count for the member's topology domain, or undefined if the member lacks the topology label. */
 function countAt(
   { labels }: Host,
   topologyKey: string,

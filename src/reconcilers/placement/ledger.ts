@@ -26,8 +26,8 @@ export interface Host extends Readonly<Load> {
 }
 
 /**
- * Values that every decision reads for every member, copied into the host as small integers: pointer chasing dominated the
- * time.
+ * The values that every placement reads for every member. They are copied into the host's entry as small integers, because
+ * pointer chasing would dominate the time.
  */
 interface Load {
   instanceCount: number;
@@ -65,7 +65,7 @@ export class Ledger {
   #strays: ReadonlyMap<string, string> | undefined;
   #unreported: readonly string[] | undefined;
 
-  /** Sorted by name. */
+  /** All members, sorted by name. */
   get hosts(): readonly Host[] {
     return (this.#sorted ??= [...this.#hosts.values()].toSorted((a, b) => compareText(a.name, b.name)));
   }

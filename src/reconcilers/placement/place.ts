@@ -1,20 +1,21 @@
 import { crc32 } from 'node:zlib';
-import type { Demand } from '../../api/placement/demand.ts';
 import type { ClusterPlacement } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import type { MemberStatusStray } from '../../api/generated/member.ts';
 import type { PlacementGroup } from '../../api/generated/placement-group.ts';
+import type { Demand } from '../../api/placement/demand.ts';
 import type { PlacementReason } from '../../api/placement/placement-program.ts';
 import type { Claim } from '../../api/placement/reservations.ts';
-import { keyOf } from '../../api/resource.ts';
-import { isOnline } from '../member/availability.ts';
+import { keyOf, formatKey } from '../../api/resource.ts';
 import { findPoolChange } from '../instance/pool-change.ts';
+import { isOnline } from '../member/availability.ts';
+import { buildVolumeFilters, buildCapacityFilter, type AttachedVolume } from './capacity.ts';
 import { describePlacement } from './describe-placement.ts';
 import { unfitness, type Need, type PartsOf } from './fitness.ts';
 import { buildGroupRules } from './group-rules.ts';
 import { buildLabelRules } from './label-rules.ts';
 import type { Ledger } from './ledger.ts';
 import type { Program } from './program-rules.ts';
-import { buildVolumeFilters, buildCapacityFilter, type AttachedVolume } from './capacity.ts';
 import {
   applyFilter,
   applyScore,
@@ -25,7 +26,6 @@ import {
   type Sifted,
   type Verdict,
 } from './sieve.ts';
-import { buildStrayFilter } from './stray-filter.ts';
 
 export interface PlacementRequest {
   /** Any reason but `new` requires a different member from the current one, whatever the spec names. */
@@ -74,6 +74,8 @@ const acceleration: Score = {
   cost: ({ member }) => Number(member.status?.virtualMachines !== 'kvm'),
   against: 'has no KVM',
 };
+
+const remedy = 'see "muster stray list"';
 
 export function place(instance: Instance, desired: PlacementRequest, situation: Situation): Place {
   const named = desired.member ?? (desired.reason === 'new' ? instance.spec.placement?.member : undefined);
@@ -228,4 +230,30 @@ function drawLots(instance: Instance): Score {
       return Math.imul(mixed ^ (mixed >>> 15), 0x85ebca6b);
     },
   };
+}
+
+/** Rejects a member whose host would refuse the move, because the disks would overwrite a stray. */
+function buildStrayFilter(instance: Instance, attached: readonly AttachedVolume[]): Filter {
+  const key = keyOf(instance);
+  const healed = attached.flatMap(({ volume }) => (volume.status?.healed === undefined ? [] : keyOf(volume)));
+  return ({ name, member: { status } }) => {
+    if (status?.strays?.some((one) => formatKey(one) === key && !mayBeSpare(one, name, instance)) === true)
+      return `has a stray instance with this name; ${remedy}`;
+    const volume = status?.strayVolumes?.find((one) => healed.includes(formatKey(one)));
+    return volume && `has a stray of volume ${volume.name}; ${remedy}`;
+  };
+}
+
+/**
+ * Whether the stray may be the copy that the source kept after a move whose target never started the instance. A move
+ * back may overwrite that copy.
+ */
+function mayBeSpare({ reason }: MemberStatusStray, member: string, { status = {} }: Instance): boolean {
+  const { healed, lastMove } = status;
+  return (
+    reason === 'PlacedElsewhere' &&
+    lastMove?.result === 'Failed' &&
+    lastMove.to !== member &&
+    healed?.from !== member
+  );
 }

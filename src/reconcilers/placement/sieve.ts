@@ -18,7 +18,7 @@ export interface Rules {
 /** Members that were rejected for the same reason. */
 export interface Verdict {
   readonly reason: string;
-  /** These members passed all filters. */
+  /** Whether the members passed all filters, and only lost on a preference. */
   readonly suitable: boolean;
   /** The first few of the members' names. */
   readonly members: string[];
@@ -81,7 +81,7 @@ function add(verdict: Verdict, { name }: Host): void {
   verdict.count += 1;
 }
 
-/** Both lists are in the same order. */
+/** Returns the names of the members in `all` that are not in `kept`. Both lists must be in the same order. */
 function nameOthers(all: readonly Host[], kept: readonly Host[]): string[] {
   const names: string[] = [];
   let next = 0;

@@ -23,7 +23,7 @@ import { blocked, settled, type Outcome, type Step } from '../step.ts';
 
 export interface AcceptanceDeps {
   readonly listNetworks: () => readonly Network[];
-  /** Searches all namespaces, and includes the forward itself. */
+  /** Returns the forwards of all namespaces that have the same listen address, including this one. */
   readonly listWithSameAddress: (forward: NetworkForward) => readonly NetworkForward[];
   /** Returns the members' addresses and the virtual address, each with the API's port. */
   readonly listClusterAddresses: () => readonly { readonly address: string; readonly port: number }[];

@@ -15,7 +15,7 @@ export interface AclDeps {
 }
 
 export interface GuardedDeps {
-  /** Takes an entry of the Network's `spec.acls`. */
+  /** Whether the ACL exists that an entry of the Network's `spec.acls` names. */
   readonly hasAcl: (entry: string) => boolean;
 }
 

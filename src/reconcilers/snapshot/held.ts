@@ -18,7 +18,7 @@ export const held: Step<Snapshot, HeldDeps> = {
     const source = getSource(spec.of);
     if (isDeleting(metadata)) {
       const member = status?.member;
-      // The snapshot of a renamed instance already has data on disk before its status names a member.
+      // The snapshot of a renamed instance needs its finalizer early: it has data on disk before its status names a member.
       const isFollowing =
         spec.renamedFrom !== undefined &&
         source !== undefined &&

@@ -8,7 +8,7 @@ import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
 import { vmProgram } from '../../../src/hostagent/exec/jail.ts';
 import type { InstanceSpec, MachineSpec } from '../../../src/hostagent/instance/driver.ts';
-import { writeAgentLoader } from '../../../src/hostagent/instance/qemu/guest/write-agent-loader.ts';
+import { writeAgentLoader } from '../../../src/hostagent/instance/qemu/launch-machine.ts';
 import { writeConfigDrive } from '../../../src/hostagent/instance/qemu/guest/write-config-drive.ts';
 import { firmwareOf } from '../../../src/hostagent/instance/qemu/hardware/board.ts';
 import { Monitor } from '../../../src/hostagent/instance/qemu/monitor.ts';

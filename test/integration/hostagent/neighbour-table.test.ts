@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { createCommandBroker } from '../../../src/hostagent/exec/command-broker.ts';
-import { widenNeighbourTable } from '../../../src/hostagent/network/bridge/neighbour-table.ts';
+import { widenNeighbourTable } from '../../../src/hostagent/network/bridge/link.ts';
 
 // The real limits are the machine's own, and not for a test to change.
-describe('hostagent/network/bridge/neighbour-table', () => {
+describe('hostagent/network/bridge/link: neighbor table', () => {
   const directory = mkdtempSync(join(tmpdir(), 'muster-neighbours-'));
   const broker = createCommandBroker(silentLogger);
   after(() => {

@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { applicationFile, maxApplicationBytes, parseApplication } from '../../../api/instance/application.ts';
 import { describeError } from '../../../base/describe-error.ts';
@@ -9,9 +10,15 @@ import { readCommand } from '../../exec/stream-command.ts';
 import type { ReportProgress } from '../../jobs.ts';
 import { withIds } from '../../storage/disk-program.ts';
 import type { ContentSource } from '../image-store.ts';
-import { readCpuLevel } from './read-cpu-level.ts';
 import { chooseManifest, toArchitecture, type Reference } from './reference.ts';
 import { openWorkshop, type Registry, type Workshop, type WorkshopDeps } from './workshop.ts';
+
+/** The flags in /proc/cpuinfo that x86-64-v2, v3 and v4 add. */
+const levelFlags = [
+  ['cx16', 'lahf_lm', 'popcnt', 'sse4_1', 'sse4_2', 'ssse3'],
+  ['abm', 'avx', 'avx2', 'bmi1', 'bmi2', 'f16c', 'fma', 'movbe', 'xsave'],
+  ['avx512bw', 'avx512cd', 'avx512dq', 'avx512f', 'avx512vl'],
+];
 
 /** The Image property that records the manifest that the image was created from. */
 export const manifestProperty = 'oci.digest';
@@ -202,4 +209,11 @@ function reportFetched(
   };
   pollProgress().catch(() => undefined); // the polling rejects when it is aborted
   return { [Symbol.dispose]: () => over.abort() };
+}
+
+/** Returns the x86-64 microarchitecture level of this host, from 1 to 4. */
+async function readCpuLevel(): Promise<number> {
+  const flags = new Set(/^flags\s*:(.*)$/m.exec(await readFile('/proc/cpuinfo', 'utf8'))?.[1]?.split(' '));
+  const missing = levelFlags.findIndex((level) => !level.every((flag) => flags.has(flag)));
+  return 1 + (missing === -1 ? levelFlags.length : missing);
 }

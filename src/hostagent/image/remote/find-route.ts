@@ -28,7 +28,7 @@ export async function findRoute(url: URL, chooser: Chooser, signal: AbortSignal)
     if (mayProxyResolve(url, chooser)) return { proxy };
     throw new NotFetchedError(`this member cannot resolve ${host} to check that it is public; ${advice}`);
   }
-  // A direct connection uses only the validated addresses. A proxy may pick any address of the name.
+  // A direct connection uses only the public addresses. A proxy may pick any address of the host name, so all must be public.
   const addresses = found.filter(({ address }) => isPublicAddress(address));
   if (addresses.length === 0 || (proxy !== undefined && addresses.length < found.length))
     throw new NotFetchedError(`${host} is not on the public Internet; ${advice}`);

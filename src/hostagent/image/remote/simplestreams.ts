@@ -18,14 +18,14 @@ export interface RemoteImage {
 }
 
 export interface RemoteFile {
-  /** Relative to the url of the remote. */
+  /** The file's path, relative to the remote's URL. */
   readonly path: string;
   readonly sizeBytes: number;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
-// The same files under the names that LXD and Incus look for.
+// The file types of an image's metadata. LXD and Incus use different names for the same file.
 const metadataTypes = ['lxd.tar.xz', 'incus.tar.xz'];
 const unifiedTypes = ['lxd_combined.tar.gz', 'incus_combined.tar.gz'];
 /** The file types of a root file system in order of preference, each with the field that holds its combined digest. */
@@ -92,7 +92,7 @@ function readRequirements(requirements: unknown): Pick<RemoteImage, 'properties'
 }
 
 export interface ImageQuery {
-  /** May end with an architecture, as in debian/13/arm64. */
+  /** The image's alias, which may end with an architecture, as in debian/13/arm64. */
   readonly alias: string;
   readonly architecture: string;
   /** Selects a specific version instead of the newest. */

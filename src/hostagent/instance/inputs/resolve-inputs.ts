@@ -9,7 +9,7 @@ import type { InputFile, InputValues } from '../driver.ts';
 export type GetSource = (reference: Reference) => ConfigMap | Secret | 'unknown' | undefined;
 
 export interface ResolvedInputs {
-  /** Lacks the parts that have a problem. */
+  /** The resolved values, without the parts that could not be resolved. */
   readonly values: InputValues;
   /** The first problem. It names objects and keys, and never a value. */
   readonly problem?: { readonly reason: string; readonly message: string };
@@ -142,7 +142,7 @@ function readSshKeys(reference: Reference, getSource: GetSource): string {
   );
 }
 
-/** Subtracts the files from `capacity`. */
+/** Resolves the instance's files, and subtracts them from the remaining `capacity`. */
 function resolveFiles(
   entries: readonly InstanceFile[],
   getSource: GetSource,

@@ -4,8 +4,8 @@ import type { Attachment, Attachments, NodeAttachment } from '../../device/drive
 const miscMajor = 10;
 
 /**
- * These are created as new nodes instead of bind mounts, because the host's own may be missing or accessible only to
- * root. Opening one loads its kernel module.
+ * The default devices are created as new nodes instead of bind mounts, because the host's nodes may be missing or accessible only
+ * to root. Opening a node loads its kernel module.
  */
 const nodes = [
   { target: '/dev/fuse', minor: 229 },

@@ -1,5 +1,5 @@
 export interface LxcInfo {
-  /** As liblxc names it: `RUNNING`, `STOPPED`, `STARTING`, `STOPPING`, `ABORTING`, `FROZEN`, ... */
+  /** The container's state as liblxc names it: `RUNNING`, `STOPPED`, `STARTING`, `STOPPING`, `ABORTING`, `FROZEN`, ... */
   readonly state: string;
   readonly pid?: number;
 }

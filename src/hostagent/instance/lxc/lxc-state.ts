@@ -1,13 +1,12 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemCodeOf } from '../../../base/system-code-of.ts';
+import type { Attachments } from '../../device/driver.ts';
+import { attachmentOf } from '../../device/nic.ts';
 import { hostErrorFrom } from '../../exec/host-error.ts';
 import type { ProcessIdentity } from '../../exec/process-identity.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
-import type { Attachments } from '../../device/driver.ts';
-import { attachmentOf } from '../../device/nic.ts';
 import type { InstanceLimits, InstanceProgram, InstanceSpec } from '../driver.ts';
-import { readSpec } from '../backend/earlier-spec.ts';
 
 /** Our own state of a container, besides liblxc's. Written before and after each start and stop. */
 export interface LxcState {
@@ -41,6 +40,17 @@ export interface LxcStart {
 
 const fileName = 'state.json';
 
+/** The format of releases that supported no devices other than NICs. */
+interface EarlierSpec extends Omit<InstanceSpec, 'devices'> {
+  readonly nics: readonly {
+    readonly hostName: string;
+    readonly name: string;
+    readonly bridge: string;
+    readonly hwaddr: string;
+    readonly mtu?: number;
+  }[];
+}
+
 /** Returns undefined if the file is missing or corrupt, as after an interrupted step or a disk error. */
 export async function readLxcState(directory: string): Promise<LxcState | undefined> {
   try {
@@ -73,4 +83,17 @@ export function attachmentsOf({ devices }: InstanceSpec): Attachments {
 export async function writeLxcState(directory: string, state: LxcState): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   await writeFileAtomic(join(directory, fileName), JSON.stringify(state));
+}
+
+/** Parses a stored definition, including one from an earlier release. Returns undefined if the value is not a definition. */
+export function readSpec(value: unknown): InstanceSpec | undefined {
+  const spec = value as Partial<EarlierSpec & InstanceSpec> | null | undefined;
+  if (typeof spec?.uid !== 'string' || typeof spec.name !== 'string') return undefined;
+  if (Array.isArray(spec.devices)) return value as InstanceSpec;
+  return Array.isArray(spec.nics) ? convert(value as EarlierSpec) : undefined;
+}
+
+function convert({ nics, ...spec }: EarlierSpec): InstanceSpec {
+  const devices = nics.map(({ hostName, ...nic }) => ({ type: 'nic', id: hostName, ...nic }) as const);
+  return { ...spec, devices };
 }

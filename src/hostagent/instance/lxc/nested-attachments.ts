@@ -29,8 +29,8 @@ export function sortForBoot(attachments: Attachments): readonly Attachment[] {
 }
 
 /**
- * Returns the mount points that must stay when device `id` is attached or detached at `target`, outermost first. One at
- * the same path is included only if it covers the device.
+ * Returns the mount points that must stay when device `id` is attached or detached at `target`, outermost first. A mount at
+ * `target` itself is included only if it covers the device.
  */
 export function listKeptMounts(attachments: Attachments, id: string, target: string): readonly string[] {
   const { [id]: own = [] } = attachments;

@@ -8,16 +8,16 @@ import type {
   NicSpec,
   ProxyAttachment,
   TmpfsAttachment,
+  DatasetAttachment,
 } from '../../device/driver.ts';
 import type { Command } from '../../exec/command.ts';
+import { formatFlags } from '../../exec/format-flags.ts';
 import { HostError } from '../../exec/host-error.ts';
 import { findLedger } from '../../host-paths.ts';
 import { buildLeaseCheck, leaseDirectoryOf } from '../../lease/lease-directory.ts';
 import { portScriptCommand, portUndoCommand } from '../../network/port-script.ts';
 import { countBootsLines } from './count-boots.ts';
-import { delegateCommand, takeBackCommand } from './delegate-dataset.ts';
 import { isSocketWithin, listMountPoints, sortForBoot } from './nested-attachments.ts';
-import { formatFlags } from '../../exec/format-flags.ts';
 
 /** The compiled `muster-plug`; `native/muster-plug/muster-plug.c` describes it. */
 export const plugProgram = join(findReleaseRoot(import.meta.url), 'build', 'muster-plug');
@@ -204,4 +204,29 @@ function quote(word: string): string {
   if (/[\n\r\0]/.test(word))
     throw new HostError('NotSupported', `attaching a device: ${JSON.stringify(word)} has a line break`);
   return quoteForShell(word);
+}
+
+// Shell fragments, each on one line as the boot script requires. $1 is the ZFS dataset, and $2 the container's first process.
+const begin = 'export LC_ALL=C; dataset=$1; refuse() { echo "delegating $dataset: $1" >&2; exit 1; }';
+const takeBack =
+  'said=$(zfs unzone "/proc/$2/ns/user" "$1" 2>&1) || case $said in *"does not exist"*) ;; *) refuse "$said";; esac';
+const checks = [
+  '[ ! "/proc/$2/ns/user" -ef /proc/self/ns/user ] || refuse "a privileged container has all of ZFS with /dev/zfs"',
+  'marks=$(zfs get -H -r -t filesystem -o value muster:pool "$1")',
+  '! echo "$marks" | grep -qvx -e - || refuse "it belongs to a storage pool, or holds one; name one beside that"',
+  // Without `zoned`, the host would mount the container's datasets at mount points that the container's root chose.
+  '[ "$(zfs get -H -o value zoned "$1")" = on ] || refuse "on the member, run: zfs set zoned=on $1"',
+];
+
+function delegateCommand({ dataset }: DatasetAttachment, pid: string): Command {
+  return describeScript([...checks, takeBack, 'exec zfs zone "/proc/$2/ns/user" "$1"'], dataset, pid);
+}
+
+/** Revokes the delegation. Also succeeds if the container does not have the dataset. */
+function takeBackCommand({ dataset }: DatasetAttachment, pid: string): Command {
+  return describeScript([takeBack], dataset, pid);
+}
+
+function describeScript(lines: readonly string[], ...args: readonly string[]): Command {
+  return { program: 'sh', args: ['-ec', [begin, ...lines].join('; '), 'delegate', ...args] };
 }

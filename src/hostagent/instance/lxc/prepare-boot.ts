@@ -1,12 +1,18 @@
+import { chown, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isNamespacedSysctl } from '../../../api/instance/sysctl.ts';
+import { isThere } from '../../../base/is-there.ts';
 import { isLxcfsRunning } from '../../../base/lxcfs.ts';
+import { systemCodeOf } from '../../../base/system-code-of.ts';
 import { limitsDisk } from '../../cgroup/limit-settings.ts';
 import type { MemberCgroup } from '../../cgroup/member-cgroup.ts';
 import type { Attachments } from '../../device/driver.ts';
 import type { CommandRunner } from '../../exec/command.ts';
+import { HostError } from '../../exec/host-error.ts';
 import { writeFileAtomic } from '../../exec/write-file-atomic.ts';
+import { seedDirectory } from '../backend/build-cloud-seed.ts';
 import { InputStore, withSeedInputs } from '../backend/input-store.ts';
-import type { CloudSeed, InstanceSpec, InstanceStep } from '../driver.ts';
+import type { CloudSeed, InstanceSpec, InstanceStep, KernelSpec } from '../driver.ts';
 import type { InstanceHost } from '../instance-host.ts';
 import type { Confinement } from './apparmor/confinement.ts';
 import { restrictsMounts } from './apparmor/profiles.ts';
@@ -15,17 +21,15 @@ import type { Launch } from './application/plan-launch.ts';
 import { findLaunch, prepareLaunch } from './application/prepare-launch.ts';
 import { listDefaultDevices } from './default-devices.ts';
 import { findDisk } from './find-disk.ts';
+import { prepareGuestSocket } from './guest-socket/guest-files.ts';
+import { checkFileDirectory, prepareInputFiles } from './input-files.ts';
+import { findRootId, listIdRanges } from './kernel/container-ids.ts';
+import { prepareKernel } from './kernel/prepare-kernel.ts';
+import { prepareRemappedRoot } from './kernel/remap-root.ts';
 import { formatRawLines, buildLxcConfig, type LxcPlaces } from './lxc-config.ts';
 import type { LxcStart } from './lxc-state.ts';
 import type { LxcTools } from './lxc-tools.ts';
 import { bootScriptFile, type RunningContainers } from './running-containers.ts';
-import { writeCloudSeed } from './write-cloud-seed.ts';
-import { prepareGuestSocket } from './guest-socket/guest-files.ts';
-import { checkFileDirectory, prepareInputFiles } from './input-files.ts';
-import { findRootId, listIdRanges } from './kernel/container-ids.ts';
-import { prepareHost } from './kernel/prepare-host.ts';
-import { prepareKernel } from './kernel/prepare-kernel.ts';
-import { prepareRemappedRoot } from './kernel/remap-root.ts';
 
 export interface PrepareBootDeps {
   readonly commands: CommandRunner;
@@ -123,4 +127,67 @@ async function writeBootFiles(
     ...(launch && (await prepareLaunch(home, { ...launch, environment }, spec, root))),
     ...(inputs && (await prepareInputFiles(store, inputs, mounts, launch === undefined && !hasRun))),
   };
+}
+
+/**
+ * Writes the files beside the container, and returns their read-only mount. User data stays off the container's disk, and so out
+ * of the images that are published from it.
+ */
+async function writeCloudSeed(
+  directory: string,
+  files: CloudSeed | undefined,
+  owner: number,
+): Promise<Attachments> {
+  const base = join(directory, 'seed');
+  await rm(base, { recursive: true, force: true });
+  if (files === undefined) return {};
+  if (Object.keys(files).length === 0) return { seed: [] };
+  await mkdir(base, { mode: 0o700 });
+  for (const [name, text] of Object.entries(files)) {
+    const path = join(base, name);
+    await writeFile(path, text, { mode: 0o600 });
+    await chown(path, owner, owner);
+  }
+  await chown(base, owner, owner);
+  return {
+    seed: [
+      { kind: 'directory', base, source: '.', target: seedDirectory, isReadOnly: true, isShifted: false },
+    ],
+  };
+}
+
+/** Loads a container's kernel modules, and then sets its host-wide sysctls. Neither is undone when it stops. */
+async function prepareHost(
+  commands: CommandRunner,
+  { kernelModules = [], sysctl = {} }: KernelSpec,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const name of kernelModules) await loadRequestedModule(commands, name, signal);
+  for (const [name, value] of Object.entries(sysctl)) {
+    if (!isNamespacedSysctl(name)) await writeSysctl(name, value);
+  }
+}
+
+async function loadRequestedModule(
+  commands: CommandRunner,
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
+  if (await isThere(`/sys/module/${name.replaceAll('-', '_')}`)) return;
+  await commands
+    .run({ program: 'modprobe', args: ['--use-blacklist', '--', name] }, signal)
+    .catch((cause: unknown) => {
+      signal.throwIfAborted();
+      throw new HostError('NotSupported', `loading the kernel module ${name} of linux.kernel_modules`, {
+        cause,
+      });
+    });
+}
+
+async function writeSysctl(name: string, value: string): Promise<void> {
+  await writeFile(`/proc/sys/${name.replaceAll('.', '/')}`, value, { flag: 'r+' }).catch((error: unknown) => {
+    const reason =
+      systemCodeOf(error) === 'ENOENT' ? 'the kernel has no such parameter' : 'the kernel refuses the value';
+    throw new HostError('NotSupported', `setting the host's sysctl ${name}: ${reason}`);
+  });
 }

@@ -18,7 +18,7 @@ const needed = [
   ['/usr/bin/genisoimage', 'genisoimage'],
 ] as const;
 const nobody = 65_534;
-// Generous, because a host is busy while it boots, and each VM that starts after a failed probe is emulated.
+// The KVM probe's timeout is long: a host is busy while it boots, and each VM that starts after a failed probe is emulated.
 const probeMs = 60_000;
 const retryMs = 5 * 60_000;
 

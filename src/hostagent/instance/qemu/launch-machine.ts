@@ -1,30 +1,39 @@
+import { chmod, copyFile, mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { machineDefaults } from '../../../api/instance/machines.ts';
+import { enterSettings } from '../../cgroup/cgroup-files.ts';
+import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
+import { limitTogether } from '../../cgroup/host-share.ts';
+import type { CommandRunner } from '../../exec/command.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { inJail, vmProgram } from '../../exec/jail.ts';
 import { identifyProcess } from '../../exec/process-identity.ts';
 import { readText } from '../../exec/read-text.ts';
-import { machineDiskFile } from '../../storage/content/unpack-disk.ts';
 import { refuseEndedLease } from '../../lease/lease-directory.ts';
-import { enterSettings } from '../../cgroup/cgroup-files.ts';
-import { limitTogether } from '../../cgroup/host-share.ts';
-import { payloadCgroup } from '../../cgroup/cgroup-places.ts';
+import { machineDiskFile } from '../../storage/content/unpack-disk.ts';
+import type { InstanceSpec } from '../driver.ts';
 import { canUseVhost } from './can-use-vhost.ts';
 import { growMachine, throttleDisk } from './change-machine.ts';
 import { choosePlatform } from './choose-platform.ts';
 import { findMachineLack } from './find-accelerator.ts';
 import { findJail } from './find-jail.ts';
 import { readLeaseLines } from './guest/machine-addresses.ts';
+import {
+  writeConfigDrive,
+  agentProgram,
+  describeAgentScripts,
+  writeIso,
+} from './guest/write-config-drive.ts';
+import { firmwareOf } from './hardware/board.ts';
+import { guestFiles } from './hardware/fixed-devices.ts';
+import { hasAgentLoader } from './hardware/version.ts';
 import { machineSettings, makeCgroup } from './machine-cgroup.ts';
 import { nicsOf } from './machine-shape.ts';
 import type { MachineStart, MachineState } from './machine-state.ts';
 import type { MachineTools } from './machine-tools.ts';
+import type { Layout } from './migration/layout.ts';
 import { describeLaunch } from './qemu-args.ts';
 import { findRootDrive, listRootDriveOptions } from './root-drive.ts';
-import { firmwareOf } from './hardware/board.ts';
-import { writeAgentLoader } from './guest/write-agent-loader.ts';
-import { writeConfigDrive } from './guest/write-config-drive.ts';
-import type { Layout } from './migration/layout.ts';
 
 const longestComplaint = 1_000;
 
@@ -35,6 +44,21 @@ const prepareScript = `
 [ -f ${machineDiskFile} ] || [ "$4" = true ] || { echo 'its volume has no disk: the image is not one of a virtual machine' >&2; exit 1; }
 [ -s "$2" ] || { cp "$1" "$2.new" && sync "$2.new" && mv "$2.new" "$2"; } || exit
 exec truncate --size=">$3" ${machineDiskFile}
+`;
+
+/** An image's loader copies the share or the CD to a tmpfs, and runs this as its service, in place of LXD's or Incus' agent. */
+const standIn = `#!/bin/sh
+# Starts Muster's guest agent.
+sh "$(dirname "$0")/start-agent" || exit
+cd /
+# Early loaders leave the share mounted, which blocks live moves.
+while read -r source path type _; do
+  [ "$source $type" != 'config 9p' ] || umount -l "$path"
+done </proc/mounts
+# systemd waits for this report. Other init systems restart a service that exits.
+[ -n "$NOTIFY_SOCKET" ] || exec sleep 2147483647
+systemd-notify --ready
+exit 0
 `;
 
 /**
@@ -127,4 +151,23 @@ export async function launchMachine(
 /** Kills the VM, and resolves when none of its processes and interfaces is left. */
 export async function endMachine({ commands, home }: MachineTools, signal: AbortSignal): Promise<void> {
   await commands.run({ program: vmProgram, args: ['end', `--home=${home}`] }, signal);
+}
+
+/** Writes what the agent loaders of LXD's and Incus' images mount, and returns the paths that QEMU needs. They have no secrets. */
+export async function writeAgentLoader(
+  commands: CommandRunner,
+  home: string,
+  spec: InstanceSpec,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  if (!hasAgentLoader(spec)) return [];
+  const [share, cd] = [join(home, guestFiles.loaderShare), join(home, guestFiles.loaderCd)];
+  const scripts = { ...describeAgentScripts(spec), 'incus-agent': standIn, 'lxd-agent': standIn };
+  await rm(share, { recursive: true, force: true });
+  await mkdir(share);
+  await copyFile(agentProgram, join(share, 'agent'));
+  for (const [name, text] of Object.entries(scripts)) await writeFile(join(share, name), text);
+  for (const name of ['.', 'agent', ...Object.keys(scripts)]) await chmod(join(share, name), 0o755);
+  await writeIso(commands, { file: cd, label: 'incus-agent', sources: [share] }, signal);
+  return [share, cd];
 }

@@ -1,3 +1,5 @@
+import type { Socket } from 'node:net';
+import { addAbortSignal, PassThrough } from 'node:stream';
 import { mebibyte } from '../../../base/sizes.ts';
 import { readUsage } from '../../cgroup/read-usage.ts';
 import { HostError } from '../../exec/host-error.ts';
@@ -27,7 +29,6 @@ import { parseGuestAddresses, parseLeasedAddresses, readLeaseLines } from './gue
 import { nicsOf, sizeOf } from './machine-shape.ts';
 import type { QemuDriverDeps } from './machine-tools.ts';
 import { Machine } from './machine.ts';
-import { toSocketSession } from './socket-session.ts';
 
 /** The container driver applies the combined limits, in the cgroup that both drivers share. */
 export interface MachineDriver extends Omit<Required<InstanceDriver>, 'limitTogether' | 'name'> {
@@ -226,4 +227,26 @@ class QemuDriver implements MachineDriver {
     if (state === 'Running' && !isFrozen) return machine;
     throw new HostError('Busy', `opening a session in ${name}: it is not running, or is frozen`);
   }
+}
+
+/** Wraps a serial console or a screen. It has no size, signals or end of input, and lasts until either side closes. */
+function toSocketSession(socket: Socket, signal: AbortSignal): Session {
+  const [stdin, stdout] = [new PassThrough(), new PassThrough()];
+  stdin.pipe(addAbortSignal(signal, socket), { end: false }).pipe(stdout);
+  const ended = new Promise<number>((resolve, reject) => {
+    socket.once('close', () => {
+      stdout.end();
+      if (signal.aborted)
+        reject(signal.reason as Error); // abort reasons here are always Errors
+      else resolve(0);
+    });
+  });
+  return {
+    stdin,
+    stdout,
+    stderr: new PassThrough().end(),
+    ended,
+    resize: () => undefined,
+    signal: () => undefined,
+  };
 }

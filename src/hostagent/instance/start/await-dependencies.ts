@@ -8,12 +8,12 @@ import { defaultNamespace } from '../../../api/names.ts';
 import type { DeviceTrouble } from '../../device/driver.ts';
 import type { Uses } from '../instance-tools.ts';
 
-/** Asks the instance's own member. Returns false if that does not answer within a few seconds. */
+/** Asks an instance's own member whether the instance runs. Returns false if the member does not respond within a few seconds. */
 export type ConfirmRunning = (instance: Instance, signal: AbortSignal) => Promise<boolean>;
 
 export type DependencyDeps = Uses<'clusterApi'> & { readonly confirmRunning?: ConfirmRunning | undefined };
 
-/** Each replica that is asked may cost a timeout. */
+/** The number of replicas to query is limited, because each query may wait for a timeout. */
 const maxAsked = 3;
 
 /** Returns the first entry of `spec.boot.after` that the start has to wait for. */

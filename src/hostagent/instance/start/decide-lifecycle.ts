@@ -1,9 +1,13 @@
-import type { Instance, InstanceStatus } from '../../../api/generated/instance.ts';
+import type {
+  Instance,
+  InstanceStatus,
+  InstanceBoot,
+  InstanceStatusExit,
+} from '../../../api/generated/instance.ts';
 import { pausedAnnotation } from '../../../api/instance/adoption.ts';
 import type { ExpandedInstance } from '../../../api/instance/expand-instance.ts';
 import { isAutostartIgnored, shouldRun } from '../../../api/instance/should-run.ts';
 import { isHeld } from '../../../api/placement/evacuation.ts';
-import { decideExit, type ExitFacts } from './decide-exit.ts';
 
 /** The status fields for `boot.autostart`, `boot.restartPolicy` and `ephemeral`. An undefined field is removed. */
 export type Lifecycle = Pick<InstanceStatus, 'autostart' | 'ephemeral' | 'exit' | 'hostBoot'>;
@@ -18,6 +22,15 @@ export interface LifecycleFacts {
   readonly exit?: ExitFacts['seen'];
   /** A transfer or a standby namespace keeps the instance stopped. */
   readonly isOnHold: boolean;
+}
+
+export interface ExitFacts {
+  readonly policy: InstanceBoot['restartPolicy'];
+  /** The last exit, if the instance is stopped without a stop request. */
+  readonly seen: Pick<InstanceStatusExit, 'code' | 'id'> | undefined;
+  readonly isRunning: boolean;
+  /** `boot.autostart` starts the instance now. */
+  readonly isAutostarted: boolean;
 }
 
 /** Idempotent: deciding again after the result is applied gives the same result, so a lost status write is harmless. */
@@ -76,5 +89,30 @@ function isSuspended({ metadata, spec }: Instance): boolean {
   return (
     (spec.running === false && spec.statefulStop === true) ||
     metadata.annotations?.[pausedAnnotation] !== undefined
+  );
+}
+
+/**
+ * Returns `status.exit`. An exit that no longer keeps the instance stopped is marked `released`. It stays until the next run,
+ * because the driver reports it until then.
+ */
+export function decideExit(instance: Instance, facts: ExitFacts): InstanceStatusExit | undefined {
+  const { policy, seen } = facts;
+  const before = instance.status?.exit;
+  const exit = seen === undefined || seen.id === before?.id ? before : seen;
+  const isFinal = policy === 'Never' || (policy === 'OnFailure' && exit?.code === 0);
+  if (exit === undefined || !isFinal || facts.isRunning) return undefined;
+  return facts.isAutostarted || isOverruled(instance, exit) ? { ...exit, released: true } : exit;
+}
+
+/**
+ * Whether the exit no longer decides that the instance is stopped: a user has started it, or it would be stopped even
+ * without the exit. `spec.hold` does not count as such a stop.
+ */
+function isOverruled({ metadata, spec, status }: Instance, exit: InstanceStatusExit): boolean {
+  const unheld = { metadata, spec: { ...spec, hold: undefined } };
+  return (
+    shouldRun({ ...unheld, status: { ...status, exit } }) ||
+    !shouldRun({ ...unheld, status: { ...status, exit: undefined } })
   );
 }

@@ -7,12 +7,12 @@ import type { InformerChange } from '../../../runtime/informer.ts';
 export class OwnReports {
   readonly #expected = new Map<string, Instance | 'gone'>();
 
-  /** Call this before the write, because the watch event may arrive before the response. */
+  /** Registers a status write. Call it before the write, because the watch event may arrive before the response. */
   expect(draft: Instance): void {
     this.#expected.set(keyOf(draft), draft);
   }
 
-  /** Call this before removing the finalizer, if nothing is left on the host under the instance's name. */
+  /** Registers a deletion. Call it before removing the finalizer, if nothing is left on the host under the instance's name. */
   expectGone(instance: Instance): void {
     this.#expected.set(keyOf(instance), 'gone');
   }

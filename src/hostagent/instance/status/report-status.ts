@@ -1,13 +1,18 @@
 import { claimsLevel } from '../../../api/cluster/feature-level.ts';
 import { findCondition, type ConditionText } from '../../../api/conditions.ts';
 import { wantsFrozen } from '../../../api/defaults.ts';
-import type { Instance } from '../../../api/generated/instance.ts';
-import { arrivingReason } from '../../../api/placement/move.ts';
+import { formatTimestamp } from '../../../api/formats/timestamp.ts';
+import type { Instance, InstanceStatusAssignedAddress } from '../../../api/generated/instance.ts';
+import { formatHeldAddress } from '../../../api/instance/is-address-refused.ts';
+import { arrivingReason, cannotMoveReason, isHandedOver } from '../../../api/placement/move.ts';
 import { recheckStalledMs, servingCondition } from '../../../api/report-condition.ts';
+import { isSameMessage } from '../../../api/shown-text.ts';
+import { awaitsStart, reportReplacement } from '../../../api/storage/disk-requests.ts';
 import { describeError } from '../../../base/describe-error.ts';
 import { say } from '../../agent-tools.ts';
+import type { DeviceDrivers } from '../../device/attach-device.ts';
+import type { NicDriver } from '../../device/nic-driver.ts';
 import { isHostError } from '../../exec/host-error.ts';
-import { describeMoving } from '../../move/describe-moving.ts';
 import { awaitingRelease } from '../../move/joined-disks.ts';
 import { describeRawDisk } from '../../storage/raw/raw-device.ts';
 import type { InstanceObservation } from '../driver.ts';
@@ -18,21 +23,17 @@ import type { Resolution } from '../spec/resolve-instance.ts';
 import { findChanges } from '../spec/spec-changes.ts';
 import { commitReport, type CommitReportDeps } from './commit-report.ts';
 import { missingAddresses, readNics } from './connectivity.ts';
+import { describeCarriedOut } from './describe-carried-out.ts';
 import { findUnready, type UnreadyDeps } from './find-unready.ts';
 import {
   addressRecheckMs,
   reportInstance,
   writeRunStatus,
-  type InstanceFacts,
   explainHold,
   explainLifecycle,
+  type InstanceFacts,
 } from './instance-status.ts';
-import { describeCarriedOut } from './describe-carried-out.ts';
-import { awaitsStart, reportReplacement } from '../../../api/storage/disk-requests.ts';
 import { describeServing, findRestartForNetwork } from './serving.ts';
-import { isSameMessage } from '../../../api/shown-text.ts';
-import type { DeviceDrivers } from '../../device/attach-device.ts';
-import { readAssignedAddresses } from './assigned-addresses.ts';
 
 export type ReportStatusDeps = CommitReportDeps &
   PlanDeps &
@@ -233,4 +234,35 @@ function describePool(actual: string | undefined, named: string, wanted = named)
   if (actual === undefined || actual === named) return { status: 'True', reason: 'Prepared', message: '' };
   const message = `its root disk is in pool ${actual}; to move it to pool ${named}, run "muster move NAME --storage ${named}"`;
   return { status: 'True', reason: 'MoveNeeded', message };
+}
+
+/** Returns `status.assignedAddresses`. They come from the host's records, because a guest can claim any address. */
+async function readAssignedAddresses(
+  nicDriver: Pick<NicDriver, 'listAssigned'>,
+  { resolution, stored }: Pick<Pass, 'resolution' | 'stored'>,
+  nowMs: number,
+): Promise<InstanceStatusAssignedAddress[] | undefined> {
+  const known = stored.status?.assignedAddresses;
+  // The NICs keep their addresses while the spec cannot be resolved.
+  if (resolution.kind !== 'resolved') return known;
+  const assigned: InstanceStatusAssignedAddress[] = [];
+  for (const nic of resolution.parts.devices.filter((device) => device.type === 'nic'))
+    for (const ip of await nicDriver.listAssigned(nic)) {
+      const address = formatHeldAddress(nic.network.metadata.name, ip);
+      assigned.push(
+        known?.find((one) => one.address === address) ?? { address, since: formatTimestamp(nowMs) },
+      );
+    }
+  return assigned.length === 0 ? undefined : assigned;
+}
+
+/** `Ready` means that the spec is applied, so an instance that was asked to move is not ready until it has arrived. */
+function describeMoving({ status }: Instance, ready: ConditionText): ConditionText {
+  if (ready.status !== 'True') return ready;
+  const move = status?.move;
+  if (move?.reason === 'Requested' && !isHandedOver(move))
+    return { status: 'False', reason: 'Moving', message: `moving to member ${move.to}` };
+  const placed = findCondition(status, 'Placed');
+  if (placed?.reason !== cannotMoveReason) return ready;
+  return { status: 'False', reason: placed.reason, message: placed.message, isStalled: true };
 }

@@ -1,9 +1,11 @@
+import { readFileSync } from 'node:fs';
+import { cpus, freemem, networkInterfaces, totalmem } from 'node:os';
 import type { UsageSample } from '../../../api/cluster/usage-sample.ts';
 import type { DiskSpace } from '../../../api/storage/disk-space.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { createDeadline } from '../../../base/deadline.ts';
 import { orAborted } from '../../../base/or-aborted.ts';
-import { readHostUsage } from '../../member/read-host-usage.ts';
+import { numberAfter, parseInterfaces } from '../../cgroup/read-usage.ts';
 import type { ReadSpace } from '../../storage/space-reader.ts';
 import type { InstanceDriver, InstanceUsage } from '../driver.ts';
 import { parseInstanceHostName } from '../names.ts';
@@ -131,5 +133,25 @@ function compareReadings(before: Reading, after: Reading, spaces: ReadonlyMap<st
     windowMs,
     host: withLoad(before.host, after.host),
     instances: Object.fromEntries(instances),
+  };
+}
+
+/**
+ * Returns the host's usage in an instance's format. The kernel serves these files from memory, so no read waits for a disk.
+ */
+function readHostUsage(): InstanceUsage {
+  const read = (name: string): string => readFileSync(`/proc/${name}`, 'utf8');
+  const busyMs = cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
+  const paging = read('vmstat');
+  const bytesOf = (name: string): number => (numberAfter(paging, name) ?? 0) * 1_024;
+  // Host-side interfaces of instances have no address, and are counted with their instances.
+  const addressed = networkInterfaces();
+  return {
+    cpuSeconds: busyMs / 1_000,
+    memoryBytes: totalmem() - freemem(),
+    memoryLimitBytes: totalmem(),
+    processCount: Number(/\/(\d+)/.exec(read('loadavg'))?.[1] ?? 0),
+    disk: { readBytes: bytesOf('pgpgin'), writtenBytes: bytesOf('pgpgout') },
+    interfaces: parseInterfaces(read('self/net/dev'), (name) => name in addressed),
   };
 }

@@ -334,7 +334,7 @@ async function removeHost(
   await routing.remove(id, signal);
   if (await ports.remove(network, id, signal)) await forgetHost(tools, network.interface, id, signal);
   else if (await ports.isUnfiltered(network, id)) {
-    // No spec has the NIC, as when its profile was deleted, so a revoked grant would never reach it.
+    // Block the NIC: it is in no spec, as when its profile was deleted, so revoking its grant would otherwise have no effect.
     await ports.put(network, id, buildBarredPort(id), signal);
     await ports.enforce([id], signal, network.interface);
   }

@@ -4,7 +4,7 @@ import { bridgeGroup, digestChainPrefix } from '../nft-table.ts';
 export interface LinkSpec {
   readonly hwaddr: string;
   readonly mtu: number;
-  /** CIDR form. */
+  /** The bridge's addresses, in CIDR notation. */
   readonly addresses: readonly string[];
   readonly ports: readonly string[];
 }

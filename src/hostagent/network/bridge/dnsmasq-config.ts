@@ -58,7 +58,7 @@ function ipv4Lines(ipv4: Ipv4Spec): readonly string[] {
     );
   }
   return [
-    // Static only: a dynamic lease could be an address that the cluster has allocated on another member.
+    // DHCP serves only static leases: a dynamic one could be an address that the cluster has allocated on another member.
     `dhcp-range=${gateway},static,${mask},${dhcpExpirySeconds}`,
     `dhcp-option=option:router,${gateway}`,
     `dhcp-option=option:dns-server,${gateway}`,

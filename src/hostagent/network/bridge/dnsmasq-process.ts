@@ -48,7 +48,7 @@ export interface DnsmasqProcess {
 export interface HostEntry {
   readonly id: string;
   readonly seat: Seat;
-  /** Fully qualified, and followed by its aliases, as in a hosts file. */
+  /** The NIC's fully qualified DNS name, followed by its aliases, as in a hosts file. */
   readonly name: string | undefined;
   /** The search domains, starting with its own. */
   readonly domains: readonly string[];

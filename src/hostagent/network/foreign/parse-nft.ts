@@ -77,7 +77,7 @@ function isOpaque({ limit, xt }: Json): boolean {
 
 function matches({ op, left, right }: Json, packet: Packet): boolean | undefined {
   const value = valueOf(left, packet);
-  // The contents of named sets are not read.
+  // A match against a named nftables set has an unknown result, because the contents of sets are not read.
   if (value === undefined || (typeof right === 'string' && right.startsWith('@'))) return undefined;
   return op === '!=' ? !isAmong(value, right) : (op === '==' || op === 'in') && isAmong(value, right);
 }

@@ -9,9 +9,9 @@ export type Lines = readonly string[];
 export interface Wiring {
   readonly host: NetworkHost;
   readonly nic: ParentNic;
-  /** Empty on a routed network without a parent. */
+  /** The parent interface. Empty on a routed network without one. */
   readonly parent: string;
-  /** See `portUndoOf`. */
+  /** The path of the NIC's undo script: see `portUndoOf`. */
   readonly undoPath: string;
 }
 

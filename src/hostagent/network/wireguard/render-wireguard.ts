@@ -17,10 +17,10 @@ export interface WireGuardSpec {
 
 const ipv4HeaderBytes = 20;
 const minMtu = 1_280;
-// Also makes a member that has restarted begin its handshakes at once.
+// Keepalives also make a member that has restarted begin its WireGuard handshakes at once.
 const keepaliveSeconds = 25;
 
-/** The tunnels end on the members. Traffic that was routed into them would pass for a member's own. */
+/** Rules that block forwarding through WireGuard, because a peer would mistake forwarded traffic for this member's own. */
 export const wireGuardRules = replaceTable(wireGuardTable, {
   forward: [
     'type filter hook forward priority filter; policy accept;',
@@ -51,7 +51,7 @@ export function renderWireGuard(
             : [`Endpoint = ${endpoint.includes(':') ? `[${endpoint}]` : endpoint}:${port}`]),
         ],
   );
-  // No larger than needed, because WireGuard pads packets up to its MTU.
+  // Keep the interface's MTU as small as the networks allow, because WireGuard pads packets up to its MTU.
   const sizes = networks.flatMap((network) => {
     const { mode, mtu } = networkSettings(network).bridge;
     const ownBytes = tunnelBytes[mode];

@@ -50,7 +50,7 @@ export class WireGuardDevice {
     if (link === undefined) await this.#create(signal);
     const [name, file] = [this.#name, join(this.#directory, 'wg.conf')];
     await writeFileAtomic(file, config, 0o600);
-    // Unlike `setconf`, this keeps the sessions of the peers that have not changed.
+    // Unlike `setconf`, `syncconf` keeps the sessions of the peers that have not changed.
     await this.#commands.run({ program: 'wg', args: ['syncconf', name, file] }, signal);
     const lines = [
       ...(held.includes(spec.address)
@@ -77,7 +77,7 @@ export class WireGuardDevice {
     return clear.length > 0;
   }
 
-  /** Also deletes the key. wireguard-go exits when its interface is deleted. */
+  /** Deletes the interface and its key. wireguard-go exits when its interface is deleted. */
   async remove(signal: AbortSignal): Promise<void> {
     if (!(await isThere(this.#directory))) return;
     if ((await this.#findLink(signal)) !== undefined)

@@ -2,7 +2,7 @@ import { HostError } from '../../exec/host-error.ts';
 import { diskProgram } from '../disk-program.ts';
 import type { PoolWork } from '../mounted/pool-work.ts';
 
-/** Checks the device itself, because a container's mount is in its own mount namespace. */
+/** Throws if the disk is in use. Checks the device, because a container's mount is visible only in its own mount namespace. */
 export async function requireIdle(
   { files, pool, signal }: Pick<PoolWork, 'files' | 'pool' | 'signal'>,
   name: string,

@@ -3,14 +3,13 @@ import { isHostError } from '../../exec/host-error.ts';
 import { tagReceiver } from '../../transfer/volume-transfer.ts';
 import type { BlockDevices, Disk, DiskListing, PoolStep } from '../block/block-devices.ts';
 import { createBlockDriver } from '../block/block-driver.ts';
-import type { PoolRef, StorageDriver } from '../driver.ts';
+import { doomedPrefix, draftPrefix } from '../content/tree-entries.ts';
+import type { PoolRef, StorageDriver, PoolUsage } from '../driver.ts';
 import { nameDraft, nameSuccessor, subjectOf } from '../mounted/disk-names.ts';
 import type { MountedTools } from '../mounted/pool-work.ts';
-import { doomedPrefix, draftPrefix } from '../content/tree-entries.ts';
 import { isRawDisk } from '../raw/raw-device.ts';
-import { createCephTools, type CephTools } from './ceph-tools.ts';
+import { createCephTools, askJson, type CephTools } from './ceph-tools.ts';
 import { createPool, deletePool, listImages } from './osd-pool.ts';
-import { measurePool } from './measure-pool.ts';
 import {
   cloneImage,
   createImage,
@@ -31,6 +30,24 @@ interface RbdWork extends CephTools, Pick<MountedTools, 'clock'> {
   readonly mappings: RbdMappings;
   /** The images that this process is removing. They look like leftovers, but are not. */
   readonly beingRemoved: Set<string>;
+}
+
+/** The health checks that endanger data. Ceph's own messages are not used, because they contain counts that keep changing. */
+const dangers = {
+  MON_DOWN: 'a monitor is down',
+  OSD_DOWN: 'an OSD is down',
+  OSD_NEARFULL: 'an OSD is nearly full',
+  OSD_BACKFILLFULL: 'an OSD is too full for backfill',
+  OSD_FULL: 'an OSD is full, and writes are blocked',
+  PG_DAMAGED: 'a scrub has found damaged data',
+};
+
+interface Usage {
+  readonly stats: { readonly total_avail_bytes: number };
+  readonly pools: readonly {
+    readonly name: string;
+    readonly stats: Readonly<Record<'max_avail' | 'stored', number>>;
+  }[];
 }
 
 /** Each volume, snapshot and image is an RBD image, which every member sees and at most one has mapped. */
@@ -159,4 +176,16 @@ function doomedPrefixOf({ member = '' }: PoolRef): string {
 
 function isDoomed(image: string): boolean {
   return image.startsWith(doomedPrefix);
+}
+
+/** Returns the usage as users see it, without Ceph's replicas. */
+async function measurePool({ ceph, osdPool, pool }: CephTools): Promise<PoolUsage> {
+  const { pools, stats } = await askJson<Usage>(ceph, ['df']);
+  const own = pools.find(({ name }) => name === (pool.settings?.ceph?.dataPool ?? osdPool))?.stats;
+  const { checks } = await askJson<{ checks: object }>(ceph, ['health']);
+  const found = Object.entries(dangers).filter(([check]) => check in checks);
+  const health = { faults: found.map(([, danger]) => `${danger}: see "ceph health detail"`) };
+  // A new pool appears in Ceph's statistics only after a few seconds.
+  if (own === undefined) return { totalBytes: stats.total_avail_bytes, usedBytes: 0, health };
+  return { totalBytes: own.stored + own.max_avail, usedBytes: own.stored, health };
 }

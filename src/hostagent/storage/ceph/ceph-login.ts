@@ -3,7 +3,7 @@ import type { PoolSettings } from '../driver.ts';
 
 type Access = Pick<NonNullable<PoolSettings['ceph']>, 'configFile' | 'user'>;
 
-/** Keys stay in the member's own files, where Ceph's tools find them. */
+/** Returns Ceph's configuration file and user. Keys stay in the member's own files, where Ceph's tools find them. */
 export function readLogin({ configFile = '/etc/ceph/ceph.conf', user = 'admin' }: Access = {}) {
   return { configFile, user };
 }

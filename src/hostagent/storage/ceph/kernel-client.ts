@@ -10,7 +10,7 @@ const devices = '/sys/bus/rbd/devices';
 export const kernelClient: RbdClient = {
   async find({ image, namespace }) {
     for (const number of await listDirectory(devices)) {
-      // Another device may be unmapped during the read.
+      // Read errors are ignored, because another RBD device may be unmapped while the devices are searched.
       const read = (name: string) => readText(join(devices, number, name)).catch(() => '');
       if ((await read('name')).trim() === image && (await read('pool_ns')).trim() === namespace)
         return `/dev/rbd${number}`;

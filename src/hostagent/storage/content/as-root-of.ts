@@ -4,7 +4,7 @@ import type { IdMap } from '../../id-map.ts';
 import { sealedIn, showWithoutLinks, withIds } from '../disk-program.ts';
 
 export interface OwnedTree {
-  /** Contains `rootfs/`. */
+  /** The directory that contains `rootfs/`. */
   readonly directory: string;
   /** The owner of the directory itself. */
   readonly owner: number;

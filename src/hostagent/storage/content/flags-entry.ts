@@ -1,7 +1,7 @@
 import { formatTarHeader } from '../../../base/tar/header.ts';
 import { formatPax } from '../../../base/tar/pax.ts';
 
-/** Holds the output of `muster-disk list-flags` in base64. Other programs ignore it. */
+/** The tar header key that holds the output of `muster-disk list-flags` in base64. Other programs ignore it. */
 export const flagsKey = 'MUSTER.flags';
 export const maxFlagBytes = 4 * 1024 * 1024;
 

@@ -8,7 +8,7 @@ import { roundRawBytes } from '../raw/raw-device.ts';
 import { findEntry, lookInto } from './tree-entries.ts';
 import { machineDiskFile } from './unpack-disk.ts';
 
-// Growing waits until the guest's pending writes are flushed.
+// The timeout is long, because growing a disk waits until the guest's pending writes are flushed.
 const growMs = 120_000;
 
 export async function growDisk(

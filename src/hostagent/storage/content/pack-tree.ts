@@ -34,7 +34,7 @@ export async function packTree(
   packing: Packing = 'gzip',
   excluded?: string,
 ): Promise<Readable> {
-  // Read before the first byte is sent, because an error during a download reaches the client without its message.
+  // Read the file flags before the first byte is sent, because an error during a download reaches the client without its message.
   const flags = await readFlags(sessions, tree, signal);
   const exclusion = excluded === undefined ? [] : ['--anchored', `--exclude=./${excluded}`];
   async function* read(): AsyncGenerator<Buffer> {

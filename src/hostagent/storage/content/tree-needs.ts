@@ -11,7 +11,7 @@ export interface TreeNeeds {
 }
 
 /**
- * `usual` is a user namespace with the IDs of the tree's container, `wide` is one with `maxIds` IDs, and
- * `hostRoot` is no user namespace.
+ * The privileges with which a tree is copied. `usual` is a user namespace with the IDs of the tree's container, `wide` is a user
+ * namespace with `maxIds` IDs, and `hostRoot` is the host's root.
  */
 export type Rights = 'hostRoot' | 'usual' | 'wide';

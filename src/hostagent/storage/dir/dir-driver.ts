@@ -110,7 +110,7 @@ function createDirectories(deps: DirDriverDeps, mayLackQuota: (directory: string
       await limit(directory, undefined, signal);
     },
     async remove(directory, signal) {
-      // File systems that are mounted below it are left untouched.
+      // File systems that are mounted below the directory are left untouched.
       await files.run(diskProgram, ['remove', directory], signal, removalMs);
     },
   };

@@ -1,13 +1,15 @@
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { formatTimestamp } from '../../../api/formats/timestamp.ts';
 import { listDirectory } from '../../exec/list-directory.ts';
 import { readText } from '../../exec/read-text.ts';
 import type { PoolHealth } from '../driver.ts';
 import { readMounts } from '../read-mounts.ts';
-import { readBtrfsHealth } from './btrfs-health.ts';
 
 const readOnlyFault =
   'its btrfs is read-only, probably after a full or failing disk; fix the disk, and stop the instances that use the pool. Only a pool in a loop file is then remounted automatically';
+
+const counted = '/sys/fs/btrfs';
 
 /**
  * Returns the health of the file system that contains a resolved path. It reads only the kernel's counters, and
@@ -56,4 +58,42 @@ async function findDisks(devices: readonly string[], above: readonly string[]): 
     return lower.length === 0 ? [`/dev/${device}`] : findDisks(lower, above);
   });
   return [...new Set((await Promise.all(below)).flat())];
+}
+
+/** Returns the health of the btrfs on this device. Devices have the kernel's names, such as `sda2`. */
+async function readBtrfsHealth(device: string, directory: string): Promise<PoolHealth> {
+  for (const uuid of await listDirectory(counted)) {
+    const devices = await listDirectory(`${counted}/${uuid}/devices`);
+    if (!devices.includes(device)) continue;
+    const scrub = parseScrub(await readText(`/var/lib/btrfs/scrub.status.${uuid}`));
+    return { devices, faults: await listFaults(`${counted}/${uuid}/devinfo`, directory), ...scrub };
+  }
+  return {};
+}
+
+async function listFaults(devices: string, directory: string): Promise<readonly string[]> {
+  const faults: string[] = [];
+  for (const id of await listDirectory(devices)) {
+    if (Number(await readText(`${devices}/${id}/missing`)) === 1)
+      faults.push(`device ${id} of its btrfs is missing; see "btrfs filesystem show ${directory}"`);
+    else if (/ [1-9]/.test(await readText(`${devices}/${id}/error_stats`)))
+      faults.push(
+        `device ${id} of its btrfs has had errors; see "btrfs device stats ${directory}", and clear this warning with its --reset`,
+      );
+  }
+  return faults;
+}
+
+/** Parses the status file of `btrfs scrub`, which has one line per device. */
+function parseScrub(text: string): Pick<PoolHealth, 'scrub'> {
+  const read = (key: string): readonly number[] =>
+    [...text.matchAll(new RegExp(`\\|${key}:(\\d+)`, 'g'))].map(([, value]) => Number(value));
+  const sum = (key: string): number => read(key).reduce((all, one) => all + one, 0);
+  const [startSeconds] = read('t_start');
+  if (startSeconds === undefined) return {};
+  const outcome =
+    read('finished').includes(0) || sum('canceled') > 0
+      ? 'has not finished'
+      : `repaired ${sum('corrected_errors')} errors and left ${sum('uncorrectable_errors')}`;
+  return { scrub: `scrub of ${formatTimestamp(startSeconds * 1_000)} ${outcome}` };
 }

@@ -1,10 +1,12 @@
 import { join } from 'node:path';
-import { isHostError } from '../../exec/host-error.ts';
-import type { BlockDevices, DiskListing, PoolStep } from '../block/block-devices.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { isHostError, HostError } from '../../exec/host-error.ts';
+import type { BlockDevices, DiskListing, PoolStep, Disk } from '../block/block-devices.ts';
 import { createBlockDriver } from '../block/block-driver.ts';
+import { RecentListings } from '../block/recent-listings.ts';
 import type { PoolRef, PoolUsage, StorageDriver } from '../driver.ts';
 import type { MountedTools } from '../mounted/pool-work.ts';
-import { growGroup } from './grow-group.ts';
+import { growFile, lieOn } from '../pool-ground.ts';
 import { change, describeGroup, report, type Group } from './lvm-commands.ts';
 import { createPool, deletePool, openPool } from './lvm-pool.ts';
 import { poolTag, readDisks, readTag, readUsage, scratchTag, type Row } from './lvm-report.ts';
@@ -18,10 +20,13 @@ import {
   renameVolume,
   requireUnused,
 } from './lvm-volumes.ts';
-import { withRecentListings } from './with-recent-listings.ts';
 import { finishZeroing, needsZeroing, resizeZeroed, zeroesNewBlocks, zeroVolume } from './zero-volumes.ts';
 
 const listed = 'vg_tags,lv_name,lv_tags,lv_suspended';
+
+// The estimate of lvmthin(7), and a cap below LVM's maximum.
+const metadataBytesPerChunk = 64;
+const maxMetadataBytes = 15 * 1024 ** 3;
 
 /** A pool is a volume group, and each disk a logical volume in it. */
 export function createLvmDriver(deps: Omit<MountedTools, 'fileSystems'>): StorageDriver {
@@ -129,4 +134,73 @@ async function measure(group: Group): Promise<PoolUsage> {
   // The thin pool is activated, because only the kernel knows its usage.
   await change(group, 'lvchange', '--activate=y', `${name}/${thinPool}`);
   return readUsage(disks, (await report(group, 'lvs', fields, thinPool))[0]);
+}
+
+/** Adds the effect of each change to the recent listing of its pool. */
+function withRecentListings(devices: BlockDevices, clock: Clock): BlockDevices {
+  const listings = new RecentListings<DiskListing>(clock);
+  const add = (listing: DiskListing, disk: Disk): DiskListing => ({
+    ...listing,
+    disks: [...listing.disks, disk],
+  });
+  const drop = (listing: DiskListing, { id }: Disk): DiskListing => ({
+    ...listing,
+    disks: listing.disks.filter((disk) => disk.id !== id),
+  });
+  return {
+    ...devices,
+    list: (pool, signal, freshness = 'current') =>
+      listings.read(pool, freshness, () => devices.list(pool, signal)),
+    apply: (pool, ...rest) => listings.change(pool, () => devices.apply(pool, ...rest)),
+    create: (pool, ...rest) => listings.change(pool, () => devices.create(pool, ...rest), add),
+    clone: (pool, ...rest) => listings.change(pool, () => devices.clone(pool, ...rest), add),
+    rename: (pool, disk, name, signal) =>
+      listings.change(
+        pool,
+        () => devices.rename(pool, disk, name, signal),
+        (listing) => add(drop(listing, disk), { name, id: disk.id }),
+      ),
+    remove: (pool, disk, signal) =>
+      listings.change(
+        pool,
+        () => devices.remove(pool, disk, signal),
+        (listing) => drop(listing, disk),
+      ),
+  };
+}
+
+/** Each step checks the current state, so an interrupted attempt is resumed. Disks that an operator added are left alone. */
+async function growGroup(group: Group, sizeBytes: number): Promise<void> {
+  const { files, isOwn, name, pool, signal, thinPool } = group;
+  if (!isOwn || lieOn(pool.source) !== 'file') return;
+  await growFile(files, pool, sizeBytes, signal);
+  const { device } = await readOwnDisk(group);
+  await change(group, 'pvresize', device);
+  if (thinPool === undefined) return;
+  await growMetadata(group, thinPool);
+  if ((await readOwnDisk(group)).freeBytes > 0)
+    await change(group, 'lvextend', `${name}/${thinPool}`, device);
+}
+
+/** Grows the thin pool's metadata. This must precede growing the data, which takes all remaining space. */
+async function growMetadata(group: Group, thinPool: string): Promise<void> {
+  const { device, freeBytes } = await readOwnDisk(group);
+  const [thin] = await report(group, 'lvs', 'lv_size,lv_metadata_size,chunk_size,vg_extent_size', thinPool);
+  const read = (field: string): number => Number(thin?.[field]);
+  const chunks = (read('lv_size') + freeBytes) / read('chunk_size');
+  const lacking = Math.min(chunks * metadataBytesPerChunk, maxMetadataBytes) - read('lv_metadata_size');
+  const moreBytes = Math.ceil(lacking / read('vg_extent_size')) * read('vg_extent_size');
+  // Twice the space is needed, because LVM keeps a spare metadata volume of the same size.
+  if (moreBytes > 0 && 2 * moreBytes <= freeBytes)
+    await change(group, 'lvextend', `--poolmetadatasize=+${moreBytes}b`, `${group.name}/${thinPool}`, device);
+}
+
+async function readOwnDisk(group: Group): Promise<{ readonly device: string; readonly freeBytes: number }> {
+  const rows = await report(group, 'pvs', 'pv_name,pv_uuid,pv_free');
+  const { pv_name: device, pv_free: free } = rows.find((row) => row['pv_uuid'] === group.uuid) ?? {};
+  if (device !== undefined) return { device, freeBytes: Number(free) };
+  throw new HostError(
+    'NotFound',
+    `growing pool ${group.pool.name}: ${group.pool.source} is not in volume group ${group.name}`,
+  );
 }

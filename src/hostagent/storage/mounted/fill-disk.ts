@@ -1,14 +1,18 @@
-import { isHostError } from '../../exec/host-error.ts';
+import { join } from 'node:path';
+import { isHostError, HostError } from '../../exec/host-error.ts';
+import { feedCommand, readCommand } from '../../exec/stream-command.ts';
 import { maxIds, roundIdCount } from '../../id-map.ts';
+import { describeReceivingBlocks, describeSendingBlocks } from '../../transfer/sync-blocks.ts';
 import type { Disk } from '../block/block-devices.ts';
+import { copyMs } from '../content/copy-files.ts';
 import { nameImage, nameSnapshot } from '../content/tree-entries.ts';
 import { giveTo, readIds, readMark, sharedIds, workerOf } from '../content/tree-owners.ts';
 import { exceedsUsual, type Allowance } from '../content/tree-rights.ts';
+import { machineDiskFile } from '../content/unpack-disk.ts';
 import { unpackImage } from '../content/unpack-image.ts';
 import { findExcess, unpackWithinLimit } from '../content/unpack-limit.ts';
 import type { VolumeImage, VolumeOrigin } from '../driver.ts';
-import { copyToRawDisk, measureDiskFile } from '../raw/convert-disk.ts';
-import { roundRawBytes } from '../raw/raw-device.ts';
+import { roundRawBytes, findRawDevice } from '../raw/raw-device.ts';
 import { addRawDisk, canHoldRawDisks, exceedsRawLimit, growRawDisk, readRawBytes } from '../raw/raw-disks.ts';
 import { spaceBesideDisk, type DiskSpace } from '../space-for-disk.ts';
 import { nameScratch, nameSuccessor, subjectOf } from './disk-names.ts';
@@ -35,6 +39,15 @@ export interface Shape {
 type ImageOrigin = Extract<VolumeOrigin, { kind: 'image' }>;
 
 const beginScript = 'cd -- "$1" && chmod 700 . && rm -df lost+found';
+
+const measureScript = `
+cd -- "$1/rootfs" && du -sxB1 --exclude=./${machineDiskFile} . | cut -f 1 || exit
+[ -n "$(ls -A)" ] || echo 0
+exec find . -maxdepth 1 -name ${machineDiskFile} -type f -links 1 -printf '%s\\n'
+`;
+const copyScript = `
+exec find "$1/rootfs" -mindepth 1 -maxdepth 1 ! -name ${machineDiskFile} -exec cp -a -t "$2/rootfs" -- {} +
+`;
 
 export async function fillDisk(turn: Turn, name: string, from: VolumeOrigin, wanted: Shape): Promise<Disk> {
   const shape = { ...wanted, disk: wanted.disk && ((await canHoldRawDisks(turn)) ? wanted.disk : undefined) };
@@ -214,4 +227,28 @@ async function keep(turn: Turn, name: string, image: VolumeImage, isRaw: boolean
   }
   const kept = requireDisk(await look(turn), name);
   return (kept.raw !== undefined) === isRaw ? kept : undefined;
+}
+
+/** Returns the length of the disk file in a volume's directory, and the space that the other files take. */
+async function measureDiskFile({ files, signal }: PoolWork, directory: string): Promise<Required<DiskSpace>> {
+  const output = await files.run('sh', ['-c', measureScript, 'measure', directory], signal, copyMs);
+  const [spareBytes = 0, diskBytes] = output.trim().split('\n').map(Number);
+  if (diskBytes !== undefined) return { diskBytes, spareBytes };
+  throw new HostError(
+    'NotSupported',
+    'creating a disk: the image has none, so it is not one of a virtual machine or a block volume',
+  );
+}
+
+/** Copies an unused volume whose disk is a file into one with a new raw disk. Both are given by their directories. */
+async function copyToRawDisk(work: PoolWork, from: string, to: string): Promise<void> {
+  const { files, sessions, signal } = work;
+  const device = await findRawDevice(join(to, 'rootfs'));
+  await feedCommand(
+    sessions,
+    describeReceivingBlocks({ directory: to, storedAs: 0 }, device, true),
+    (output, until) => readCommand(sessions, describeSendingBlocks(from), until, output),
+    signal,
+  );
+  await files.run('sh', ['-c', copyScript, 'copy', from, to], signal, copyMs);
 }

@@ -1,13 +1,17 @@
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { Turns } from '../../../base/turns.ts';
+import { HostError } from '../../exec/host-error.ts';
 import type { ReportProgress } from '../../jobs.ts';
 import { nameSnapshot } from '../content/tree-entries.ts';
+import { giveTo } from '../content/tree-owners.ts';
 import type { PoolRef, StorageDriver, StorageStep } from '../driver.ts';
-import { joinVolume } from '../raw/join-volume.ts';
 import { withRawDisks } from '../raw/pair-disks.ts';
+import { exposeRawDevice } from '../raw/raw-device.ts';
 import { inTurn, inTurnAsFound } from './drafts.ts';
 import { closePool, deletePool, observePool, removeLeftovers } from './pool-steps.ts';
-import { directoryOf, look, requireDisk, type MountedTools, type PoolWork } from './pool-work.ts';
+import { directoryOf, look, requireDisk, type MountedTools, type PoolWork, type Turn } from './pool-work.ts';
 import { receiveDisk } from './receive-disk.ts';
 import { findPackingRights, packDisk, sendDisk } from './send-disk.ts';
 import { ensureSpace } from './sizes.ts';
@@ -66,4 +70,21 @@ function applyStep(work: PoolWork, step: StorageStep): Promise<void> {
   if (step.action === 'deletePool') return deletePool(work);
   if (step.action === 'removeLeftovers') return removeLeftovers(work);
   return applyVolumeStep(work, step);
+}
+
+/** Opens a volume's raw disk on the target of a live move. The file system is not mapped, because the source has it mounted. */
+async function joinVolume(turn: Turn, volume: string): Promise<string> {
+  const { files, fileSystems, ids, pool, signal } = turn;
+  const { raw } = requireDisk(turn, volume);
+  if (raw === undefined || fileSystems.join === undefined)
+    throw new HostError(
+      'NotSupported',
+      `joining ${volume} in pool ${pool.name}: only a raw disk in a shared pool can be open on two members`,
+    );
+  const directory = directoryOf(turn, volume);
+  // The mount point records that the disk may be mapped, and its owner is the user that QEMU runs as.
+  await mkdir(directory, { recursive: true, mode: 0o711 });
+  await giveTo(files, await ids.take(volume), directory, signal);
+  await exposeRawDevice(directory, await fileSystems.join(pool, raw, signal));
+  return join(directory, 'rootfs');
 }

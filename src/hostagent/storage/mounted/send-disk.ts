@@ -1,19 +1,24 @@
 import { join } from 'node:path';
+import { pipeline, Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { createGzip } from 'node:zlib';
+import { describeFile } from '../../../base/tar/entry.ts';
+import { formatHeaders } from '../../../base/tar/format-headers.ts';
 import { HostError } from '../../exec/host-error.ts';
+import type { SessionRunner } from '../../exec/session.ts';
 import { readCommand, type StreamedCommand } from '../../exec/stream-command.ts';
 import { answerFilesCall } from '../../transfer/send-tree.ts';
-import { findDiskScript, readFoundDisk } from '../../transfer/sync-blocks.ts';
+import { findDiskScript, readFoundDisk, blocksProgram } from '../../transfer/sync-blocks.ts';
 import { nameSent } from '../../transfer/transfer-entries.ts';
 import type { VolumeOffer } from '../../transfer/volume-transfer.ts';
 import { auditTree } from '../content/audit-tree.ts';
 import { packTree } from '../content/pack-tree.ts';
 import { nameSnapshot, parseSnapshot } from '../content/tree-entries.ts';
-import { readOwned } from '../content/tree-owners.ts';
 import type { Rights } from '../content/tree-needs.ts';
+import { readOwned } from '../content/tree-owners.ts';
 import { equipReader, rightsFor } from '../content/tree-rights.ts';
 import { machineDiskFile } from '../content/unpack-disk.ts';
 import type { Packing, Sending, SnapshotRef } from '../driver.ts';
-import { packRawDisk } from '../raw/pack-raw-disk.ts';
 import { findRawDevice, ownerOfRawDisk } from '../raw/raw-device.ts';
 import { subjectOf } from './disk-names.ts';
 import { formatWithRawDisk, type StreamCall } from './disk-streams.ts';
@@ -37,7 +42,7 @@ export async function* sendDisk(work: PoolWork, { volume, call, input }: Sending
   else yield* answerFilesCall(work, { pool: work.pool, directory: read.directory, call, input }, signal);
 }
 
-/** Separate from `packDisk`, because an error in the middle of a download reaches the client without its message. */
+/** Returns the privileges that packing needs. Separate from `packDisk`, whose errors reach the client without their message. */
 export async function findPackingRights(work: PoolWork, snapshot: SnapshotRef): Promise<Rights> {
   await using read = await borrow(work, nameSnapshot(snapshot));
   return rightsFor(
@@ -130,4 +135,33 @@ function borrow(
     if (!isInUse) readers.set(directory, (readers.get(directory) ?? 0) + 1);
     return { directory, turn, [Symbol.asyncDispose]: isInUse ? () => Promise.resolve() : giveBack };
   });
+}
+
+/** Packs an idle device as a tar entry for a sparse `root.img`. The map precedes the data, so the device is read twice. */
+function packRawDisk(
+  sessions: SessionRunner,
+  device: string,
+  packing: Packing,
+  signal: AbortSignal,
+): AsyncIterable<Buffer> {
+  const run = (verb: string, input?: Readable): AsyncIterable<Buffer> =>
+    readCommand(
+      sessions,
+      { program: blocksProgram, args: [verb, device], doing: `packing ${device}` },
+      signal,
+      input,
+    );
+  async function* read(): AsyncGenerator<Buffer> {
+    const [size, ...lines] = (await text(run('map'))).trimEnd().split('\n');
+    const extents = lines.map((line) => {
+      const [at = 0, lengthBytes = 0] = line.split(' ').map(Number);
+      return { at, lengthBytes };
+    });
+    // GNU tar warns about the time 0.
+    yield formatHeaders({ ...describeFile(machineDiskFile, Number(size), []), mtime: '1' }, extents);
+    yield* run('read', Readable.from([Buffer.from(lines.join('\n'))]));
+  }
+  if (packing !== 'gzip') return read();
+  // An error on either side destroys the stream that is returned, so its reader gets it.
+  return pipeline(read(), createGzip({ level: 1 }), () => undefined);
 }

@@ -13,7 +13,7 @@ import { attach, unmount } from './mounts.ts';
 import { findDisk, directoryOf, look, requireDisk, type PoolWork, type Turn } from './pool-work.ts';
 import { nameSuccessor } from './disk-names.ts';
 
-/** The disk must be mounted. */
+/** Measures a disk, which must be mounted. */
 export async function readShape(work: PoolWork, disk: Disk): Promise<Required<Shape>> {
   const {
     fileSystems: { capacity },

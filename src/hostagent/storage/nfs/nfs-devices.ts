@@ -101,7 +101,7 @@ async function rename(work: NfsWork, disk: Disk, name: string): Promise<void> {
   await move(work, disk, name);
 }
 
-/** Holds the disk's locks during the rename. A move to its own name only checks that the disk is free. */
+/** Renames a disk while holding its NFS locks. Renaming a disk to its own name only checks that it is not locked. */
 async function move(work: NfsWork, disk: Disk, name: string): Promise<void> {
   await work
     .access(['rename', work.pathOf(disk.name), work.pathOf(name)])

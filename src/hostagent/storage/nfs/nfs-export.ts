@@ -64,7 +64,7 @@ export async function mountExport(tools: NfsTools): Promise<void> {
         mountMs,
       )
       .catch((error: unknown) => explainMount(source, error));
-    // The server and /etc/nfsmount.conf also affect the options.
+    // Check the effective mount options, because the server and /etc/nfsmount.conf also affect them.
     const unsafe = findUnsafeOption((await findMount(tools))?.options ?? []);
     if (unsafe !== undefined)
       throw new HostError(
@@ -81,7 +81,7 @@ export async function mountExport(tools: NfsTools): Promise<void> {
 export async function unmountExport(tools: NfsTools): Promise<void> {
   const { files, mountPoint, signal } = tools;
   const mount = await findMount(tools);
-  // These flags keep umount from asking the server.
+  // The flags keep umount from contacting the NFS server.
   const flags = ['--lazy', '--no-canonicalize', '--internal-only'];
   if (mount !== undefined) await files.run('umount', [...flags, '--', mount.directory], signal, mountMs);
   for (const directory of [mountPoint, dirname(mountPoint)]) await rmdir(directory).catch(() => undefined);
@@ -103,7 +103,7 @@ async function findMount({ mountPoint }: NfsTools) {
   return (await readMounts()).findLast((mount) => mount.directory === directory);
 }
 
-/** A mount becomes stale when, for example, the export is recreated on the server. */
+/** Whether the mount is stale, as after the export was recreated on the server. */
 function isStale({ access, mountPoint }: NfsTools): Promise<boolean> {
   return access(['run', 'stat', '--cached=never', '--', mountPoint], probeMs).then(
     () => false,

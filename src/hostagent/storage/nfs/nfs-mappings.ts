@@ -17,7 +17,7 @@ const takeoverSeconds = 150;
 /** Written before the disk is opened, so that an interrupted mapping can be undone. */
 interface MappingRecord {
   readonly disk: Disk;
-  /** The suffix of its FUSE file, by which the loop device is found. It differs from that of any earlier mapping. */
+  /** The suffix of the mapping's FUSE file, by which the loop device is found. It differs from that of any earlier mapping. */
   readonly suffix: string;
   readonly isReady?: true;
 }
@@ -62,7 +62,7 @@ export class NfsMappings {
     await this.#records.remove(keyOf(tools, disk));
   }
 
-  /** Goes through the locked file, so a member that has lost the disk cannot truncate it. */
+  /** Resizes the disk through its locked file, so that a member that has lost the lock cannot truncate it. */
   async resize(tools: NfsTools, disk: Disk, sizeBytes: number): Promise<void> {
     const { files, signal } = tools;
     await this.map(tools, disk, { role: 'holder', isTakeover: false });
@@ -174,7 +174,7 @@ async function isServing(place: string): Promise<boolean> {
   return pid !== '' && (await readText(`/proc/${pid}/cmdline`)).includes(`\0${place}\0`);
 }
 
-/** The name of a disk may be too long for a file. */
+/** Returns the mapping's file name. The disk's name is hashed, because it may be too long for a file name. */
 function keyOf({ pool }: NfsTools, { name }: Disk): string {
   return `${pool.uid}.${sha256Hex(name).slice(0, 24)}`;
 }

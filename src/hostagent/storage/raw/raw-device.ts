@@ -7,7 +7,7 @@ import { imagePrefix } from '../content/tree-entries.ts';
 
 // The suffix of raw disks. A volume's name ends with a hash, so it never ends with this suffix.
 const suffix = '.raw';
-// Outside every pool: tenants cannot write here, a hung disk cannot block a lookup, and no link outlives a boot.
+// The links to raw disks lie outside every pool: tenants cannot write here, a hung disk blocks no lookup, a boot clears them.
 const linksDirectory = '/run/muster-raw-disks';
 
 /**
@@ -59,7 +59,7 @@ export function withholdRawDevice(directory: string): Promise<void> {
   return exposeRawDevice(directory, join(linksDirectory, 'not-attached'));
 }
 
-/** Call it before the device is unmapped, because its path may then be reused for another disk. */
+/** Removes the link to the device. Call it before unmapping, because the device's path may then be reused for another disk. */
 export async function hideRawDevice(directory: string): Promise<void> {
   await rm(linkOf(directory), { force: true });
 }

@@ -67,7 +67,7 @@ export function resizeRawDisk(work: PoolWork, raw: Disk, diskBytes: number): Pro
   return devicesOf(work).resize(work.pool, raw, roundRawBytes(diskBytes), work.signal);
 }
 
-/** Works while the disk is in use. Returns its previous size. */
+/** Grows the raw disk, even while it is in use. Returns its previous size. */
 export async function growRawDisk(work: PoolWork, raw: Disk, diskBytes: number): Promise<number> {
   const hadBytes = await readRawBytes(work, raw);
   if (hadBytes < diskBytes) await resizeRawDisk(work, raw, diskBytes);

@@ -16,8 +16,8 @@ interface Mounter {
 }
 
 /**
- * Call it before a pool is mounted. An NFS server takes two clients with one host name for one that keeps rebooting, and so
- * drops the locks of the first as soon as the second connects.
+ * Throws if another member has this host name. Call it before a pool is mounted: an NFS server mistakes two clients with one host
+ * name for a single client that keeps rebooting, and drops the first one's locks as soon as the second connects.
  */
 export async function requireUniqueHostname(
   { clusterApi, memberName }: Pick<AgentTools, 'clusterApi' | 'memberName'>,
@@ -41,9 +41,9 @@ export function findHostnameObstacle(
     .map((one) => one.metadata.name);
   const hasPool = (name: string): boolean =>
     pool.status?.members?.some((part) => part.name === name && part.state === 'Created') === true;
-  // A member that already has the pool ignores a namesake that was refused, so that it can remount after a reboot.
+  // A member that already has the pool ignores a refused member with the same host name, so that it can remount after a reboot.
   const twin = named.find((name) => name !== self.name && (!self.isKnown || hasPool(name)));
-  // Renaming the twin would not help: Linux keeps its name towards the server until the export is unmounted.
+  // Renaming the other host would not help: Linux keeps sending its old host name until the export is unmounted.
   if (twin !== undefined)
     return `members ${self.name} and ${twin} both have the host name ${self.hostname}, so the server would drop their locks; change that of ${self.name} with "hostnamectl set-hostname"`;
   // A member waits until its own host name is published, so of two that start together, at least one sees the other.

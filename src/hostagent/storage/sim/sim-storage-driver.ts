@@ -1,16 +1,23 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, dirname, relative } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { gzipSync } from 'node:zlib';
+import { gzipSync, gunzipSync } from 'node:zlib';
 import type { Clock } from '../../../base/clock.ts';
+import { packTexts, parseTar } from '../../../base/tar/plain-files.ts';
 import { HostError } from '../../exec/host-error.ts';
 import type { ForeignOrigin, Reception, VolumeSource } from '../../transfer/volume-transfer.ts';
 import { describeEntries, nameSnapshot } from '../content/tree-entries.ts';
-import type { PoolObservation, PoolRef, StorageDriver, StorageStep, VolumeOrigin } from '../driver.ts';
+import type {
+  PoolObservation,
+  PoolRef,
+  StorageDriver,
+  StorageStep,
+  VolumeOrigin,
+  VolumeImage,
+} from '../driver.ts';
 import { volumesOf } from '../pool-files.ts';
 import { markFile } from './migrate-sim-pools.ts';
-import { packFiles, readFiles, readImage, unpackFiles, writeFiles, type SimFiles } from './sim-files.ts';
 
 /** The file in a volume of a shared pool that names the member which has attached the volume. */
 const holderFile = 'holder';
@@ -21,6 +28,9 @@ const stallFile = '.stalled';
  * happen midway.
  */
 const copyMs = 30;
+
+/** The content of a simulated volume or snapshot: a few small text files, by their paths. */
+type SimFiles = ReadonlyMap<string, string>;
 
 /**
  * Simulated pools, with the layout of a `dir` pool. Each change is synchronous, and therefore atomic. A `ceph` pool is shared by
@@ -226,4 +236,40 @@ function remove(pool: PoolRef, entries: readonly string[]): void {
 
 function readText(directory: string, name: string): string | undefined {
   return existsSync(join(directory, name)) ? readFileSync(join(directory, name), 'utf8') : undefined;
+}
+
+function readFiles(entry: string): SimFiles {
+  const rootfs = join(entry, 'rootfs');
+  const files = readdirSync(rootfs, { recursive: true, withFileTypes: true })
+    .filter((one) => one.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name));
+  return new Map(files.toSorted().map((file) => [relative(rootfs, file), readFileSync(file, 'utf8')]));
+}
+
+/** Creates the entry, or replaces its content. */
+function writeFiles(entry: string, files: SimFiles): void {
+  const rootfs = join(entry, 'rootfs');
+  rmSync(rootfs, { recursive: true, force: true });
+  mkdirSync(rootfs, { recursive: true });
+  for (const [name, text] of files) {
+    mkdirSync(dirname(join(rootfs, name)), { recursive: true });
+    writeFileSync(join(rootfs, name), text);
+  }
+}
+
+function packFiles(files: SimFiles): Buffer {
+  return packTexts(files, 0);
+}
+
+export function unpackFiles(archive: Buffer): SimFiles {
+  // A member of release 0.3 sends an empty archive.
+  if (archive.length === 0) return new Map();
+  return new Map(Array.from(parseTar(archive), ([name, bytes]) => [name, bytes.toString()]));
+}
+
+/** Reads an archive that a simulated pool has packed. A real system image gives an empty volume, because nothing runs it. */
+function readImage({ path, compression, isBare }: VolumeImage): SimFiles {
+  if (!existsSync(path)) throw new HostError('NotFound', 'creating a volume: there is no such image');
+  if (isBare !== true || (compression !== 'gzip' && compression !== 'none')) return new Map();
+  return unpackFiles(compression === 'gzip' ? gunzipSync(readFileSync(path)) : readFileSync(path));
 }

@@ -29,14 +29,14 @@ export function predictChange(datasets: readonly Dataset[], args: DatasetChange)
         ...(quota !== undefined && one.path === path && { hasQuota: quota !== 'none' }),
       }));
     case 'destroy':
-      // With `@%`, all snapshots of the dataset.
+      // A path that ends in `@%` stands for all snapshots of the dataset.
       return datasets.filter((one) => one.path !== path && one.path.replace(/@.*/, '@%') !== path);
     case 'promote':
       return promote(datasets, path);
   }
 }
 
-/** The clone takes over its origin and all older snapshots, and their former owner becomes its clone. */
+/** Models `zfs promote`: the clone takes over its origin and all older snapshots, and their former owner becomes its clone. */
 function promote(datasets: readonly Dataset[], path: string): readonly Dataset[] {
   const { disk, origin = '' } = datasets.find((one) => one.path === path) ?? {};
   const former = datasets.find((one) => one.path === fileSystemOf(origin));

@@ -1,9 +1,12 @@
 import { join } from 'node:path';
+import { parseBytes } from '../../../api/formats/quantity.ts';
 import { Turns } from '../../../base/turns.ts';
-import { isHostError } from '../../exec/host-error.ts';
-import type { BlockDevices } from '../block/block-devices.ts';
+import { isHostError, HostError } from '../../exec/host-error.ts';
+import type { BlockDevices, Disk } from '../block/block-devices.ts';
 import { createBlockDriver } from '../block/block-driver.ts';
 import { RecentListings } from '../block/recent-listings.ts';
+import { requireIdle } from '../block/require-idle.ts';
+import { diskProgram } from '../disk-program.ts';
 import type { PoolRef, StorageDriver } from '../driver.ts';
 import type { FileSystems } from '../mounted/file-systems.ts';
 import { createMountedDriver } from '../mounted/mounted-driver.ts';
@@ -22,11 +25,13 @@ import {
 } from './zfs-disks.ts';
 import { createPool, deletePool, growPool, measurePool, openPool } from './zfs-pools.ts';
 import { describeSending, receiveStream } from './zfs-streams.ts';
-import { change, changeMs } from './zfs-tools.ts';
-import { createZvol, requireDevice, requireZvolUnused } from './zvols.ts';
+import { change, changeMs, type ZfsWork } from './zfs-tools.ts';
 
 type ZfsDriverDeps = Omit<MountedTools, 'fileSystems'>;
 type BeginWork = (pool: PoolRef, signal: AbortSignal) => DiskWork;
+
+// How long to wait for a device. After an import or a receive, ZFS creates devices in the background.
+const appearSeconds = 30;
 
 /**
  * Each volume, snapshot and image is a dataset, and copies are clones. So any snapshot can be restored without
@@ -125,4 +130,31 @@ function createCommon(
       receive: (pool, name, part, signal) => receiveStream(on(pool, signal), sessions, name, part),
     },
   };
+}
+
+/** The zvol is sparse, because its clones cannot reserve space either. */
+function createZvol(work: DiskWork, name: string, sizeBytes: number): Promise<Disk> {
+  const { blockMode, recordSize } = work.pool.settings?.zfs ?? {};
+  // Use the record size only in block mode: a size that suits files would turn each small write of a guest into a large one.
+  const blocks = recordSize === undefined || blockMode !== true ? [] : ['-b', `${parseBytes(recordSize)}`];
+  return createDisk(work, name, ['-s', '-V', `${sizeBytes}`, ...blocks]);
+}
+
+/** Returns the zvol's device. No mapping is needed, because a zvol has its device for as long as it exists. */
+async function requireDevice(work: ZfsWork, { id, name }: Disk): Promise<string> {
+  const device = await findDevice(work, id, appearSeconds);
+  if (device !== '') return device;
+  throw new HostError(
+    'Unavailable',
+    `opening ${name}: ZFS created no device for ${id}; "zfs get volmode" must show dev`,
+  );
+}
+
+async function requireZvolUnused(work: ZfsWork, { id, name }: Disk): Promise<void> {
+  const device = await findDevice(work, id, 0);
+  if (device !== '') await requireIdle(work, name, device);
+}
+
+async function findDevice({ files, signal }: ZfsWork, id: string, seconds: number): Promise<string> {
+  return (await files.run(diskProgram, ['zvol', id, `${seconds}`], signal, changeMs)).trim();
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { InstanceSpec, InstanceStatusExit } from '../../../../src/api/generated/instance.ts';
 import { exitAnnotation, shouldRun } from '../../../../src/api/instance/should-run.ts';
-import { decideExit, type ExitFacts } from '../../../../src/hostagent/instance/start/decide-exit.ts';
+import { decideExit, type ExitFacts } from '../../../../src/hostagent/instance/start/decide-lifecycle.ts';
 
 interface Case extends Partial<ExitFacts> {
   readonly before?: InstanceStatusExit;

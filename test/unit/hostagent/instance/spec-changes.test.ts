@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readSpec } from '../../../../src/hostagent/instance/backend/earlier-spec.ts';
+import { readSpec } from '../../../../src/hostagent/instance/lxc/lxc-state.ts';
 import type { InstanceSpec } from '../../../../src/hostagent/instance/driver.ts';
 import { findChanges } from '../../../../src/hostagent/instance/spec/spec-changes.ts';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { chooseLink } from '../../../../src/hostagent/virtual-address/choose-link.ts';
+import { chooseLink } from '../../../../src/hostagent/virtual-address/virtual-address-agent.ts';
 import { renderKeepalived } from '../../../../src/hostagent/virtual-address/keepalived-config.ts';
 import { parseLinks } from '../../../../src/hostagent/virtual-address/keepalived-driver.ts';
 

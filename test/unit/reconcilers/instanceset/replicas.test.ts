@@ -3,7 +3,7 @@ import { apiError } from '../../../../src/api/api-error.ts';
 import type { InstanceSetSpec } from '../../../../src/api/generated/instance-set.ts';
 import { hashTemplate } from '../../../../src/api/instance/instance-set.ts';
 import { replicas, type ReplicasDeps } from '../../../../src/reconcilers/instanceset/replicas.ts';
-import { recordRevisions } from '../../../../src/reconcilers/instanceset/revisions.ts';
+import { recordRevisions } from '../../../../src/reconcilers/instanceset/plan-step.ts';
 import { buildCondition, runStep } from '../../../support/build-objects.ts';
 import { buildReplicas, buildSet } from '../../../support/controllers/instance-sets.ts';
 
@@ -127,7 +127,7 @@ describe('reconcilers/instanceset/replicas, of three', () => {
   });
 });
 
-describe('reconcilers/instanceset/revisions', () => {
+describe('reconcilers/instanceset/plan-step: revisions', () => {
   function record(descriptions: readonly string[], revisionHistoryLimit: number): readonly number[] {
     let { revisions } = buildSet().status;
     for (const description of descriptions)

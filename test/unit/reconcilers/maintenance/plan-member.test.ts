@@ -232,7 +232,7 @@ describe('reconcilers/maintenance/return: what is taken back', () => {
   }
 });
 
-describe('reconcilers/maintenance/boot-turn', () => {
+describe('reconcilers/maintenance/plan-member: boot order', () => {
   type Status = NonNullable<Instance['status']>;
   const stopping = { spec: { evacuated: true, evacuation: { mode: 'stop' } } } as const;
   const started = (time: string): Status => ({ startedAt: `2026-01-01T${time}Z` });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Member } from '../../../../src/api/generated/member.ts';
 import type { Network } from '../../../../src/api/generated/network.ts';
-import { awaitsNode } from '../../../../src/hostagent/network/evaluate-node.ts';
+import { awaitsNode } from '../../../../src/hostagent/network/network-agent.ts';
 import { Claims } from '../../../../src/reconcilers/network/claims.ts';
 import { joined } from '../../../../src/reconcilers/network/joined.ts';
 import { peering } from '../../../../src/reconcilers/network/peering.ts';

@@ -20,7 +20,7 @@ function decide(desired: PlacementRequest, status: InstanceStatus = {}, name = '
   return place.kind === 'found' ? place.member : place.message;
 }
 
-describe('reconcilers/placement/stray-filter', () => {
+describe('reconcilers/placement/place: strays', () => {
   const toB = { reason: 'move', member: 'b' } as const;
   const failed = { reason: 'Requested', result: 'Failed', endedAt: '2026-01-01T00:00:00Z' } as const;
 

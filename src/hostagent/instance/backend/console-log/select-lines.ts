@@ -1,14 +1,14 @@
 import type { LogOptions } from '../../driver.ts';
 import type { Mark } from './marks.ts';
 
-/** The end of a console log: from `offset` up to the last mark. */
+/** The tail of a console log, from `offset` up to the last mark. A mark records the log's size at a point in time. */
 export interface Excerpt {
   readonly offset: number;
   readonly bytes: Buffer;
   readonly marks: readonly Mark[];
 }
 
-/** Consecutive lines with one time. */
+/** Consecutive log lines that have the same timestamp. */
 export interface TimedBytes {
   readonly atMs: number;
   readonly bytes: Buffer;

@@ -2,7 +2,7 @@ import { olderCloudInitKeys } from '../../../../api/instance/config-keys.ts';
 import type { GuestData } from '../../driver.ts';
 
 export interface GuestView {
-  /** Undefined once the setting has been turned off. */
+  /** The data that the guest socket serves. Undefined once the socket has been turned off in the instance's spec. */
   readonly data: GuestData | undefined;
   /** The cloud-init seed of this run, by file name. */
   readonly seed: Readonly<Record<string, string>>;

@@ -24,7 +24,7 @@ export class GuestSockets {
 
   follow(signal: AbortSignal): void {
     const { states } = this.#deps;
-    // After a failure the guest's connections are refused, and the next change of its state tries again.
+    // Errors are ignored: the guest's connections are then refused, and the container's next state change retries.
     const update = (name: string): void => void this.update(name).catch(() => undefined);
     const unsubscribe = states.subscribe(update);
     this.#isStopped = false;

@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import { join } from 'node:path';
-import { isJsonObject } from '../../../../base/json-object.ts';
+import { isJsonObject, asObject } from '../../../../base/json-object.ts';
 import type { DriveSpec } from '../../../device/driver.ts';
 import { formatFlags } from '../../../exec/format-flags.ts';
 import { HostError } from '../../../exec/host-error.ts';
@@ -11,9 +11,9 @@ import { canUseIoUring } from '../can-use-io-uring.ts';
 import { ignoreRefusal } from '../change-machine.ts';
 import { isVersion1 } from '../hardware/version.ts';
 import type { MachineTools } from '../machine-tools.ts';
+import type { Monitor } from '../monitor.ts';
 import { bootIndexOf, countSataBays } from './bays.ts';
 import { awaitRelease, isPlugged, removeDevice, toQemuId, type Plugging } from './plugging.ts';
-import { ejectCd, findSataDrive, insertCd } from './sata-media.ts';
 
 /** A raw file or a block device of this host. QEMU gets it as a descriptor, so neither its path nor its owner matters. */
 interface Drive extends Partial<DriveSpec> {
@@ -126,4 +126,37 @@ async function readBytes(
   const nodes = await monitor.list('query-named-block-nodes', { flat: true }, signal);
   const image = nodes.find((node) => node['node-name'] === id)?.['image'];
   return isJsonObject(image) ? Number(image['virtual-size']) : undefined;
+}
+
+/** Returns the SATA drive that has this block node as its CD. */
+async function findSataDrive(
+  monitor: Monitor,
+  node: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const drives = await monitor.list('query-block', {}, signal);
+  const { qdev } = drives.find(({ inserted }) => asObject(inserted)['node-name'] === node) ?? {};
+  return typeof qdev === 'string' && /^cd\d$/.test(qdev) ? qdev : undefined;
+}
+
+async function insertCd(
+  monitor: Monitor,
+  { node, port, bootIndex }: { readonly node: string; readonly port: number; readonly bootIndex: number },
+  signal: AbortSignal,
+): Promise<void> {
+  const id = `cd${port}`;
+  await ejectCd(monitor, id, signal);
+  await setBootIndex(monitor, id, bootIndex, signal);
+  await monitor.ask('blockdev-insert-medium', { id, 'node-name': node }, signal);
+  await monitor.ask('blockdev-close-tray', { id }, signal);
+}
+
+/** Ejects the CD even if the guest has locked the tray. */
+async function ejectCd(monitor: Monitor, id: string, signal: AbortSignal): Promise<void> {
+  await setBootIndex(monitor, id, -1, signal);
+  await monitor.ask('eject', { id, force: true }, signal);
+}
+
+async function setBootIndex(monitor: Monitor, id: string, value: number, signal: AbortSignal): Promise<void> {
+  await monitor.ask('qom-set', { path: `/machine/peripheral/${id}`, property: 'bootindex', value }, signal);
 }

@@ -6,10 +6,10 @@ import { HostError } from '../../../exec/host-error.ts';
 import type { Session } from '../../../exec/session.ts';
 import { hasListener } from '../../backend/has-listener.ts';
 import { usualEnvironment } from '../../backend/usual-environment.ts';
+import type { InstanceUsage } from '../../driver.ts';
 import { connectIn } from '../connect-in.ts';
 import { GuestLink } from './guest-link.ts';
 import { GuestSession, type GuestProgram } from './guest-session.ts';
-import { parseGuestUsage, type GuestUsage } from './parse-guest-usage.ts';
 
 const greetingMs = 8_000;
 // The timeout for an agent that has responded before. It is long, because the guest may only be busy.
@@ -25,6 +25,8 @@ const usageMs = 1_000;
 const freezeMs = 20_000;
 // Reading a socket table stops at this size. Listening sockets come first in the kernel's tables.
 const maxTableBytes = 256 * 1024;
+
+type GuestUsage = Pick<InstanceUsage, 'memoryBytes' | 'memoryLimitBytes' | 'processCount'>;
 
 /** The client for Muster's guest agent in one VM, which may not have one. */
 export class GuestAgent {
@@ -194,4 +196,16 @@ async function readStart(link: GuestLink, path: string, signal: AbortSignal): Pr
   session.stdin.destroy();
   // Strips the header with the file's attributes.
   return text.slice(text.indexOf('\0') + 1);
+}
+
+/**
+ * Parses a guest's /proc/meminfo and /proc/loadavg. Returns undefined for values that are impossible for a VM of that size.
+ */
+export function parseGuestUsage(meminfo: string, loadavg: string, sizeBytes: number): GuestUsage | undefined {
+  const read = (name: string): number =>
+    1024 * Number(new RegExp(`^${name}: +(\\d{1,12}) kB$`, 'm').exec(meminfo)?.[1]);
+  const [total, available] = [read('MemTotal'), read('MemAvailable')];
+  const processCount = Number(/\/(\d{1,7}) /.exec(loadavg)?.[1]);
+  const isPossible = available < total && total <= sizeBytes && processCount > 0;
+  return isPossible ? { memoryBytes: total - available, memoryLimitBytes: total, processCount } : undefined;
 }

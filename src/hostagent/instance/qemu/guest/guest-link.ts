@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import type { Clock } from '../../../../base/clock.ts';
 import { HostError } from '../../../exec/host-error.ts';
 
-/** One session or query. */
+/** Receives the guest agent's messages for one session or query. */
 export interface GuestListener {
   /** Returns false for a message that violates the protocol. */
   hear(type: string, bytes: Buffer): boolean;
@@ -15,7 +15,7 @@ export interface GuestChannel {
   close(): void;
 }
 
-// These must match `native/muster-guest/guest.h`.
+// The size limits must match those in `native/muster-guest/guest.h`.
 export const chunkBytes = 49_152;
 export const messageBytes = 4 * chunkBytes;
 

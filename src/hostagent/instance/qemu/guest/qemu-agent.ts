@@ -1,11 +1,13 @@
+import { randomInt } from 'node:crypto';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
+import { isJsonObject } from '../../../../base/json-object.ts';
 import { orAborted } from '../../../../base/or-aborted.ts';
 import { oneAtATime } from '../../../../base/turns.ts';
+import { HostError } from '../../../exec/host-error.ts';
 import { connectIn } from '../connect-in.ts';
 import type { MachineTools } from '../machine-tools.ts';
-import { askQemuAgent } from './ask-qemu-agent.ts';
 import { toAddressLines } from './machine-addresses.ts';
 
 const answerMs = 20_000;
@@ -14,6 +16,10 @@ const addressesMs = 300;
 
 /** Returns undefined if no process in the guest has the port open. */
 type Connect = (signal: AbortSignal) => Promise<Duplex | undefined>;
+
+const maxBytes = 256 * 1024;
+// The whole buffer is searched after each chunk, which a guest could exploit by sending one byte at a time.
+const maxChunks = 256;
 
 export async function connectQemuAgent(
   { home, monitor }: MachineTools,
@@ -104,4 +110,32 @@ export class QemuAgent {
     };
     return await this.#inOrder(() => work(ask));
   }
+}
+
+/**
+ * Sends one command to qemu-guest-agent, and then closes the connection. The port may hold the rest of an
+ * earlier exchange, and buffers unread data, so the command is sent only after the agent has echoed a random ID.
+ * The byte 0xff resets both sides.
+ */
+export async function askQemuAgent(socket: Duplex, execute: string): Promise<unknown> {
+  const id = randomInt(2 ** 31);
+  const echo = new RegExp(`\xff\\{"return": ?${id}\\}\r?\n`);
+  let [text, chunkCount, isSent] = ['', 0, false];
+  socket.write(`\xff${JSON.stringify({ execute: 'guest-sync-delimited', arguments: { id } })}\n`, 'latin1');
+  for await (const chunk of socket as AsyncIterable<Buffer>) {
+    text += chunk.toString('latin1');
+    if (text.length > maxBytes || (chunkCount += 1) > maxChunks) break;
+    const [, rest] = text.split(echo, 2);
+    if (rest === undefined) continue;
+    if (!isSent) socket.write(`${JSON.stringify({ execute })}\n`);
+    isSent = true;
+    if (!rest.includes('\n')) continue;
+    const answer: unknown = JSON.parse(rest.slice(0, rest.indexOf('\n')));
+    if (isJsonObject(answer) && 'return' in answer) return answer['return'];
+    break;
+  }
+  throw new HostError(
+    'Unavailable',
+    `asking qemu-guest-agent for ${execute}: it refused, or did not respond`,
+  );
 }

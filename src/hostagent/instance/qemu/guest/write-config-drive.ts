@@ -92,7 +92,7 @@ export async function writeIso(
 ): Promise<void> {
   const args = ['-quiet', '-volid', label, '-joliet', '-rational-rock', '-graft-points', '-output', file];
   await commands.run({ program: 'genisoimage', args: [...args, ...sources] }, signal);
-  // The jailed QEMU must be able to read it. Only root can enter the directory.
+  // The file is world-readable so that the jailed QEMU can read it. Only root can enter its directory.
   await chmod(file, 0o644);
 }
 

@@ -58,7 +58,7 @@ export function describeFixedDevices(spec: InstanceSpec): readonly string[] {
 const loaderMedia = [
   ...['-fsdev', `local,id=loader,path=/${guestFiles.loaderShare},security_model=none,readonly=on`],
   ...['-device', 'virtio-9p-pci,bus=port0,fsdev=loader,mount_tag=config'],
-  // These come after the attached drives, so that those keep the first device names.
+  // The loaders' CDs come after the attached drives, so that the drives keep the first device names.
   ...loaderSerials.flatMap((serial, index) => [
     ...['-drive', `if=none,id=${serial},format=raw,readonly=on,file=/${guestFiles.loaderCd}`],
     '-device',

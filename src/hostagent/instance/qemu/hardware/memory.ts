@@ -10,12 +10,15 @@ export interface MemorySettings {
   readonly addedMib?: readonly number[] | undefined;
 }
 
-/** Returns bytes. Under TCG, QEMU before 9.0 loses writes in a live move if the size is a multiple of 256 KiB: see ADR 100. */
+/**
+ * Returns the size of main memory in bytes. Under emulation (TCG) it is padded, because QEMU before 9.0 loses writes in a live
+ * move if the size is a multiple of 256 KiB: see ADR 100.
+ */
 export function sizeMainMemory(mib: number, accelerator: Accelerator): number {
   return mib * mebibyte + (accelerator === 'tcg' ? 8192 : 0);
 }
 
-/** Shared, because virtiofsd works in the guest's memory, and a directory can be added at any time. */
+/** Describes a memory backend. It is shared memory, because virtiofsd needs that, and a directory can be attached at any time. */
 export function describeBackend(machine: InstanceSpec['machine'], id: string, size: number): object {
   const pages = machine?.hasHugePages === true ? { hugetlb: true } : {};
   return { 'qom-type': 'memory-backend-memfd', id, size, share: true, ...pages };

@@ -121,7 +121,7 @@ export function findMisfit(
  */
 export function parseLayout(text: string): Layout | undefined {
   const { uid, hardware, features, slots, addedMib, diskBytes, cpuModel, hotplugMib, drives, ...rest } =
-    parseFields(text);
+    asObject(parseJson(text));
   const cpu = parseExpandedCpu(rest['cpu']);
   const width = parseAddressWidth(rest);
   const isWhole =
@@ -152,10 +152,6 @@ export function parseLayout(text: string): Layout | undefined {
         ...(hotplugMib === undefined ? {} : { hotplugMib }),
       }
     : undefined;
-}
-
-function parseFields(text: string): Readonly<Record<string, unknown>> {
-  return asObject(parseJson(text));
 }
 
 function isWord(value: unknown): value is string {

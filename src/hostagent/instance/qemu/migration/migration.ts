@@ -13,7 +13,7 @@ export const lookMs = 20;
 const bytesPerSecond = 100 * 1024 ** 3;
 // QEMU's downtime limit. The handover adds to the pause.
 const pauseMs = 100;
-// The guest is paused during this wait.
+// The polling interval at the end of a migration. It is short, because the guest is paused meanwhile.
 const lastLookMs = 3;
 
 /**

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
+import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import { orAborted } from '../../../../base/or-aborted.ts';
 import type { ReportProgress } from '../../../jobs.ts';
@@ -11,7 +12,6 @@ import { formatFrame, type Frame } from './live-frames.ts';
 import { awaitMigration, beginSending, lookMs, readMigration } from './migration.ts';
 import { endMirror, giveUpSending, startMirror } from './mirror.ts';
 import { takeBack } from './saved-memory.ts';
-import { SpeedLimit } from './speed-limit.ts';
 import { openWindow, type Window } from './window.ts';
 
 const longestMs = 12 * 3_600_000;
@@ -21,6 +21,33 @@ const pausing = 'it was paused, as migration.maxPauseMilliseconds requires';
 interface Sending extends LiveTarget {
   /** Called once the VM is paused and only a thaw can resume it, with the monotonic time by which the pause must end. */
   readonly onPaused: (dueMs: number) => void;
+}
+
+// Timers fire late, so up to this much lost time may be made up in a burst.
+const burstMs = 50;
+
+/** One rate limit for several streams. QEMU's limits are per stream, so they add up, and they also apply to a paused guest. */
+export class SpeedLimit {
+  readonly #clock: Clock;
+  #bytesPerSecond: number;
+  #freeAtMs = -Infinity;
+
+  constructor(clock: Clock, bytesPerSecond: number) {
+    this.#clock = clock;
+    this.#bytesPerSecond = bytesPerSecond;
+  }
+
+  /** Resolves when that many bytes may be sent. */
+  async take(bytes: number, signal: AbortSignal): Promise<void> {
+    if (this.#bytesPerSecond === Infinity) return;
+    const nowMs = this.#clock.monotonicMs();
+    this.#freeAtMs = Math.max(this.#freeAtMs, nowMs - burstMs) + (1_000 * bytes) / this.#bytesPerSecond;
+    if (this.#freeAtMs > nowMs) await this.#clock.sleep(this.#freeAtMs - nowMs, signal);
+  }
+
+  lift(): void {
+    this.#bytesPerSecond = Infinity;
+  }
 }
 
 /** Runs the source side of a live move. If it ends without an error, the target has everything and the VM is paused. */
@@ -84,7 +111,7 @@ async function send(
   say('layout', JSON.stringify({ ...layout, ...(isDiskShared && { isDiskShared }) }));
   // QEMU blocks until the NBD server has sent its greeting, so the mirror starts only after that greeting has arrived.
   await once(answers, 'readable', { signal });
-  // This must follow the greeting, which proves that the target has discarded any earlier attempt.
+  // Reactivate the VM only after the target's greeting, which proves that the target has discarded any earlier attempt.
   await takeBack(tools, run.start.spec, signal);
   if (!isDiskShared) {
     const disk = answers.pipe(await monitor.openStream('mirror', signal));

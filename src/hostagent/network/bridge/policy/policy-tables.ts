@@ -1,11 +1,12 @@
+import type { CompiledForward } from '../../../../api/policy/forwards.ts';
+import { canonicalSubnet } from '../../../../base/net/subnets.ts';
 import type { NetworkSpec } from '../../driver.ts';
 import { digestChainPrefix } from '../../nft-table.ts';
+import { familyOf, hook, matchPorts, ruleFor, type Chains } from '../../nft-words.ts';
 import type { LocalNic, NetworkPolicies } from '../../policies.ts';
 import { firewallTable } from '../firewall.ts';
 import { digestOf } from '../render-bridge.ts';
-import type { Chains } from '../../nft-words.ts';
 import { renderAclHooks } from './render-acls.ts';
-import { renderForwards } from './render-forwards.ts';
 import { renderTiers } from './render-tiers.ts';
 
 type TableFamily = 'bridge' | 'inet';
@@ -99,4 +100,45 @@ export function buildScript(networkInterface: string, tables: PolicyTables, pres
     ];
   });
   return lines.map((line) => `${line}\n`).join('');
+}
+
+/** A target sees its client's address, unless the reply would then bypass this member. */
+function renderForwards(
+  { ipv4, ipv6 }: Pick<NetworkSpec, 'ipv4' | 'ipv6'>,
+  { farNics, forwards }: NetworkPolicies,
+): Chains {
+  if (forwards.length === 0) return {};
+  const masquerades = forwards.flatMap(({ listenAddress, targets }) => {
+    const family = familyOf(listenAddress);
+    const subnet = (family === 'ip' ? ipv4 : ipv6)?.address;
+    const ours = `meta protocol ${family} ct original ${family} daddr ${listenAddress}`;
+    const far = targets.filter(({ nic }) => farNics.has(nic)).map(({ address }) => address);
+    return [
+      ...(subnet === undefined ? [] : [`${ours} ${family} saddr ${canonicalSubnet(subnet)} masquerade`]),
+      ...ruleFor(far, (set) => `${ours} ${family} daddr ${set} masquerade`),
+    ];
+  });
+  return {
+    translate_arriving: [hook('nat', 'prerouting', -100), 'jump translate'],
+    translate_own: [hook('nat', 'output', -100), 'jump translate'],
+    translate: forwards.flatMap(renderTranslation),
+    translate_source: [hook('nat', 'postrouting', 99), 'ct status dnat jump lead_back'],
+    lead_back: [...new Set(masquerades)],
+  };
+}
+
+function renderTranslation({ listenAddress, ports, targets }: CompiledForward): readonly string[] {
+  const family = familyOf(listenAddress);
+  const match = `${family} daddr ${listenAddress}`;
+  const spread = targets.map(({ address }, index) => `${index} : ${address}`).join(', ');
+  const deed = (port?: number): string =>
+    targets.length === 0
+      ? 'reject'
+      : `dnat ${family} to numgen random mod ${targets.length} map { ${spread} }${port === undefined ? '' : ` : ${port}`}`;
+  return (
+    ports?.map(
+      ({ protocol, first, last, targetPort }) =>
+        `${match} ${matchPorts(protocol, first, last)} ${deed(targetPort)}`,
+    ) ?? [`${match} ${deed()}`]
+  );
 }

@@ -128,7 +128,7 @@ function renderEntries({ interface: name, ipv4, ipv6 }: Bridge, senders: readonl
   const subnets = [ipv4?.address, ipv6?.address].filter((one) => one !== undefined).map(canonicalSubnet);
   const own = 'fib daddr . iif type local';
   return {
-    // Early, before other rules read the mark.
+    // The forward chain has an early priority, so that it runs before other rules read the packet mark.
     forward: [
       hook('filter', 'forward', -290),
       `${from} ${to} goto within`,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { findCpuBaseline, readLiveLimits } from '../../../../../src/api/placement/live-move.ts';
-import { SpeedLimit } from '../../../../../src/hostagent/instance/qemu/migration/speed-limit.ts';
+import { SpeedLimit } from '../../../../../src/hostagent/instance/qemu/migration/send-machine.ts';
 import { FakeClock } from '../../../../support/fake-clock.ts';
 import { findOverlaps } from '../../../../support/runs/find-overlaps.ts';
 import { parseMachineRuns } from '../../../../support/runs/parse-machine-runs.ts';

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { Duplex } from 'node:stream';
 import { setImmediate as settle } from 'node:timers/promises';
-import { askQemuAgent } from '../../../../../src/hostagent/instance/qemu/guest/ask-qemu-agent.ts';
+import { askQemuAgent, QemuAgent } from '../../../../../src/hostagent/instance/qemu/guest/qemu-agent.ts';
 import {
   parseGuestAddresses,
   toAddressLines,
 } from '../../../../../src/hostagent/instance/qemu/guest/machine-addresses.ts';
-import { parseGuestUsage } from '../../../../../src/hostagent/instance/qemu/guest/parse-guest-usage.ts';
-import { QemuAgent } from '../../../../../src/hostagent/instance/qemu/guest/qemu-agent.ts';
+import { parseGuestUsage } from '../../../../../src/hostagent/instance/qemu/guest/guest-agent.ts';
 import { FakeClock } from '../../../../support/fake-clock.ts';
 
 /** Each connection begins with the rest of an earlier exchange. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { evaluateHealth } from '../../../../../src/hostagent/storage/health/evaluate-health.ts';
+import { evaluateHealth } from '../../../../../src/hostagent/storage/health/report-health.ts';
 
-describe('hostagent/storage/health/evaluate-health', () => {
+describe('hostagent/storage/health/report-health', () => {
   const warned = evaluateHealth({ totalBytes: 100, usedBytes: 99 }, []);
   const cases = [
     { name: 'says nothing below 85 %', usedBytes: 84, want: undefined },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { canMapIds, findImportable } from '../../../../../src/hostagent/storage/zfs/zpool-status.ts';
+import { canMapIds, findImportable } from '../../../../../src/hostagent/storage/zfs/zfs-pools.ts';
 
-describe('hostagent/storage/zfs/zpool-status', () => {
+describe('hostagent/storage/zfs/zfs-pools', () => {
   it('goes by the version of the module, not of the tools', () => {
     const answers = ['2.1.11-1', '2.2.0-1', '2.10.0', '3.0.0'].map((version) =>
       canMapIds(`zfs-2.3.2-2\nzfs-kmod-${version}\n`),
