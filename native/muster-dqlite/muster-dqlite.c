@@ -31,6 +31,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -47,6 +48,7 @@
 
 enum { EXIT_USAGE = 2, EXIT_STOP_TIMEOUT = 3, EXIT_IN_USE = 4 };
 
+#define RAFT_NICENESS (-10)
 /* A node writes a snapshot while it stops; longer than this and the disk is the problem. */
 #define STOP_TIMEOUT_SECONDS 10
 /* For libuv, whose default is 4. Each dial to a dead member blocks one, and disk writes use the same pool. */
@@ -283,6 +285,8 @@ static int run(struct options *options, const sigset_t *signals)
 	pthread_t thread;
 	dqlite_node *node;
 
+	/* Raft's heartbeats and votes must not wait for a CPU behind API work. Later threads inherit this. It needs CAP_SYS_NICE. */
+	setpriority(PRIO_PROCESS, 0, RAFT_NICENESS);
 	raft_streams_init(options->id, options->listen_path);
 	reserve_use(options->reserve_path, options->dir);
 	/* Wait for the members first: the node may dial at once, and would retry an unknown member only after a second. */

@@ -4,6 +4,7 @@ import type { MemberListenerRoutes } from './link/member-listener.ts';
 import type { HostPort } from './link/split-address.ts';
 import type { TlsMaterial } from './link/pinned-tls.ts';
 import type { Membership, Peer } from './membership/membership.ts';
+import type { LeaderReports } from './peer/leader-reports.ts';
 import type { DiskGauge } from './space/disk-gauge.ts';
 import type { KeptPrefixes } from './space/space-rules.ts';
 import type { CompactionLimits } from './store/leading/compactor.ts';
@@ -24,8 +25,8 @@ export interface ConsensusOptions {
   readonly timing?: ConsensusTiming;
   /** Keys that stay writable as long as possible when disks fill. Membership keys always do. */
   readonly keptPrefixes?: KeptPrefixes;
-  /** Whether this member should hold no replica, according to its own copy of the store. */
-  readonly isSpare?: (store: StoreReader) => boolean;
+  /** Returns a member's database role according to this member's copy of the store. Only a voter's node knows its own. */
+  readonly readRole?: (store: StoreReader, member: string) => string | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -45,6 +46,7 @@ export interface ConsensusTiming {
 export interface Consensus {
   readonly store: WritableStore;
   readonly membership: Membership;
+  readonly reports: Pick<LeaderReports, 'send' | 'serve'>;
   /** The free space of this member's database. */
   readonly disk: DiskView;
   /** Receives each connection to the member's port that is not Raft or peer traffic. */

@@ -10,12 +10,13 @@ import type { MemberListenerRoutes } from './link/member-listener.ts';
 import type { HostPort } from './link/split-address.ts';
 import { Departures } from './membership/departures.ts';
 import { LeaveOffice } from './membership/leave-office.ts';
-import type { Membership, PeerDirectory } from './membership/membership.ts';
+import type { Membership, Peer, PeerDirectory } from './membership/membership.ts';
 import { mirrorPeers, readPeersFile } from './membership/peers-file.ts';
 import { RaftMembership } from './membership/raft-membership.ts';
 import { registerSelf } from './membership/register-self.ts';
 import { StoredPeerDirectory } from './membership/stored-peer-directory.ts';
 import { LeaderLink } from './peer/leader-link.ts';
+import { LeaderReports } from './peer/leader-reports.ts';
 import { defaultPeerTiming } from './peer/peer-connection.ts';
 import { createPeerServer, type PeerServer } from './peer/peer-server.ts';
 import type { DiskGauge } from './space/disk-gauge.ts';
@@ -44,6 +45,7 @@ const leaseLatencies = 5;
 // With this default, clusters of up to nine members use no hubs (members that relay for the leader). The extra hop costs a
 // millisecond, and would save little at that size.
 const defaultDirectSpares = 4;
+const usualReplicas = 5;
 const bootstrapLimitMs = 30_000;
 
 /** Starts this member's part of the replicated store. Resolves when it serves, with or without a leader. */
@@ -65,6 +67,7 @@ function chooseLeaseMs({ readLeaseMs, networkLatencyMs }: ConsensusOptions['timi
 class MemberConsensus implements Consensus {
   readonly store: WritableStore;
   readonly disk: DiskGauge;
+  readonly reports: LeaderReports;
   readonly #options: ConsensusOptions;
   readonly #state: StoreState;
   readonly #targets: TargetHolder;
@@ -90,6 +93,7 @@ class MemberConsensus implements Consensus {
     this.#departures = new Departures(clock);
     const targets = new TargetHolder(clock);
     this.#targets = targets;
+    this.reports = new LeaderReports(targets, options.self.name);
     targets.subscribe(() => this.#counters.noteLeader(targets.current?.leader));
     this.store = new ReplicatedStore({
       clock,
@@ -143,9 +147,10 @@ class MemberConsensus implements Consensus {
     this.#onClose(() => this.disk.close());
     await this.disk.start();
 
-    const parts = this.#connect(engine, peers);
+    const mirror = mirrorPeers(peersPath, peers, logger);
+    this.#onClose(mirror.close);
+    const parts = this.#connect(engine, peers, mirror.putFirst);
     peers.follow(state);
-    this.#onClose(mirrorPeers(peersPath, peers, logger));
     parts.keeper.start();
     this.#onClose(() => parts.keeper.close());
     parts.leaderLink.start();
@@ -162,11 +167,13 @@ class MemberConsensus implements Consensus {
   }
 
   /** Creates the components for leading and following, without starting them. */
-  #connect(engine: Engine, peers: PeerDirectory): Connected {
+  #connect(engine: Engine, peers: PeerDirectory, onHub: (hub: Peer) => void): Connected {
     const { self, tls, clock, logger } = this.#options;
+    const directSpares = this.#options.timing?.directSpares ?? defaultDirectSpares;
     const { database } = engine;
     const state = this.#state;
     const targets = this.#targets;
+    const roleOf = (member: string): string | undefined => this.#options.readRole?.(this.store, member);
     const keeper = new LeadershipManager({
       self,
       database,
@@ -180,7 +187,7 @@ class MemberConsensus implements Consensus {
       findRefusal: (transaction, read) => this.#started.guard.findRefusal(transaction, read),
       restartNode: () => engine.restart(),
       isDiskFull: () => this.disk.report.level === 'full',
-      isSpare: () => this.#options.isSpare?.(this.store) ?? false,
+      readRole: () => roleOf(self.name),
     });
     const timing = defaultPeerTiming;
     const departures = this.#departures;
@@ -201,7 +208,11 @@ class MemberConsensus implements Consensus {
       leader: () => targets.current?.leader ?? peers.findById(keeper.databaseLeaderId ?? '')?.name,
       lookForTerm: () => keeper.look(),
       upstream: () => leaderLink.upstream,
-      directSpares: this.#options.timing?.directSpares ?? defaultDirectSpares,
+      waitForTarget: async (limitMs, signal) => {
+        await targets.wait(() => true, limitMs, signal);
+      },
+      takeReport: this.reports.take,
+      directSpares,
       onDiskLevels: () => this.#running?.guard.look(),
     });
     this.#onClose(() => server.close());
@@ -215,8 +226,12 @@ class MemberConsensus implements Consensus {
       logger,
       timing,
       random: Math.random,
+      firstHub: peers.list().length > usualReplicas + directSpares ? peers.list()[0]?.name : undefined,
+      onHub,
       isLeading: () => keeper.term !== undefined,
       leaderHint: () => keeper.databaseLeaderId,
+      isStandBy: () => keeper.role === 'stand-by',
+      isVoter: (member) => roleOf(member) === 'voter',
       subscribe: (changed) => keeper.subscribe(changed),
       onQuiet: () => keeper.lookNow(),
       diskLevel: () => this.disk.report.level,

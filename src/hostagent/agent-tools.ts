@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Condition, KubernetesObject } from '../api/meta.ts';
 import type { ConditionText } from '../api/conditions.ts';
+import type { MemberReport } from '../api/member-report.ts';
+import { agentComponent } from '../api/names.ts';
 import { reportCondition } from '../api/report-condition.ts';
 import type { Resource } from '../api/resource.ts';
 import type { Clock } from '../base/clock.ts';
@@ -15,6 +17,8 @@ import type { WorkResult } from '../runtime/work-queue.ts';
 export interface AgentTools {
   readonly memberName: string;
   readonly clusterApi: ClusterApi;
+  /** Absent where the agent runs without other members. */
+  readonly sendReport?: (report: MemberReport, signal: AbortSignal) => Promise<boolean>;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly clock: Clock;
   readonly random: Random;
@@ -29,8 +33,6 @@ export interface Reconcilable extends KubernetesObject {
   status?: { conditions?: Condition[] | undefined } | undefined;
 }
 
-const fieldManager = 'muster-agent';
-
 /** Writes the changes in the draft, and returns the updated object. */
 export async function commitDraft<T extends Reconcilable>(
   { clusterApi }: Pick<AgentTools, 'clusterApi'>,
@@ -39,7 +41,7 @@ export async function commitDraft<T extends Reconcilable>(
   draft: T,
   signal: AbortSignal,
 ): Promise<T> {
-  return commit(clusterApi, { resource, stored, draft, fieldManager }, signal);
+  return commit(clusterApi, { resource, stored, draft, fieldManager: agentComponent }, signal);
 }
 
 /** Changes only these fields of the status. */
@@ -68,21 +70,6 @@ export function say(
   nowMs: number,
 ): void {
   reportCondition(draft.metadata, status, type, saying, nowMs);
-}
-
-/** Replaces this member's entry in a per-member list, and keeps the other entries. The result is sorted by name. */
-export function withPart<Part extends { readonly name: string }>(
-  parts: readonly Part[] | undefined,
-  own: Part,
-): Part[] {
-  return [...withoutPart(parts, own.name), own].toSorted((a, b) => (a.name < b.name ? -1 : 1));
-}
-
-export function withoutPart<Part extends { readonly name: string }>(
-  parts: readonly Part[] | undefined,
-  name: string,
-): Part[] {
-  return (parts ?? []).filter((part) => part.name !== name);
 }
 
 /** Every object that the API returns has a UID. */

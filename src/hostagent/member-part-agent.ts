@@ -5,16 +5,10 @@ import { describeError } from '../base/describe-error.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { differsIn } from '../runtime/what-changed.ts';
 import type { WorkResult } from '../runtime/work-queue.ts';
-import {
-  commitDraft,
-  withoutPart,
-  withPart,
-  type AgentTools,
-  type Reconcilable,
-  type Reconcile,
-} from './agent-tools.ts';
+import type { AgentTools, Reconcilable, Reconcile } from './agent-tools.ts';
 import { HostError, isHostError } from './exec/host-error.ts';
 import type { RecordStore } from './record-store.ts';
+import { reportEntry } from './report-entry.ts';
 
 /** One member's entry in the status of a pool or network. */
 export interface MemberPart {
@@ -52,7 +46,7 @@ export interface PartKind<T extends Parted<Part>, Part extends MemberPart, Rec e
 
 const resyncMs = 60_000;
 const unavailableRecheckMs = 5_000;
-// The retry window after a conflict. Fifty members that write one object at once finish within two or three rounds.
+// The retry window after a conflict. It spreads out the members that write their entries themselves, as during an election.
 const crowdedMs = 1_000;
 
 export function createMemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec extends Recorded>(
@@ -179,14 +173,8 @@ class MemberPartAgent<T extends Parted<Part>, Part extends MemberPart, Rec exten
   }
 
   async #report(stored: T, part: Part | undefined, signal: AbortSignal): Promise<void> {
-    const draft = structuredClone(stored);
-    const parts = stored.status?.members;
-    const members =
-      part === undefined
-        ? withoutPart(parts, this.#tools.memberName)
-        : withPart(parts, { ...part, observedGeneration: stored.metadata.generation });
-    draft.status = { ...draft.status, members };
-    await commitDraft(this.#tools, this.#kind.resource, stored, draft, signal);
+    const entry = part && { ...part, observedGeneration: stored.metadata.generation };
+    await reportEntry(this.#tools, this.#kind.resource, stored, entry, signal);
   }
 }
 
@@ -197,8 +185,8 @@ function unreadable({ kind, metadata: { name } }: Reconcilable, cause: unknown):
 }
 
 /**
- * Returns a filter for the changes that concern this member. Every member writes its own entry into the object,
- * so with fifty members, reconciling on every write would leave time for nothing else.
+ * Returns a filter for the changes that concern this member. The other members' entries in the status do
+ * not, and they change often in a large cluster.
  */
 export function concernsPartOf(memberName: string) {
   return differsIn((object: Parted<{ readonly name: string }>) => whatMatters(object, memberName));

@@ -35,6 +35,8 @@ export interface EventRecorderOptions {
   readonly logger: Logger;
 }
 
+/** Lets the work that an Event reports go first: writing one takes as long as a step of a launch or snapshot. */
+export const eventDelayMs = 250;
 // A token bucket per object: a burst of Events, and then one per interval, so that a loop cannot fill the store.
 const burst = 25;
 const refillMs = 60_000;

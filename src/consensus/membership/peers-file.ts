@@ -26,12 +26,19 @@ export async function writePeersFile(path: string, peers: readonly Peer[]): Prom
   await syncNames(dirname(path));
 }
 
-/** Keeps the file in sync with the peer directory. Returns a function that stops this and waits for the last write. */
-export function mirrorPeers(path: string, directory: PeerDirectory, logger: Logger): () => Promise<void> {
+export interface PeersMirror {
+  /** Lists this peer first. After a start in a large cluster, a member asks the first peer before any other. */
+  readonly putFirst: (peer: Peer) => void;
+  /** Stops following the directory, and waits for the last write. */
+  readonly close: () => Promise<void>;
+}
+
+/** Keeps the file in sync with the peer directory. */
+export function mirrorPeers(path: string, directory: PeerDirectory, logger: Logger): PeersMirror {
   let written = '';
-  let writing = Promise.resolve();
+  let firstId = directory.list()[0]?.id;
   const write = async (): Promise<void> => {
-    const peers = directory.list();
+    const peers = withFirst(directory.list(), ({ id }) => id === firstId);
     const text = JSON.stringify(peers);
     if (text === written) return;
     try {
@@ -42,12 +49,23 @@ export function mirrorPeers(path: string, directory: PeerDirectory, logger: Logg
       logger.error({ path, cause: describeError(error) }, 'the list of members could not be written');
     }
   };
-  const unsubscribe = directory.subscribe(() => {
+  let writing = write();
+  const update = (): void => {
     writing = writing.then(write);
-  });
-  writing = write();
-  return async () => {
-    unsubscribe();
-    await writing;
   };
+  const unsubscribe = directory.subscribe(update);
+  return {
+    putFirst({ id }) {
+      firstId = id;
+      update();
+    },
+    async close() {
+      unsubscribe();
+      await writing;
+    },
+  };
+}
+
+export function withFirst(peers: readonly Peer[], isFirst: (peer: Peer) => boolean): readonly Peer[] {
+  return [...peers.filter(isFirst), ...peers.filter((peer) => !isFirst(peer))];
 }

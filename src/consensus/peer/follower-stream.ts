@@ -1,3 +1,5 @@
+import type { Clock } from '../../base/clock.ts';
+import { gaugeLoad } from '../../base/gauge-load.ts';
 import type { RevisionFeed } from '../store/leading/revision-feed.ts';
 import type { RevisionRecord } from '../store/state/history.ts';
 import type { CommittedRevision, StoreState } from '../store/state/store-state.ts';
@@ -12,7 +14,10 @@ const chunkCount = 1_000;
 export interface FollowerStreamOptions {
   readonly term: { readonly term: number; readonly feed: RevisionFeed };
   readonly state: StoreState;
+  readonly clock: Clock;
   readonly frames: BatchFrames;
+  /** Keeps the connection open when the feed ends, so that the follower can follow the next leader over it. */
+  readonly isKept?: boolean;
 }
 
 /** Encodes each batch once, however many members follow. */
@@ -26,12 +31,25 @@ export class BatchFrames {
   }
 }
 
+/** Starts the feed after the current response has been sent, because the follower must know the term first. */
+export function startStream(
+  connection: PeerConnection,
+  options: FollowerStreamOptions,
+  fromRevision: number,
+): void {
+  setImmediate(() => {
+    streamToFollower(connection, options, fromRevision).catch((error: unknown) => {
+      connection.close(error instanceof Error ? error : new Error(String(error)));
+    });
+  });
+}
+
 /**
  * Brings a follower up to date, then streams every commit to it. Missed revisions come from the history. If that is too
  * short, a snapshot at the compaction floor is sent first, so that the follower can serve the same history as every other
  * member. Catch-up chunks wait for the follower to read them; live batches do not.
  */
-export async function streamToFollower(
+async function streamToFollower(
   connection: PeerConnection,
   options: FollowerStreamOptions,
   fromRevision: number,
@@ -43,14 +61,19 @@ export async function streamToFollower(
   while (sent < state.revision && !connection.isClosed) sent = await sendHistory(connection, state, sent);
   if (connection.isClosed) return;
   connection.push(encodeFrame({ kind: 'push', topic: 'floor', compacted: state.compactedRevision }));
+  const findDelayMs = gaugeLoad(options.clock);
   const unsubscribe = term.feed.subscribe({
     publish(batch, compacted) {
       if (connection.isClosed) unsubscribe();
-      else connection.push(frames.get(batch, compacted));
+      else connection.push(frames.get(batch, compacted), findDelayMs());
     },
     successor: (member) => connection.push(encodeFrame({ kind: 'push', topic: 'successor', member })),
     space: (level) => connection.push(encodeFrame({ kind: 'push', topic: 'space', level })),
-    ended: () => connection.close(new Error(`term ${term.term} is over`)),
+    hubs: (members) => connection.push(encodeFrame({ kind: 'push', topic: 'hubs', members })),
+    ended() {
+      if (options.isKept === true) connection.push(encodeFrame({ kind: 'push', topic: 'detached' }));
+      else connection.close(new Error(`term ${term.term} is over`));
+    },
   });
 }
 

@@ -4,7 +4,7 @@ import { ConsensusError } from '../consensus-error.ts';
 import type { Peer } from '../membership/membership.ts';
 import type { RevisionFeed } from '../store/leading/revision-feed.ts';
 import type { StoreState } from '../store/state/store-state.ts';
-import { type BatchFrames, streamToFollower } from './follower-stream.ts';
+import { type BatchFrames, startStream } from './follower-stream.ts';
 import { encodeFrame, type Frame } from './frame.ts';
 import { readCount } from './messages.ts';
 import type { PeerConnection } from './peer-connection.ts';
@@ -40,7 +40,8 @@ const noPayload = new Uint8Array(0);
 
 /**
  * A hub: a member that relays between the leader and other members, so that the leader needs no connection to each. It serves
- * the change feed from its own state and forwards requests unchanged. It makes no decisions and never retries.
+ * the change feed from its own state and forwards requests unchanged. It makes no decisions and never retries. When it
+ * loses the leader, it keeps its connections to those members, so that a change of leader costs them no TLS handshake.
  */
 export class Hub {
   readonly #options: HubOptions;
@@ -58,7 +59,7 @@ export class Hub {
     { header }: Frame,
     signal: AbortSignal,
   ): Promise<Fields> {
-    const { state, frames } = this.#options;
+    const { state, frames, clock } = this.#options;
     const upstream = this.#upstream();
     const session = String(header['session']);
     const revision = readCount(header['revision']);
@@ -71,12 +72,11 @@ export class Hub {
     this.#downstream.set(connection, { member: peer.name, session, upstream });
     this.#scheduleReport();
     this.#options.logger.debug({ member: peer.name, revision }, 'a member is following through this hub');
-    setImmediate(() => {
-      const source = { term: upstream.term, feed: upstream.feed };
-      streamToFollower(connection, { term: source, state, frames }, revision).catch((error: unknown) => {
-        connection.close(error instanceof Error ? error : new Error(String(error)));
-      });
-    });
+    startStream(
+      connection,
+      { term: upstream, state, frames, clock, isKept: header['canStay'] === true },
+      revision,
+    );
     return { term, leader, settledRevision };
   }
 

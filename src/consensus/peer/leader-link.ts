@@ -1,24 +1,25 @@
-import { randomUUID } from 'node:crypto';
 import type { SecureContext } from 'node:tls';
 
 import type { Clock } from '../../base/clock.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
-import { ConsensusError } from '../consensus-error.ts';
 import type { TlsMaterial } from '../link/pinned-tls.ts';
 import type { Peer, PeerDirectory } from '../membership/membership.ts';
 import type { DiskLevel } from '../space/disk-level.ts';
 import type { CommitTarget, TargetHolder } from '../store/commit-target.ts';
 import type { StoreState } from '../store/state/store-state.ts';
-import { FeedReader } from './feed-reader.ts';
-import { encodeFrame } from './frame.ts';
+import { announceLeave } from './announce-leave.ts';
+import { chooseCandidate, shuffle, type SearchDeps } from './choose-candidate.ts';
+import { FollowerConnection } from './follower-connection.ts';
+import { encodeFrame, type Header } from './frame.ts';
 import type { Upstream } from './hub.ts';
-import { PeerConnection, type PeerTiming } from './peer-connection.ts';
-import { connectToPeer, createMemberContext } from './peer-tls.ts';
+import type { PeerConnection, PeerTiming } from './peer-connection.ts';
+import { connectToPeer, createMemberContext, type PeerSessions } from './peer-tls.ts';
 import { RemoteTarget } from './remote-target.ts';
+import { createSessionIds } from './session-ids.ts';
 
-export interface LeaderLinkOptions {
+export interface LeaderLinkOptions extends SearchDeps {
   readonly self: { readonly id: string; readonly name: string };
   readonly tls: TlsMaterial;
   readonly peers: PeerDirectory;
@@ -29,9 +30,8 @@ export interface LeaderLinkOptions {
   readonly timing: PeerTiming;
   /** Whether this member leads, and so has no leader to follow. */
   readonly isLeading: () => boolean;
-  /** Raft id of the leader as the local database node knows it. */
-  readonly leaderHint: () => string | undefined;
-  /** Calls back when `isLeading` or `leaderHint` may have changed. */
+  readonly isStandBy: () => boolean;
+  /** Calls back when `isLeading`, `leaderHint` or `isStandBy` may have changed. */
   readonly subscribe: (changed: () => void) => () => void;
   /** Called when the leader has been silent for longer than usual. The database may know a new one. */
   readonly onQuiet: () => void;
@@ -39,8 +39,10 @@ export interface LeaderLinkOptions {
   readonly diskLevel: () => DiskLevel;
   /** Receives the cluster's disk level from the leader. */
   readonly onSpace: (level: DiskLevel) => void;
-  /** Between 0 and 1, for jitter. */
-  readonly random: () => number;
+  /** The member to ask first, in a cluster that is large enough to have hubs. */
+  readonly firstHub: string | undefined;
+  /** Called with the hub through which this member now follows. */
+  readonly onHub: (hub: Peer) => void;
 }
 
 const noPayload = new Uint8Array(0);
@@ -49,22 +51,21 @@ const shortPauseMs = 60;
 const maxPauseMs = 1_500;
 // After this many rounds the leader counts as unreachable. An election and the start of a term are over by then.
 const unreachableRounds = 12;
-// The number of members to ask per round. All members that lose the leader search at the same time. If each asked all
-// others, the TLS handshakes of fifty members would keep the hosts too busy to elect the next leader.
-const askedARound = 3;
 // A member that is asked for the leader may hold the request this long until it knows one, which is cheaper than polling.
 const patientMs = 1_000;
 const patientRounds = 5;
-const answerLimitMs = 1_000;
-// How long a stopping member waits for a new leader, which responds late while it fills its caches. Unless told of the stop,
-// that leader would keep this member as a voter, and demote one that keeps running.
-const heirLimitMs = 5_000;
-const leavePauseMs = 25;
+// How long a spare waits at a hub that has no leader, before it tries another. This outlasts an election with a split vote. A
+// random part of up to half of it is added, so that the spares of a partitioned hub do not all move at once.
+const hubPatienceMs = 2_500;
+// Extends a spare's timeouts after a failed round. If its host or the hub is overloaded, more attempts only add to the load.
+const overloadedMs = 6_000;
 
 /** Keeps one connection to the leading member, follows its feed and offers it as the commit target. */
 export class LeaderLink {
   readonly #options: LeaderLinkOptions;
   readonly #context: SecureContext;
+  readonly #sessions: PeerSessions = new Map();
+  readonly #nextSession = createSessionIds();
   readonly #closing = new AbortController();
   #connection: PeerConnection | undefined;
   /** The leader, whether it is followed directly or through a hub (a member that relays for the leader). */
@@ -73,6 +74,8 @@ export class LeaderLink {
   #successor: string | undefined;
   #upstream: Upstream | undefined;
   #toldReplica = false;
+  /** Whether the connection is to a hub, and was made because this member has no replica. */
+  #isAtHubAsSpare = false;
   /** This member is stopping. It keeps following, but the leader no longer counts on it. */
   #isLeaving = false;
   #wake: (() => void) | undefined;
@@ -81,12 +84,13 @@ export class LeaderLink {
   #told: string | undefined;
   /** The previous leader, which no longer answers. A member that still names it is out of date. */
   #lost: string | undefined;
-  /** The members with a replica, according to the last leader. They are the first to learn of a new leader. */
-  #replicas: readonly string[] = [];
+  /** The members that relay for the leader, according to the last leader. Empty in a small cluster. */
+  #hubs: readonly string[];
 
   constructor(options: LeaderLinkOptions) {
     this.#options = options;
     this.#context = createMemberContext(options.tls);
+    this.#hubs = options.firstHub === undefined ? [] : [options.firstHub];
   }
 
   /** The direct connection to the leader, over which others may follow through this member. */
@@ -98,6 +102,8 @@ export class LeaderLink {
     const unsubscribe = this.#options.subscribe(() => {
       if (this.#options.isLeading()) this.#connection?.close(new Error('this member is now the leader'));
       this.#leaveDeposed();
+      if (this.#isAtHubAsSpare && this.#hasReplica())
+        this.#connection?.close(new Error('this member has a replica'));
       this.#reportReplica();
       this.#wake?.();
     });
@@ -110,43 +116,11 @@ export class LeaderLink {
     this.#upstream?.connection.push(encodeFrame({ kind: 'push', topic: 'disk', level }));
   }
 
-  /**
-   * Notifies the leader that this member is about to stop. Returns whether the leader has dealt with its vote. Gives up if
-   * there is no answer for a while, or at once if there is no leader and no election is under way.
-   */
-  async leave(isElecting: boolean, signal: AbortSignal): Promise<boolean> {
-    const { clock } = this.#options;
+  /** Notifies the leader that this member is about to stop. Returns whether the leader has dealt with its vote. */
+  leave(isElecting: boolean, signal: AbortSignal): Promise<boolean> {
     this.#isLeaving = true;
-    const firstLimitMs = isElecting ? heirLimitMs : answerLimitMs;
-    for (let untilMs = clock.monotonicMs() + firstLimitMs; clock.monotonicMs() < untilMs;) {
-      const answer = await this.#askToLeave(signal);
-      if (answer?.isDone === true) return true;
-      // The leader is still reassigning this member's vote, so extend the wait.
-      if (answer !== undefined) untilMs = clock.monotonicMs() + answerLimitMs;
-      // A spare that follows through a hub has neither a vote nor a leader hint.
-      else if (this.#upstream === undefined && !isElecting && !this.#isLeaderKnown()) return false;
-      else await clock.sleep(leavePauseMs, signal);
-    }
-    return false;
-  }
-
-  async #askToLeave(parent: AbortSignal): Promise<{ readonly isDone: boolean } | undefined> {
-    const { clock, logger } = this.#options;
-    using deadline = createDeadline(
-      clock,
-      answerLimitMs,
-      'notifying the leader that this member is stopping',
-      parent,
-    );
-    const question = { fields: { waitMs: answerLimitMs / 2 }, payload: noPayload };
-    try {
-      const answer = await this.#upstream?.connection.request(question, 'leave', deadline.signal);
-      return answer === undefined ? undefined : { isDone: answer.header['isDone'] === true };
-    } catch (error) {
-      parent.throwIfAborted();
-      logger.debug({ cause: describeError(error) }, 'cannot notify the leader that this member is stopping');
-      return undefined;
-    }
+    const leader = { upstream: () => this.#upstream, isLeaderKnown: () => this.#isLeaderKnown() };
+    return announceLeave({ ...this.#options, ...leader }, isElecting, signal);
   }
 
   async close(): Promise<void> {
@@ -184,7 +158,7 @@ export class LeaderLink {
 
   /** Reports to the leader when this member gains or loses a replica, because only members with one serve as hubs. */
   #reportReplica(): void {
-    const hasReplica = this.#options.leaderHint() !== undefined;
+    const hasReplica = this.#hasReplica();
     if (this.#upstream === undefined || hasReplica === this.#toldReplica) return;
     this.#toldReplica = hasReplica;
     this.#upstream.connection.push(encodeFrame({ kind: 'push', topic: 'replica', hasReplica }));
@@ -197,10 +171,29 @@ export class LeaderLink {
     return this.#told !== undefined && this.#told !== this.#lost;
   }
 
-  /** Follows the first candidate that is the leader, until that connection ends. Returns false if none is. */
+  #hasReplica(): boolean {
+    return this.#options.leaderHint() !== undefined || this.#options.isStandBy();
+  }
+
+  /** A voter's node knows no leader during an election, so its stored role and what it last told the leader count too. */
+  #isSpare(): boolean {
+    return !this.#toldReplica && !this.#hasReplica() && !this.#options.isVoter(this.#options.self.name);
+  }
+
+  /** Follows the first candidate that is the leader or relays for it, until that connection ends. Returns false if none does. */
   async #tryAll(failedRounds: number, signal: AbortSignal): Promise<boolean> {
+    if (this.#hubs.length > 0 && this.#isSpare()) {
+      // Every second round asks only the hubs, and later with longer timeouts: other members rarely know more, and each costs a
+      // handshake. The hub from before the start is only a guess, so the first round goes on to others.
+      const isHubsOnly = failedRounds % 2 === 0 && (failedRounds > 0 || this.#options.targets.hasLed);
+      const extraMs = isHubsOnly && failedRounds > 0 ? overloadedMs : 0;
+      if (await this.#tryHubs(this.#idsOf(this.#hubs), { ...waitAtHub, extraMs }, signal)) return true;
+      if (isHubsOnly) return false;
+    }
     const tried = new Set<string>();
-    const ask: Ask = failedRounds < patientRounds && !this.#toldReplica ? { isPatient: true } : askLeader;
+    // A voter need not wait at other members, because its own node will name the leader.
+    const isVoter = !this.#isSpare() && !this.#options.isStandBy();
+    const ask: Ask = failedRounds < patientRounds && !isVoter ? { isPatient: true } : askLeader;
     for (let peer = this.#nextCandidate(tried); peer !== undefined; peer = this.#nextCandidate(tried)) {
       tried.add(peer.id);
       if (await this.#try(peer, ask, signal)) return true;
@@ -208,20 +201,24 @@ export class LeaderLink {
     }
     // There has been a leader for a while that this member cannot reach. Try through other members, which may reach it.
     if (this.#told === undefined || failedRounds < unreachableRounds) return false;
-    return await this.#tryHubs([...this.#idsOf(this.#replicas), ...tried], signal);
+    return await this.#tryHubs(
+      [...this.#idsOf(this.#hubs), ...tried],
+      { isHub: true, isDetour: true },
+      signal,
+    );
   }
 
   #idsOf(names: readonly string[]): readonly string[] {
     return names.flatMap((name) => this.#options.peers.findByName(name)?.id ?? []);
   }
 
-  async #tryHubs(ids: readonly string[], signal: AbortSignal): Promise<boolean> {
-    const { peers, random } = this.#options;
-    const shuffled = ids.map((id) => [random(), id] as const).toSorted(([a], [b]) => a - b);
-    for (const [, id] of shuffled) {
-      const hub = peers.findById(id);
-      if (hub !== undefined && (await this.#try(hub, { isHub: true }, signal))) return true;
-      if (signal.aborted || this.#options.isLeading()) return false;
+  async #tryHubs(ids: readonly string[], ask: Ask, signal: AbortSignal): Promise<boolean> {
+    const { peers, random, self } = this.#options;
+    for (const id of shuffle(ids, random)) {
+      const hub = id === self.id ? undefined : peers.findById(id);
+      if (hub !== undefined && (await this.#try(hub, ask, signal))) return true;
+      if (signal.aborted || this.#options.isLeading() || (ask.isPatient === true && !this.#isSpare()))
+        return false;
     }
     return false;
   }
@@ -237,78 +234,82 @@ export class LeaderLink {
     }
   }
 
-  /** Order: the named successor, dqlite's leader, the leader that another member named, and then a few random members. */
   #nextCandidate(tried: ReadonlySet<string>): Peer | undefined {
-    const { peers, self, leaderHint, random } = this.#options;
-    const others = peers.list().filter(({ id }) => id !== self.id && !tried.has(id));
-    const hint = leaderHint();
-    const named =
-      others.find(({ name }) => name === this.#successor) ??
-      others.find(({ id }) => id === hint) ??
-      others.find(({ name }) => name === this.#told);
-    if (named !== undefined || tried.size >= askedARound) return named;
-    const replicas = others.filter(({ name }) => this.#replicas.includes(name) && name !== this.#lost);
-    const asked = replicas.length > 0 && tried.size + 1 < askedARound ? replicas : others;
-    return asked[Math.floor(random() * asked.length)];
+    const clues = { successor: this.#successor, told: this.#told, lost: this.#lost };
+    return chooseCandidate(this.#options, clues, tried);
   }
 
   /**
    * Returns false if the peer cannot be followed. Otherwise returns true once the connection to it, or to a hub, has ended.
    */
   async #follow(peer: Peer, ask: Ask, signal: AbortSignal): Promise<boolean> {
-    const { clock, timing, state } = this.#options;
-    const stream = await connectToPeer(peer, this.#context, clock, signal);
-    const { promise: closed, resolve: onClosed } = Promise.withResolvers<Error>();
-    const reader = new FeedReader(state);
-    const connection = new PeerConnection(stream, {
-      clock,
-      timing,
-      leadsPings: false,
-      handlers: {
-        answer: () =>
-          Promise.reject(
-            new ConsensusError(
-              'NotLeader',
-              'this member has become the leader, so it closed its connection to the previous one',
-            ),
-          ),
-        push: (frame) => {
-          const { topic } = frame.header;
-          if (topic === 'successor') this.#successor = frame.header['member'] as string;
-          else if (topic === 'space') this.#options.onSpace(frame.header['level'] as DiskLevel);
-          else reader.read(frame);
-        },
-        heard: () => undefined,
-        quiet: this.#options.onQuiet,
-        closed: onClosed,
-      },
+    const stream = await connectToPeer(peer, this.#context, this.#options.clock, signal, {
+      sessions: this.#sessions,
+      extraMs: ask.extraMs ?? 0,
     });
+    const follower = new FollowerConnection(stream, {
+      ...this.#options,
+      onSuccessor: (member) => (this.#successor = member),
+      onHubs: (members) => (this.#hubs = members),
+    });
+    const { connection } = follower;
     this.#connection = connection;
+    let outcome: Outcome;
     try {
-      const place = await this.#askToFollow(connection, peer, ask);
-      if (place === undefined) return false;
-      if ('hubs' in place) {
-        connection.close(new Error('following a hub instead'));
-        this.#replicas = place.hubs;
-        const ids = this.#idsOf(place.hubs);
-        return (await this.#tryHubs(ids, signal)) || (await this.#follow(peer, { isDirect: true }, signal));
-      }
-      this.#successor = undefined;
-      // This member may have been elected meanwhile. Its own sequencer takes precedence.
-      if (this.#options.isLeading()) return true;
-      if (ask.isHub !== true) this.#upstream = { term: place.term, connection, feed: reader.feed };
-      await this.#useUntil(closed, place);
-      return true;
+      outcome = await this.#followOnce(follower, peer, ask);
+      if (outcome === 'ended') await this.#stayAtHub(follower, peer);
     } finally {
-      this.#upstream = undefined;
-      reader.feed.end();
       connection.close(new Error('nothing to follow here'));
       this.#connection = undefined;
-      this.#followed = undefined;
+      this.#isAtHubAsSpare = false;
+    }
+    if (typeof outcome === 'string') return outcome === 'ended';
+    this.#hubs = outcome.hubs;
+    return (
+      (await this.#tryHubs(this.#idsOf(outcome.hubs), { isHub: true }, signal)) ||
+      (await this.#follow(peer, { isDirect: true }, signal))
+    );
+  }
+
+  /** A hub that has lost the leader keeps the connection. It is among the first to reach the next leader. */
+  async #stayAtHub(follower: FollowerConnection, hub: Peer): Promise<void> {
+    try {
+      while (!follower.connection.isClosed && this.#isSpare() && !this.#options.isLeading())
+        if ((await this.#followOnce(follower, hub, waitAtHub)) !== 'ended') return;
+    } catch (error) {
+      this.#options.logger.debug({ member: hub.name, cause: describeError(error) }, 'the hub has no leader');
     }
   }
 
-  async #useUntil(closed: Promise<Error>, target: CommitTarget): Promise<void> {
+  /** Follows one leader over the connection, until its feed ends. */
+  async #followOnce(follower: FollowerConnection, peer: Peer, ask: Ask): Promise<Outcome> {
+    const { connection } = follower;
+    if (ask.isHub !== true && !(await this.#isLeader(connection, peer, ask))) return 'refused';
+    // This member may have learned of its replica during the handshake.
+    if (ask.isHub === true && ask.isDetour !== true && this.#hasReplica()) return 'refused';
+    using subscription = follower.subscribe();
+    this.#toldReplica = this.#hasReplica();
+    this.#isAtHubAsSpare = ask.isHub === true && !this.#toldReplica;
+    const answer = await this.#askToFollow(connection, peer, ask);
+    if (answer['hubs'] !== undefined) return { hubs: answer['hubs'] as readonly string[] };
+    this.#successor = undefined;
+    // This member may have been elected meanwhile. Its own sequencer takes precedence.
+    if (this.#options.isLeading()) return 'ended';
+    const target = new RemoteTarget(connection, {
+      term: answer['term'] as number,
+      leader: answer['leader'] as string,
+      settledRevision: answer['settledRevision'] as number,
+    });
+    if (ask.isHub !== true || answer['isDirect'] === true) {
+      this.#isAtHubAsSpare = false;
+      this.#upstream = { term: target.term, connection, feed: subscription.feed };
+      this.#reportReplica();
+    } else this.#options.onHub(peer);
+    await this.#useUntil(subscription.ended, target);
+    return 'ended';
+  }
+
+  async #useUntil(ended: Promise<Error>, target: CommitTarget): Promise<void> {
     const { targets, logger, peers } = this.#options;
     const { leader } = target;
     this.#followed = peers.findByName(leader);
@@ -316,47 +317,49 @@ export class LeaderLink {
     const isDirect = this.#upstream !== undefined;
     targets.set(target);
     logger.info({ leader, term: target.term }, 'following the leader');
-    const reason = await closed;
+    const reason = await ended;
     // Clear this before notifying subscribers, because members that follow through this one have lost the leader too.
     this.#upstream = undefined;
+    this.#followed = undefined;
     if (isDirect) this.#lost = leader;
     targets.clear(target);
     logger.info({ leader, cause: reason.message }, 'lost the leader');
   }
 
-  async #askToFollow(
-    connection: PeerConnection,
-    peer: Peer,
-    ask: Ask,
-  ): Promise<CommitTarget | { readonly hubs: readonly string[] } | undefined> {
-    const { clock, state, leaderHint } = this.#options;
-    using deadline = createDeadline(clock, followLimitMs, `asking member ${peer.name} for the leader`);
-    const { signal } = deadline;
-    if (ask.isHub !== true) {
-      const isSuccessor = peer.name === this.#successor;
-      const patience = ask.isPatient === true ? { waitMs: patientMs, lost: this.#lost } : {};
-      const question = { fields: { isSuccessor, ...patience }, payload: noPayload };
-      const { header } = await connection.request(question, 'leader', signal);
-      this.#told ??= header['leader'] as string | undefined;
-      if (header['term'] === undefined) return undefined;
-    }
-    // Only a node that holds a replica knows a leader.
-    this.#toldReplica = leaderHint() !== undefined;
+  /** Asks whether the peer leads, and notes the leader that it names. */
+  async #isLeader(connection: PeerConnection, peer: Peer, ask: Ask): Promise<boolean> {
+    using deadline = createDeadline(
+      this.#options.clock,
+      followLimitMs,
+      `asking member ${peer.name} for the leader`,
+    );
+    const patience = ask.isPatient === true ? { waitMs: patientMs, lost: this.#lost } : {};
+    const fields = { isSuccessor: peer.name === this.#successor, ...patience };
+    const { header } = await connection.request({ fields, payload: noPayload }, 'leader', deadline.signal);
+    this.#told ??= header['leader'] as string | undefined;
+    return header['term'] !== undefined;
+  }
+
+  async #askToFollow(connection: PeerConnection, peer: Peer, ask: Ask): Promise<Header> {
+    const { clock, state, random } = this.#options;
+    const waitMs =
+      ask.isHub === true && ask.isPatient === true ? hubPatienceMs * (1 + random() / 2) : undefined;
+    using deadline = createDeadline(
+      clock,
+      followLimitMs + (waitMs ?? 0) + (ask.extraMs ?? 0),
+      `following member ${peer.name}`,
+    );
     const fields = {
       revision: state.revision,
-      session: randomUUID(),
+      session: this.#nextSession(),
       hasReplica: this.#toldReplica,
       diskLevel: this.#options.diskLevel(),
+      canStay: true,
+      waitMs,
       ...(ask.isDirect === true ? { direct: true } : {}),
       ...(this.#isLeaving ? { isLeaving: true } : {}),
     };
-    const { header } = await connection.request({ fields, payload: noPayload }, 'follow', signal);
-    if (header['hubs'] !== undefined) return { hubs: header['hubs'] as readonly string[] };
-    return new RemoteTarget(connection, {
-      term: header['term'] as number,
-      leader: header['leader'] as string,
-      settledRevision: header['settledRevision'] as number,
-    });
+    return (await connection.request({ fields, payload: noPayload }, 'follow', deadline.signal)).header;
   }
 
   async #pause(ms: number, signal: AbortSignal): Promise<void> {
@@ -378,8 +381,16 @@ export class LeaderLink {
 interface Ask {
   readonly isDirect?: true;
   readonly isHub?: true;
+  /** The leader cannot be reached, so even a member with a replica follows through a hub. */
+  readonly isDetour?: true;
   /** A peer that does not know the leader yet should hold the request until it does. */
   readonly isPatient?: true;
+  /** Extends the timeouts. */
+  readonly extraMs?: number;
 }
 
 const askLeader: Ask = {};
+const waitAtHub: Ask = { isHub: true, isPatient: true };
+
+/** How an attempt to follow ended: the peer does not lead, its feed was followed to the end, or it named hubs to follow. */
+type Outcome = 'ended' | 'refused' | { readonly hubs: readonly string[] };

@@ -34,6 +34,8 @@ const unsentBytesLimit = unreadBytesLimit / 2;
 export interface PeerConnectionOptions {
   readonly clock: Clock;
   readonly timing: PeerTiming;
+  /** Replaces the limit in `timing`. */
+  readonly silenceLimitMs?: () => number;
   readonly handlers: PeerHandlers;
   /** One side pings and the other answers, so that each wakes only once. */
   readonly leadsPings: boolean;
@@ -49,6 +51,7 @@ export class PeerConnection {
   readonly #stream: Duplex;
   readonly #clock: Clock;
   readonly #timing: PeerTiming;
+  readonly #silenceLimitMs: () => number;
   readonly #handlers: PeerHandlers;
   readonly #leadsPings: boolean;
   readonly #reader = new FrameReader();
@@ -64,6 +67,7 @@ export class PeerConnection {
     this.#stream = stream;
     this.#clock = options.clock;
     this.#timing = options.timing;
+    this.#silenceLimitMs = options.silenceLimitMs ?? (() => options.timing.silenceLimitMs);
     this.#handlers = options.handlers;
     this.#leadsPings = options.leadsPings;
     this.#heardMs = this.#clock.monotonicMs();
@@ -111,13 +115,14 @@ export class PeerConnection {
 
   /**
    * Pushes are flushed after the responses of the same event loop turn, on all connections, because callers wait for those.
+   * With `delayMs`, the push waits up to that long for others. Any other frame flushes it too.
    */
-  push(frame: Uint8Array): void {
+  push(frame: Uint8Array, delayMs = 0): void {
     if (this.#closeReason !== undefined) return;
-    if (this.#stream.writableCorked === 0) {
-      this.#stream.cork();
-      setImmediate(() => this.#stream.uncork());
-    }
+    const isFirst = this.#stream.writableCorked === 0;
+    if (isFirst) this.#stream.cork();
+    if (delayMs === 0) setImmediate(() => this.#stream.uncork());
+    else if (isFirst) this.#clock.after(delayMs, () => this.#stream.uncork());
     this.#send(frame);
   }
 
@@ -233,7 +238,7 @@ export class PeerConnection {
       const silentMs = nowMs - this.#heardMs;
       // If this process was paused, the peer's data is still unread, so the silence is not the peer's fault.
       const isLate = nowMs - dueMs > this.#timing.pingMs / 2;
-      if (silentMs > this.#timing.silenceLimitMs && !isLate) {
+      if (silentMs > this.#silenceLimitMs() && !isLate) {
         this.close(new Error(`the other member was silent for ${Math.round(silentMs)} ms`));
         return;
       }

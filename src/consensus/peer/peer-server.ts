@@ -10,12 +10,15 @@ import type { Peer, PeerDirectory } from '../membership/membership.ts';
 import type { DiskLevel } from '../space/disk-level.ts';
 import type { LeadingTerm } from '../store/leading/leading-term.ts';
 import type { StoreState } from '../store/state/store-state.ts';
-import { BatchFrames, streamToFollower } from './follower-stream.ts';
+import { DirectFollowers } from './direct-followers.ts';
+import { BatchFrames, startStream } from './follower-stream.ts';
 import type { Frame, Header } from './frame.ts';
 import { Hub, type Upstream } from './hub.ts';
+import type { TakeReport } from './leader-reports.ts';
 import { decodeTransaction, readCount } from './messages.ts';
 import { PeerConnection, type PeerTiming } from './peer-connection.ts';
 import { createMemberContext } from './peer-tls.ts';
+import { isEarlierSession } from './session-ids.ts';
 
 export interface PeerServerOptions {
   readonly tls: TlsMaterial;
@@ -30,6 +33,9 @@ export interface PeerServerOptions {
   readonly leader: () => string | undefined;
   /** Polls whether this member has become the leader, and resolves once `term` reflects the result. */
   readonly lookForTerm: () => Promise<void>;
+  /** Resolves when this member leads or follows a leader. Rejects after the limit. */
+  readonly waitForTarget: (limitMs: number, signal: AbortSignal) => Promise<void>;
+  readonly takeReport: TakeReport;
   /** Returns this member's direct connection to the leader, through which it can relay for others. */
   readonly upstream: () => Upstream | undefined;
   /** The number of members without a replica that follow the leader directly. The others follow members with one. */
@@ -52,22 +58,20 @@ export interface PeerServer {
   close(): void;
 }
 
-interface Follower {
-  readonly name: string;
-  readonly hasReplica: boolean;
-  readonly diskLevel: DiskLevel;
-}
-
 type Fields = Readonly<Record<string, unknown>>;
 
-const handshakeLimitMs = 5_000;
+const handshakeLimitMs = 10_000;
 // The leader's timeout for a request, in case the follower disappears. A follower's own deadline is shorter.
 const requestLimitMs = 30_000;
 // The number of checks for a leadership transfer. The transfer takes a few milliseconds, and each check takes 25 ms
 // while there is no leader.
 const successorLooks = 12;
-const longestWaitMs = 2_000;
+const longestWaitMs = 4_000;
 const waitStepMs = 25;
+// Nothing depends on the connection of a silent spare. If the spare is only overloaded, reconnecting would add to its load.
+const spareSilenceLimitMs = 20_000;
+/** The requests that a hub passes on to the leader. */
+const relayed: ReadonlySet<unknown> = new Set(['commit', 'read-point', 'report']);
 
 /** Serves other members: leader lookups and, on the leader, commits, read points and the change feed. */
 export function createPeerServer(options: PeerServerOptions): PeerServer {
@@ -79,7 +83,7 @@ class ServerOfPeers implements PeerServer {
   readonly #options: PeerServerOptions;
   readonly #secureContext: SecureContext;
   readonly #connections = new Map<PeerConnection, Peer>();
-  readonly #followers = new Map<PeerConnection, Follower>();
+  readonly #followers: DirectFollowers;
   /** Each member's current session, direct or through a hub (a relaying member). Earlier sessions may not commit. */
   readonly #sessions = new Map<string, string>();
   readonly #hub: Hub;
@@ -91,6 +95,7 @@ class ServerOfPeers implements PeerServer {
     this.#options = options;
     this.#secureContext = createMemberContext(options.tls);
     options.peers.subscribe(() => this.#dropNonMembers());
+    this.#followers = new DirectFollowers(options);
     this.#hub = new Hub({ state, clock, logger, upstream, frames: this.#frames, heardMs: this.heardMs });
   }
 
@@ -108,11 +113,11 @@ class ServerOfPeers implements PeerServer {
   }
 
   followers(): readonly string[] {
-    return [...this.#followers.values()].map(({ name }) => name);
+    return this.#followers.list().map(({ name }) => name);
   }
 
   diskLevels(): ReadonlyMap<string, DiskLevel> {
-    return new Map([...this.#followers.values()].map(({ name, diskLevel }) => [name, diskLevel]));
+    return new Map(this.#followers.list().map(({ name, diskLevel }) => [name, diskLevel]));
   }
 
   close(): void {
@@ -120,6 +125,7 @@ class ServerOfPeers implements PeerServer {
     this.#hub.close();
     for (const connection of [...this.#connections.keys()]) connection.close(reason);
     for (const socket of this.#sockets) socket.destroy();
+    this.#followers.close();
   }
 
   #handshake(stream: TLSSocket): void {
@@ -147,6 +153,8 @@ class ServerOfPeers implements PeerServer {
     const connection: PeerConnection = new PeerConnection(stream, {
       clock,
       timing,
+      silenceLimitMs: () =>
+        this.#followers.hasReplica(connection) ? timing.silenceLimitMs : spareSilenceLimitMs,
       leadsPings: true,
       handlers: {
         answer: (frame, signal) => this.#answer(connection, peer, frame, signal),
@@ -166,6 +174,8 @@ class ServerOfPeers implements PeerServer {
   async #answer(connection: PeerConnection, peer: Peer, frame: Frame, parent: AbortSignal): Promise<Fields> {
     const { header, payload } = frame;
     using deadline = createDeadline(this.#options.clock, requestLimitMs, 'answering a member', parent);
+    if (this.#options.term() === undefined && relayed.has(header['method']))
+      return await this.#hub.forward(connection, frame, deadline.signal);
     switch (header['method']) {
       case 'leader':
         // The caller has lost its leader. This member may have been elected without having noticed yet.
@@ -173,6 +183,8 @@ class ServerOfPeers implements PeerServer {
         await this.#waitForLeader(header, deadline.signal);
         return { leader: this.#options.leader(), term: this.#options.term()?.term };
       case 'follow':
+        if (typeof header['waitMs'] === 'number')
+          await this.#options.waitForTarget(Math.min(header['waitMs'], longestWaitMs), deadline.signal);
         if (this.#options.term() !== undefined) return await this.#follow(connection, peer, header);
         return await this.#hub.follow(connection, peer, frame, deadline.signal);
       case 'attach':
@@ -180,16 +192,17 @@ class ServerOfPeers implements PeerServer {
       case 'leave':
         return await this.#seeOff(peer, header);
       case 'commit': {
-        if (this.#options.term() === undefined)
-          return await this.#hub.forward(connection, frame, deadline.signal);
         const { transaction, transactionId } = decodeTransaction(header, payload);
         this.#refuseFormerSession(header);
         return { result: await this.#leadingTerm().submit(transaction, transactionId, deadline.signal) };
       }
       case 'read-point':
-        if (this.#options.term() === undefined)
-          return await this.#hub.forward(connection, frame, deadline.signal);
         return { revision: await this.#leadingTerm().readPoint() };
+      case 'report': {
+        this.#refuseFormerSession(header);
+        const member = (header['member'] as string | undefined) ?? peer.name;
+        return { isTaken: await this.#options.takeReport(member, header['report']) };
+      }
       default:
         throw new ConsensusError('Closed', `answering the unknown request ${String(header['method'])}`);
     }
@@ -211,26 +224,21 @@ class ServerOfPeers implements PeerServer {
   }
 
   async #follow(connection: PeerConnection, peer: Peer, header: Header): Promise<Fields> {
-    const { state, logger } = this.#options;
+    const { state, clock, logger } = this.#options;
     const term = this.#leadingTerm();
-    const hubs = this.#hubsFor(header);
+    const hasReplica = header['hasReplica'] !== false;
+    const isPinned = header['direct'] === true;
+    const hubs = hasReplica || isPinned ? [] : this.#followers.listHubsForSpare();
     if (hubs.length > 0) return { hubs };
     const revision = readCount(header['revision']);
     const answer = await this.#attach(connection, peer.name, header);
     const diskLevel = readDiskLevel(header['diskLevel']);
-    const hasReplica = header['hasReplica'] !== false;
-    this.#followers.set(connection, { name: peer.name, hasReplica, diskLevel });
+    this.#hub.forget(connection);
+    this.#followers.add(connection, { name: peer.name, hasReplica, diskLevel, isPinned });
     if (diskLevel !== 'ok') this.#options.onDiskLevels();
-    // Start the feed after the response has been sent, because the follower must know the term first.
-    setImmediate(() => {
-      streamToFollower(connection, { term, state, frames: this.#frames }, revision).catch(
-        (error: unknown) => {
-          connection.close(error instanceof Error ? error : new Error(String(error)));
-        },
-      );
-    });
+    startStream(connection, { term, state, clock, frames: this.#frames }, revision);
     logger.debug({ member: peer.name, revision }, 'a member is following');
-    return answer;
+    return { ...answer, isDirect: true };
   }
 
   /** Returns whether the member may stop now. The role controller continues even if the member stops waiting. */
@@ -244,24 +252,15 @@ class ServerOfPeers implements PeerServer {
     const term = this.#leadingTerm();
     if (this.#options.peers.findByName(member) === undefined)
       throw new ConsensusError('Closed', `serving ${member.slice(0, 64)}, which is not a member`);
+    // A hub may have held this request while its sender gave up and followed elsewhere.
+    if (isEarlierSession(String(session), this.#sessions.get(member)))
+      throw new ConsensusError('NotLeader', `attaching member ${member}, which has reconnected`);
     this.#sessions.set(member, String(session));
     if (isLeaving !== true) this.#options.departures.returned(member);
     this.#closeOthersOf(member, connection);
     // Finish the writes from the member's previous connection first, so that `settledRevision` covers all that committed.
     await term.settle();
     return { term: term.term, leader: term.leader, settledRevision: this.#options.state.revision };
-  }
-
-  /**
-   * Returns the hubs that a member should follow instead, or an empty list if the leader serves it directly. Hubs are the
-   * members with a replica, which are also the control plane members if the cluster has designated any.
-   */
-  #hubsFor({ hasReplica, direct }: Header): readonly string[] {
-    if (hasReplica !== false || direct === true) return [];
-    const followers = [...this.#followers.values()];
-    const spares = followers.filter((follower) => !follower.hasReplica);
-    if (spares.length < this.#options.directSpares) return [];
-    return followers.filter((follower) => follower.hasReplica).map(({ name }) => name);
   }
 
   /** Rejects a write that was delayed at a hub. Its sender has reconnected, and has concluded that it was not committed. */
@@ -272,12 +271,11 @@ class ServerOfPeers implements PeerServer {
   }
 
   #takePush(connection: PeerConnection, header: Header): void {
-    const follower = this.#followers.get(connection);
     if (header['topic'] === 'heard') this.#hearOfOthers(header);
-    else if (header['topic'] === 'replica' && follower !== undefined) {
-      this.#followers.set(connection, { ...follower, hasReplica: header['hasReplica'] === true });
-    } else if (header['topic'] === 'disk' && follower !== undefined) {
-      this.#followers.set(connection, { ...follower, diskLevel: readDiskLevel(header['level']) });
+    else if (header['topic'] === 'replica')
+      this.#followers.update(connection, { hasReplica: header['hasReplica'] === true });
+    else if (header['topic'] === 'disk') {
+      this.#followers.update(connection, { diskLevel: readDiskLevel(header['level']) });
       this.#options.onDiskLevels();
     }
   }

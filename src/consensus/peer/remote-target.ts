@@ -29,4 +29,10 @@ export class RemoteTarget implements CommitTarget {
     const { header } = await this.#connection.request(nothing, 'read-point', signal);
     return header['revision'] as number;
   }
+
+  async report(report: object, signal: AbortSignal): Promise<boolean> {
+    const request = { fields: { report }, payload: new Uint8Array(0) };
+    const { header } = await this.#connection.request(request, 'report', signal);
+    return header['isTaken'] === true;
+  }
 }

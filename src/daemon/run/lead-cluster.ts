@@ -1,5 +1,7 @@
 import type { GitFetcher } from '../../api/cluster/git.ts';
 import { compilePlacementExpression } from '../../apiserver/cel/placement-expression.ts';
+import type { Consensus } from '../../consensus/consensus.ts';
+import { createReportAssembler } from '../../controllers/assemble-reports.ts';
 import { createControllers } from '../../controllers/create-controllers.ts';
 import type { RunHook } from '../../controllers/healing/fence-agents.ts';
 import type { ControllerInformers } from '../../controllers/informers.ts';
@@ -40,6 +42,7 @@ export interface LeadDeps {
   readonly endpoint: ApiEndpoint;
   readonly connectInside: ApiServer['connectInside'];
   readonly membership: Membership;
+  readonly reports: Consensus['reports'];
   readonly store: Store;
   readonly record: StoredRotation;
   /** Started with the first term and kept afterwards. A member that never leads does not need them. */
@@ -51,6 +54,9 @@ export interface LeadDeps {
   /** Aborts when the member stops, not when a term ends. */
   readonly signal: AbortSignal;
 }
+
+// After an election, the followers' waiting requests go first: checking the CRDs and filling the caches take a second of CPU.
+const headStartMs = { perMember: 20, max: 1_000 };
 
 /** Runs the leader's controllers. Every write carries the term, so that the writes of a deposed leader fail. */
 export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSignal): Promise<void> {
@@ -70,6 +76,11 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
         [requesterHeader]: encodeURIComponent(user),
       },
     });
+  const countMembers = (): number => peers.list().length;
+  using _reports = deps.reports.serve(createReportAssembler({ clusterApi, countMembers, clock }, signal));
+  const isColdStart = store.leadership.firstTerm === term;
+  if (!isColdStart)
+    await clock.sleep(Math.min(countMembers() * headStartMs.perMember, headStartMs.max), signal);
   const syncDefinitions = keepDefinitions({ ...common, featureLevel: featureLevels.newest }, paths.crds);
   await syncDefinitions(signal);
   await createEssentialObjects(clusterApi, peers, signal);
@@ -83,7 +94,7 @@ export async function leadCluster(deps: LeadDeps, term: number, signal: AbortSig
       informers,
       database: membership,
       memberName: config.name,
-      isColdStart: store.leadership.firstTerm === term,
+      isColdStart,
       clusterId: config.clusterId,
       compileExpression: compilePlacementExpression,
       offerJoinToken: (name, either) =>

@@ -12,7 +12,7 @@ import type { GitFetcher } from '../../api/cluster/git.ts';
 import { agentComponent } from '../../api/names.ts';
 import type { StreamedSubresource } from '../../apiserver/subresources/streamed-subresource.ts';
 import { readOnce } from '../../base/read-once.ts';
-import type { DiskView } from '../../consensus/consensus.ts';
+import type { Consensus, DiskView } from '../../consensus/consensus.ts';
 import type { PeerDirectory } from '../../consensus/membership/membership.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -34,7 +34,7 @@ import { createInformer } from '../../runtime/create-informer.ts';
 import { fetchContent } from '../../hostagent/image/fetch-content.ts';
 import { askLinked, linkEndpoint } from '../../runtime/link-connection.ts';
 import { stopInTime } from '../../runtime/stop-in-time.ts';
-import { createEventRecorder, type EventRecorder } from '../../runtime/record-event.ts';
+import { createEventRecorder, eventDelayMs, type EventRecorder } from '../../runtime/record-event.ts';
 import { createAskMember } from '../../subresources/ask-member.ts';
 import { createMemberResources } from '../../subresources/member-resources.ts';
 import { createNetworkState } from '../../subresources/network-state.ts';
@@ -62,6 +62,7 @@ export interface HostAgentDeps {
   readonly peers: PeerDirectory;
   readonly isOffline: Surroundings['isOffline'];
   readonly disk: DiskView;
+  readonly reports: Consensus['reports'];
 }
 
 export interface HostAgentPart {
@@ -90,8 +91,6 @@ export interface HostAgentPart {
 
 const kindsRecheckMs = 200;
 const kindsLimitMs = 5_000;
-// Events are delayed so that the work they report goes first: writing one takes as long as a short command in an instance.
-const eventDelayMs = 50;
 
 /** Must be called first, because the command broker has to be forked while this process is still small. */
 export function openHostAgent(context: MemberContext): HostAgentPart {
@@ -268,7 +267,7 @@ function openSurroundings({ identity }: MemberContext, deps: HostAgentDeps): Sur
 
 async function runAgent(
   context: MemberContext,
-  { clusterApi, endpoint, peers, disk }: HostAgentDeps,
+  { clusterApi, endpoint, peers, disk, reports }: HostAgentDeps,
   own: Pick<AgentDeps, 'host' | 'onStatusVerified' | 'sharePools' | 'uploads'>,
   signal: AbortSignal,
 ): Promise<void> {
@@ -280,6 +279,7 @@ async function runAgent(
   const deps: AgentDeps = {
     memberName,
     clusterApi,
+    sendReport: (report, until) => reports.send(report, until),
     events,
     clock,
     random,

@@ -141,7 +141,7 @@ interface PartsDeps extends CertificatesDeps {
 function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof memberLoops, Run> {
   const { context, consensus, record, hostAgent, agentApi, agentEndpoint, endpoint, clusterApi } = deps;
   const { config, clock, random, logger } = context;
-  const { store, membership, disk } = consensus;
+  const { store, membership, disk, reports } = consensus;
   const { peers } = membership;
   const isOffline = (name: string): boolean => isUnheard(viewStore(store).get(members, { name }));
   const events = createEventRecorder({
@@ -158,6 +158,7 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
     endpoint,
     connectInside: deps.apiServer.connectInside.bind(deps.apiServer),
     membership,
+    reports,
     store,
     record,
     informers,
@@ -174,7 +175,10 @@ function listParts(deps: PartsDeps, signal: AbortSignal): Record<keyof typeof me
   return {
     events: (until) => events.run(until),
     'host agent': underOwnName((until) =>
-      hostAgent.run({ clusterApi: agentApi, endpoint: agentEndpoint, peers, isOffline, disk }, until),
+      hostAgent.run(
+        { clusterApi: agentApi, endpoint: agentEndpoint, peers, isOffline, disk, reports },
+        until,
+      ),
     ),
     certificates: (until) => reconcileCertificates(deps, until),
     acme: underOwnName((until) => serveAcme(deps, until)),

@@ -29,7 +29,7 @@ export async function openConsensus(context: MemberContext): Promise<Consensus> 
       bootstrap: isNewCluster,
       helperPath: paths.helper,
       keptPrefixes,
-      isSpare: (store) => viewStore(store).get(members, { name })?.status?.databaseRole === 'spare',
+      readRole: (store, other) => viewStore(store).get(members, { name: other })?.status?.databaseRole,
       ...(config.timing === undefined ? {} : { timing: config.timing }),
       clock,
       logger: logger.child({ part: 'consensus' }),

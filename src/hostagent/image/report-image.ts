@@ -1,7 +1,10 @@
 import type { Image, ImageStatus, ImageStatusMember } from '../../api/generated/image.ts';
 import { images as resource } from '../../api/generated/resources.ts';
+import { importerOf } from '../../api/image/image-source.ts';
+import { withEntries } from '../../api/member-report.ts';
 import { describeError } from '../../base/describe-error.ts';
-import { commitDraft, say, withoutPart, withPart, type AgentTools } from '../agent-tools.ts';
+import { commitDraft, say, type AgentTools } from '../agent-tools.ts';
+import { reportEntry } from '../report-entry.ts';
 import type { StoredImage } from './image-store.ts';
 import { isSameMessage } from '../../api/shown-text.ts';
 
@@ -38,11 +41,13 @@ export async function report(
   signal: AbortSignal,
   imported?: Parameters<typeof say>[3],
 ): Promise<Image> {
-  const draft = structuredClone(stored);
-  const { members: parts, digest } = stored.status ?? {};
+  const isFirst = image !== undefined && stored.status?.digest === undefined;
+  // The importer writes other fields too, and needs the new resourceVersion for that.
+  if (importerOf(stored) !== deps.memberName && !isFirst && imported === undefined)
+    return reportEntry(deps, resource, stored, part, signal);
+  const draft = withEntries(structuredClone(stored), new Map([[deps.memberName, part]]));
   const status = (draft.status ??= {});
-  status.members = part === undefined ? withoutPart(parts, deps.memberName) : withPart(parts, part);
-  if (image !== undefined && digest === undefined) Object.assign(status, describeContent(image));
+  if (isFirst) Object.assign(status, describeContent(image));
   if (imported !== undefined) say(draft, status, 'Imported', imported, deps.clock.now());
   return commitDraft(deps, resource, stored, draft, signal);
 }

@@ -3,6 +3,7 @@ import type { NetworkForward } from '../../api/generated/network-forward.ts';
 import { clusterName } from '../../api/names.ts';
 import { isOvn } from '../../api/network/ovn.ts';
 import { awaitsMember } from '../../api/policy/draining.ts';
+import { networkForwards } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { acknowledgeForward } from '../../runtime/acknowledge-forward.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -16,6 +17,7 @@ import type { StrayList } from '../instance/strays/stray-list.ts';
 import { createNetworkAgent, type NetworkRecord } from '../network/network-agent.ts';
 import { createPolicyReconciler, type ReconcilePolicies } from '../network/policy-reconciler.ts';
 import { createRecordStore } from '../record-store.ts';
+import { sendEntry } from '../report-entry.ts';
 import { queueOf } from './loop.ts';
 import type { WireGuardLoop } from './wireguard-loop.ts';
 
@@ -55,10 +57,15 @@ export function createNetworkLoop(
 
 /** Once a network's rules are in force, acknowledges the targets that they no longer contain. For OVN, the leader does that. */
 function withAcknowledgements(
-  { clusterApi, logger, memberName }: AgentTools,
+  tools: AgentTools,
   forwards: Informer<NetworkForward>,
   reconcile: ReconcilePolicies,
 ): ReconcilePolicies {
+  const { clusterApi, logger, memberName } = tools;
+  const acknowledge = async (forward: NetworkForward, signal: AbortSignal): Promise<void> => {
+    const isTaken = await sendEntry(tools, networkForwards, forward, forward.status?.revision, signal);
+    if (isTaken === undefined) await acknowledgeForward(clusterApi, forward, [memberName], signal);
+  };
   return async (network, signal) => {
     // Read before the reconcile, so that the rules are planned from these versions or later ones.
     const pending = forwards
@@ -71,7 +78,7 @@ function withAcknowledgements(
     // A lost acknowledgement only delays a stop until its deadline, so it must not put the network into an error state.
     await Promise.all(
       pending.map((forward) =>
-        acknowledgeForward(clusterApi, forward, [memberName], signal).catch((error: unknown) => {
+        acknowledge(forward, signal).catch((error: unknown) => {
           signal.throwIfAborted();
           logger.warn(
             { forward: forward.metadata.name, cause: describeError(error) },

@@ -7,6 +7,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Membership, Peer } from '../../consensus/membership/membership.ts';
 import { createNodeId } from '../../consensus/membership/peer-entry.ts';
+import { withFirst } from '../../consensus/membership/peers-file.ts';
 import type { ClusterApi } from '../../runtime/cluster-api.ts';
 import { findNameProblem } from '../../api/cluster/member-name.ts';
 import type { HeldAuthority } from '../authority/held-authority.ts';
@@ -24,6 +25,7 @@ export interface AcceptJoinDeps {
   readonly clusterApi: Pick<ClusterApi, 'create' | 'delete' | 'get' | 'list' | 'mergePatch' | 'update'>;
   readonly membership: Pick<Membership, 'add' | 'peers' | 'wasRemoved'>;
   readonly clusterId: string;
+  readonly memberName: string;
   readonly authority: KeyedCertificate & Partial<Pick<HeldAuthority, 'exchange'>>;
   readonly version: string;
   readonly resolveNames: NameResolver;
@@ -68,13 +70,14 @@ export async function acceptJoin(
     authority,
     ...(exchange === undefined ? {} : { exchange }),
     certPem: await signMemberCertificate(authority, certificate, deps.clock.now()),
-    peers: deps.membership.peers.list(),
+    // The new member asks the first peer first. Other members may not know its key yet.
+    peers: withFirst(deps.membership.peers.list(), ({ name }) => name === deps.memberName),
   };
 }
 
 /** Returns the member-specific settings that a host with a valid token may choose. Changes nothing. */
 export async function answerQuestions(
-  deps: Pick<AcceptJoinDeps, 'authority' | 'clusterApi'> & { readonly memberName: string },
+  deps: Pick<AcceptJoinDeps, 'authority' | 'clusterApi' | 'memberName'>,
   body: unknown,
   provenKeySha256: string | undefined,
   signal: AbortSignal,

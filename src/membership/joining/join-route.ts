@@ -8,7 +8,6 @@ import { acceptJoin, answerQuestions, type AcceptJoinDeps } from './accept-join.
 
 export interface JoinRouteDeps extends AcceptJoinDeps {
   readonly leadership: LeadershipView;
-  readonly memberName: string;
 }
 
 /** Creates the route through which hosts join. It is public, because the join token is the credential. */

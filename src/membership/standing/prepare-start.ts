@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import type { Peer } from '../../consensus/membership/membership.ts';
 import { readPeersFile, writePeersFile } from '../../consensus/membership/peers-file.ts';
 import { checkDatabase } from '../../consensus/recovery/check-database.ts';
@@ -13,6 +14,9 @@ import { askToRejoin } from './rejoin.ts';
 
 export type PrepareDeps = Omit<OwnMember, 'random'>;
 
+// Limits the handshakes when many hosts join at once.
+const askedWithoutDatabase = 5;
+
 /**
  * Checks, before the database starts, that this member still belongs to the cluster and that its database is intact. A
  * damaged database is moved aside and replicated again under a new Raft id. Returns the configuration to start with.
@@ -23,7 +27,9 @@ export async function prepareStart(deps: PrepareDeps): Promise<MemberConfig> {
   const others = peers.filter(
     ({ id, publicKeySha256 }) => id !== config.id && publicKeySha256 !== identity.publicKeySha256,
   );
-  const verdict = decideStart(await askStanding(deps, others), config.epoch ?? 1);
+  // A former voter must ask every member, because only one may know of a recovery. A host without a database has no vote.
+  const asked = existsSync(dataDir.database) ? others : others.slice(0, askedWithoutDatabase);
+  const verdict = decideStart(await askStanding(deps, asked), config.epoch ?? 1);
   if (verdict.kind === 'stay down')
     throw new ExpelledError(verdict.because, adviseReset(dataDir.root), verdict.isReleased);
   if (verdict.kind === 'start anew') return await startFresh(deps, others, verdict.because);

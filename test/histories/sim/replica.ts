@@ -1,6 +1,7 @@
 import { systemClock } from '../../../src/base/clock.ts';
 import { ConsensusError } from '../../../src/consensus/consensus-error.ts';
 import type { Consensus } from '../../../src/consensus/consensus.ts';
+import type { TakeReport } from '../../../src/consensus/peer/leader-reports.ts';
 import { Departures } from '../../../src/consensus/membership/departures.ts';
 import type { Membership } from '../../../src/consensus/membership/membership.ts';
 import { StoredPeerDirectory } from '../../../src/consensus/membership/stored-peer-directory.ts';
@@ -74,6 +75,23 @@ export class Replica {
     });
   }
 
+  /** Replaces the peer connection: a member with a leader calls that leader's handler. */
+  readonly reports: Consensus['reports'] = {
+    send: async (report, signal) => {
+      await systemClock.sleep(1, signal);
+      const { leader } = this.#raft;
+      if (leader === undefined || this.target === undefined || leader.#takeReport === undefined)
+        throw new ConsensusError('NotLeader', 'sending a report');
+      return leader.#takeReport(this.name, JSON.parse(JSON.stringify(report)));
+    },
+    serve: (take) => {
+      this.#takeReport = take;
+      return { [Symbol.dispose]: () => (this.#takeReport = undefined) };
+    },
+  };
+
+  #takeReport: TakeReport | undefined;
+
   open(): Consensus {
     const [state, counters, limits] = [this.state, new StoreCounters(), { ageMs: Infinity, minRevisions: 0 }];
     const store = new ReplicatedStore({
@@ -100,6 +118,7 @@ export class Replica {
     return {
       store,
       membership: this.#createMembership(peers),
+      reports: this.reports,
       disk: { report: disk, subscribe: () => () => undefined },
       port: 8443,
       helperPid: undefined,

@@ -3,7 +3,7 @@ import type { StoragePool, StoragePoolStatusMember } from '../../../src/api/gene
 import { apiError } from '../../../src/api/api-error.ts';
 import { storagePools } from '../../../src/api/generated/resources.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
-import { withoutPart, withPart, type AgentTools } from '../../../src/hostagent/agent-tools.ts';
+import type { AgentTools } from '../../../src/hostagent/agent-tools.ts';
 import {
   concernsInstancesOn,
   concernsPartOf,
@@ -205,14 +205,6 @@ describe('hostagent/member-part-agent', () => {
     world.clusterApi.isOffline = true;
     await assert.rejects(world.reconcile(), /no quorum/);
     assert.deepEqual([world.tornDown, world.held.size], [[], 1]);
-  });
-});
-
-describe('hostagent/agent-tools', () => {
-  const parts = [{ name: 'm1' }, { name: 'm3' }];
-  it('keeps parts in the order of names', () => {
-    assert.deepEqual(withPart(parts, { name: 'm2' }), [{ name: 'm1' }, { name: 'm2' }, { name: 'm3' }]);
-    assert.deepEqual(withoutPart(parts, 'm1'), [{ name: 'm3' }]);
   });
 });
 

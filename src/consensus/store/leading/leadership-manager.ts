@@ -27,8 +27,8 @@ export interface LeadershipManagerOptions {
   /** Restarts this member's dqlite node. */
   readonly restartNode: () => void;
   readonly isDiskFull: () => boolean;
-  /** Whether this member should hold no replica, in which case its node knows no leader. */
-  readonly isSpare: () => boolean;
+  /** Returns this member's database role according to the store. The node of a spare or stand-by knows no leader. */
+  readonly readRole: () => string | undefined;
 }
 
 // Polling is a fallback. Nearly all changes show first as a failed write, or as a closed or silent connection.
@@ -61,6 +61,7 @@ export class LeadershipManager {
   #pollConnection: DatabaseConnection | undefined;
   #term: LeadingTerm | undefined;
   #databaseLeaderId: string | undefined;
+  #role: string | undefined;
   #isHandingOver = false;
   #isIrreplaceable = false;
   #votersCountedMs = -Infinity;
@@ -87,6 +88,11 @@ export class LeadershipManager {
     return this.#databaseLeaderId;
   }
 
+  /** The role at the last poll. Undefined while the node knows a leader, which shows that it has a replica. */
+  get role(): string | undefined {
+    return this.#role;
+  }
+
   start(): void {
     const unsubscribe = this.#options.targets.subscribe(() => {
       if (this.#options.targets.current === undefined) this.lookNow();
@@ -110,7 +116,7 @@ export class LeadershipManager {
     await promise;
   }
 
-  /** Calls back when the hint or the term changed. */
+  /** Calls back when the hint, the role or the term changed. */
   subscribe(changed: () => void): () => void {
     this.#listeners.add(changed);
     return () => this.#listeners.delete(changed);
@@ -172,7 +178,8 @@ export class LeadershipManager {
   }
 
   #restartStuckNode(hasFailed: boolean): void {
-    const { targets, logger, restartNode, isSpare } = this.#options;
+    const { targets, logger, restartNode } = this.#options;
+    const isSpare = (): boolean => this.#role === 'spare';
     const isFollowing = targets.current?.isLocal === false;
     const isDiskFull = this.#options.isDiskFull();
     const leaderId = this.#databaseLeaderId;
@@ -202,14 +209,17 @@ export class LeadershipManager {
   #usualPollMs(): number {
     const { clock } = this.#options;
     if (this.#term !== undefined) return inStep(clock, pollMs.leading);
-    if (clock.monotonicMs() - this.#hintedMs < afterHint.forMs) return afterHint.pollMs;
+    if (clock.monotonicMs() - this.#hintedMs < afterHint.forMs && this.#role !== 'spare')
+      return afterHint.pollMs;
     return inStep(clock, pollMs.following);
   }
 
   #leaderlessPollMs(): number {
     const nowMs = this.#options.clock.monotonicMs();
     this.#leaderlessSinceMs ??= nowMs;
-    return nowMs - this.#leaderlessSinceMs < hurryMs ? leaderlessPollMs : idleLeaderlessPollMs;
+    // A spare's node takes no part in an election, and most members of a large cluster are spares.
+    const isUrgent = nowMs - this.#leaderlessSinceMs < hurryMs && this.#role !== 'spare';
+    return isUrgent ? leaderlessPollMs : idleLeaderlessPollMs;
   }
 
   async #look(): Promise<void> {
@@ -224,7 +234,9 @@ export class LeadershipManager {
       );
       await this.#endTerm(reason, { release: false });
     }
-    if (leaderId === this.#databaseLeaderId) return;
+    const role = leaderId === undefined ? this.#options.readRole() : undefined;
+    if (leaderId === this.#databaseLeaderId && role === this.#role) return;
+    this.#role = role;
     this.#databaseLeaderId = leaderId;
     this.#announce();
   }

@@ -10,6 +10,8 @@ export interface FeedSubscriber {
   readonly successor?: (member: string) => void;
   /** Receives the cluster's disk level, with which the next leader starts. */
   readonly space?: (level: DiskLevel) => void;
+  /** Receives the names of the members that relay for the leader. The list is empty in a small cluster. */
+  readonly hubs?: (members: readonly string[]) => void;
 }
 
 /** What the sequencer of one term committed, for the members that follow it. */
@@ -17,11 +19,16 @@ export class RevisionFeed {
   readonly #subscribers = new Set<FeedSubscriber>();
   #hasEnded = false;
   #space: DiskLevel | undefined;
+  #hubs: readonly string[] | undefined;
 
   subscribe(subscriber: FeedSubscriber): () => void {
-    if (this.#hasEnded) subscriber.ended();
+    if (this.#hasEnded) {
+      subscriber.ended();
+      return () => undefined;
+    }
     this.#subscribers.add(subscriber);
     if (this.#space !== undefined) subscriber.space?.(this.#space);
+    if (this.#hubs !== undefined) subscriber.hubs?.(this.#hubs);
     return () => this.#subscribers.delete(subscriber);
   }
 
@@ -37,6 +44,12 @@ export class RevisionFeed {
     if (level === this.#space) return;
     this.#space = level;
     for (const subscriber of [...this.#subscribers]) subscriber.space?.(level);
+  }
+
+  announceHubs(members: readonly string[]): void {
+    if (members.join() === this.#hubs?.join()) return;
+    this.#hubs = members;
+    for (const subscriber of [...this.#subscribers]) subscriber.hubs?.(members);
   }
 
   end(): void {
