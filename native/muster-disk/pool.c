@@ -14,7 +14,8 @@ void look(const char *mark_file, const char *folder)
 {
 	char mark[256] = "";
 	FILE *file = fopen(mark_file, "r");
-	if (file == NULL && errno == ENOENT)
+	/* A path that leads through a file holds no pool either. Failing here would block the pool's deletion. */
+	if (file == NULL && (errno == ENOENT || errno == ENOTDIR))
 		return;
 	if (file == NULL || (fgets(mark, sizeof mark, file) == NULL && ferror(file)))
 		fail("reading", mark_file);

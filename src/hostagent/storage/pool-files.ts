@@ -64,7 +64,7 @@ export function createPoolFiles(commands: CommandRunner, ledger?: string): PoolF
 
 /** Treats a missing file as empty output. Commands run in the C locale, so the error message is predictable. */
 function unlessAbsentFor(program: string): (error: unknown) => string {
-  const absence = new RegExp(`^${program}: .*: No such file or directory$`, 'm');
+  const absence = new RegExp(`^${program}: .*: (?:No such file or directory|Not a directory)$`, 'm');
   return (error) => {
     if (isHostError(error, 'CommandFailed') && absence.test(error.failed?.stderrTail ?? '')) return '';
     throw error;

@@ -141,6 +141,16 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     assert.deepEqual([readdirSync(at('closed')), await world.records.list()], [[], []]);
   });
 
+  for (const source of ['file', 'file/pool']) {
+    it(`deletes a pool that failed because its source is ${source}, and keeps the file`, async () => {
+      writeFileSync(at('file'), 'kept');
+      const world = await open(at(source));
+      assert.equal((await world.run())?.state, 'Errored');
+      await world.forget();
+      assert.deepEqual([await world.records.list(), statSync(at('file')).size], [[], 4]);
+    });
+  }
+
   it('neither creates nor removes a source that is required to exist', async () => {
     const world = await open(at('disk'), { driver: 'dir', dir: { requiresSource: true } });
     assert.match((await world.run())?.message ?? '', /the directory does not exist/);
