@@ -42,7 +42,7 @@ spec:
         openAPIV3Schema:
           description: >-
             Limits how many instances of a service may be disrupted at a time by evacuation, restore, kubectl drain and
-            rebalancing. An instance is available while it is running, Ready and not moving.
+            rebalancing. An instance is available while it is running, Serving and not moving.
           type: object
           required: [spec]
           properties:

@@ -3,7 +3,7 @@ import type { Condition, ObjectMeta } from '../meta.ts';
 import type { BackupScheduleSelectorMatchExpression } from './backup-schedule.ts';
 
 /**
- * Limits how many instances of a service may be disrupted at a time by evacuation, restore, kubectl drain and rebalancing. An instance is available while it is running, Ready and not moving.
+ * Limits how many instances of a service may be disrupted at a time by evacuation, restore, kubectl drain and rebalancing. An instance is available while it is running, Serving and not moving.
  */
 export interface DisruptionBudget {
   apiVersion: string;
