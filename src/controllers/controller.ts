@@ -11,11 +11,10 @@ import type { Draft } from '../reconcilers/draft.ts';
 import type { Step } from '../reconcilers/step.ts';
 import type { Random } from '../runtime/backoff.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
-import type { Informer, InformerChange } from '../runtime/informer.ts';
+import type { Informer } from '../runtime/informer.ts';
 import { gatherKeys } from '../runtime/gather-keys.ts';
-import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
+import { mergeKeys, ownKeys, type KeyStream } from '../runtime/key-stream.ts';
 import type { EventRecorder } from '../runtime/record-event.ts';
-import { isOtherSpec } from '../runtime/what-changed.ts';
 import {
   createWorkQueue,
   type WorkQueue,
@@ -42,8 +41,8 @@ export interface KindController<T extends Reconcilable, Deps> {
   readonly informer: Informer<T>;
   /** Additional keys to reconcile, besides those of changed objects. */
   readonly alsoOn?: readonly KeyStream[];
-  /** For kinds that clients write in bulk: the window in which a stream of new and changed specs is gathered. */
-  readonly gatherMs?: number;
+  /** Defers the reconciles of a burst of writes until the client has finished. */
+  readonly isWrittenInBulk?: boolean;
   /** Steps that manage finalizers. If they change anything, the reconcile ends after them. */
   readonly metadataSteps?: readonly Step<T, Deps>[];
   readonly statusSteps: readonly Step<Draft<T>, Deps>[];
@@ -92,23 +91,11 @@ export function createController<T extends Reconcilable, Deps>(
     logger,
     handle: (key, signal) => reconcile(kind, { ...tools, conditionEvents, ownWrites }, key, signal),
   });
-  const keys = mergeKeys(followOwn(kind, queue, clock), ...alsoOn);
-  return createQueueController(name, queue, keys, () => conditionEvents.close());
-}
-
-function followOwn<T extends Reconcilable, Deps>(
-  { informer, gatherMs }: KindController<T, Deps>,
-  queue: WorkQueue,
-  clock: Clock,
-): KeyStream {
-  if (gatherMs === undefined) return ownKeys(informer);
-  const isRequest = (change: InformerChange<T>): boolean => change.after !== undefined && isOtherSpec(change);
-  const requests = relatedKeys(informer, (change) => (isRequest(change) ? [change.key] : []));
-  return mergeKeys(
-    // Each write of a launch requeues the key for the next one, so those changes are never delayed.
-    ownKeys(informer, (change) => !isRequest(change)),
-    gatherKeys(requests, { isBusy: () => queue.counts.running > 0, windowMs: gatherMs, clock }),
+  const keys = mergeKeys(
+    kind.isWrittenInBulk === true ? gatherKeys(informer, clock) : ownKeys(informer),
+    ...alsoOn,
   );
+  return createQueueController(name, queue, keys, () => conditionEvents.close());
 }
 
 /** Builds a controller from a queue and its triggers, for work that is not the steps of one kind. */

@@ -7,7 +7,7 @@ import type { Logger } from '../base/logger.ts';
 import { orAborted } from '../base/or-aborted.ts';
 import type { Random } from '../runtime/backoff.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { createEventRecorder } from '../runtime/record-event.ts';
+import { createEventRecorder, eventDelayMs } from '../runtime/record-event.ts';
 import type { WorkQueueCounts } from '../runtime/work-queue.ts';
 import type { AuthorityControl } from '../reconcilers/cluster/ca-rotation.ts';
 import { createBackupRestoreController } from './backup-restore.ts';
@@ -99,6 +99,7 @@ export function createControllers(deps: ControllersDeps): Controllers {
   const events = createEventRecorder({
     clusterApi,
     component: controllerComponent,
+    delayMs: eventDelayMs,
     host: memberName,
     clock,
     random,

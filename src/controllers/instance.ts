@@ -12,7 +12,7 @@ import { isBeingCreated } from '../reconcilers/created-on-members.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
 import { deletion, findQuietMs, type DeletionDeps } from '../reconcilers/instance/deletion.ts';
 import { findRootDisk, networksOf, poolsOf } from '../reconcilers/instance/devices.ts';
-import { finalizer, held, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
+import { finalizer, type FinalizerDeps } from '../reconcilers/instance/finalizer.ts';
 import { findDesiredMember } from '../reconcilers/instance/desired-member.ts';
 import { move, retryMove } from '../reconcilers/instance/move.ts';
 import { takeOver, type TakeOverDeps } from '../reconcilers/instance/rename.ts';
@@ -51,9 +51,9 @@ export function createInstanceController(world: World, tools: ControllerTools): 
     {
       resource,
       informer: instances,
-      gatherMs: 100,
+      isWrittenInBulk: true,
       metadataSteps: [finalizer, unpin],
-      statusSteps: [move, resolved, held, takeOver, withMove(placement), retryMove],
+      statusSteps: [move, resolved, takeOver, withMove(placement), retryMove],
       deletionSteps: [deletion],
       putOffStatusMs: ({ metadata }) => findQuietMs(metadata, clock.now()),
       depsFor: (stored) => buildInstanceDeps(stored, world, clock),

@@ -16,6 +16,8 @@ import { concernsInstancesOn } from './member-part-agent.ts';
 type Tools = Pick<AgentTools, 'clock' | 'memberName'>;
 
 const quietMs = 50;
+// A new, stopped instance does not need its NICs yet, so the creation of its disk goes first.
+const newNicQuietMs = 500;
 
 /** Emits the keys of this member's instances that use a changed object, or that have not settled and may be waiting for it. */
 export function followReferences(informers: AgentInformers, { clock, memberName }: Tools): KeyStream {
@@ -77,7 +79,14 @@ export function followNics({ instances, networks, profiles }: AgentInformers, { 
       .filter(({ metadata }) => metadata.deletionTimestamp !== undefined || isUsed(metadata.name))
       .map(keyOf);
   };
-  return relatedKeys(instances, toKeys, { quietMs, clock });
+  const isNew = ({ before }: InformerChange<Instance>): boolean => before === undefined;
+  return mergeKeys(
+    relatedKeys(instances, (change) => (isNew(change) ? [] : toKeys(change)), { quietMs, clock }),
+    relatedKeys(instances, (change) => (isNew(change) ? toKeys(change) : []), {
+      quietMs: newNicQuietMs,
+      clock,
+    }),
+  );
 }
 
 /** Returns undefined while a profile is missing, because that profile could define any device. */

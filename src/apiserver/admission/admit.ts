@@ -11,6 +11,7 @@ import { admitCapacity } from './capacity.ts';
 import { admitClaim } from './claim.ts';
 import { admitDefinition } from './definition.ts';
 import { admitDevices } from './devices.ts';
+import { admitNewSnapshot, admitPlacedInstance } from './early-finalizers.ts';
 import { admitEvacuation } from './evacuation.ts';
 import { admitExcusedSnapshot } from './excused-snapshot.ts';
 import { admitFeatureLevel } from './feature-level.ts';
@@ -128,6 +129,8 @@ const rules: readonly AdmissionRule[] = [
   admitLimitRange,
   admitQuota,
   admitCapacity,
+  admitPlacedInstance,
+  admitNewSnapshot,
 ];
 
 /** Runs all rules in order. Each rule sees the object as the previous ones changed it. */
@@ -135,16 +138,17 @@ export function admitWrite(
   request: AdmissionRequest & { readonly object: JsonObject },
   deps: WriteDeps,
 ): Required<Admitted> {
-  let object = request.object;
+  let current = request;
   const conditions: Condition[] = [];
   const companions: WriteOperation[] = [];
   for (const rule of rules) {
-    const admitted = rule({ ...request, object }, deps);
-    object = admitted?.object ?? object;
-    conditions.push(...(admitted?.conditions ?? []));
-    companions.push(...(admitted?.companions ?? []));
+    const admitted = rule(current, deps);
+    if (admitted === undefined) continue;
+    if (admitted.object !== undefined) current = { ...current, object: admitted.object };
+    conditions.push(...(admitted.conditions ?? []));
+    companions.push(...(admitted.companions ?? []));
   }
-  return { object, conditions, companions };
+  return { object: current.object, conditions, companions };
 }
 
 export function admitDelete(request: AdmissionRequest, deps: WriteDeps): void {

@@ -201,11 +201,10 @@ const noveltiesByPlural = Map.groupBy(
 export const admitFeatureLevel: AdmissionRule = ({ kind, place, object, stored }, { store }) => {
   const { plural } = kind.served;
   const apiVersion = object?.['apiVersion'];
+  // The level never decreases, so a stale value errs on the safe side. A newly created cluster has no level yet.
+  const present = viewStore(store).get(clusters, { name: clusterName })?.status?.featureLevel ?? Infinity;
   for (const { level, resource, path } of noveltiesByPlural.get(plural) ?? []) {
-    if (resource.apiVersion !== apiVersion || !isNew(stored, object, path)) continue;
-    // The level never decreases, so a stale value errs on the safe side. A newly created cluster has no level yet.
-    const present = viewStore(store).get(clusters, { name: clusterName })?.status?.featureLevel ?? level;
-    if (present >= level) continue;
+    if (present >= level || resource.apiVersion !== apiVersion || !isNew(stored, object, path)) continue;
     const what = path.length === 0 ? `a ${resource.kind}` : describePath(path);
     throw forbiddenWrite(
       kind,

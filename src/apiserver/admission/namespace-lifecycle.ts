@@ -2,9 +2,9 @@ import { apiError } from '../../api/api-error.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { namespacePrefix } from '../registry/storage-key.ts';
-import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule, Admitted } from './admission-rule.ts';
+import { decodeShared } from './store-view.ts';
 
 export const immortalNamespaces: readonly string[] = ['default', 'kube-system', 'muster-system'];
 
@@ -21,7 +21,7 @@ export const admitNamespaceLifecycle: AdmissionRule = (request, { store }) => {
     const message = `namespaces "${place.namespace}" not found`;
     throw apiError('NotFound', message, { name: place.namespace, kind: 'namespaces' });
   }
-  const namespace = decodeStoredJson(entry.value) as JsonObject;
+  const namespace = decodeShared(entry) as JsonObject;
   if (metadataOf(namespace).deletionTimestamp !== undefined) throw terminating(request, place.namespace);
   // The precondition keeps a concurrently deleted namespace from leaving the new object behind.
   return { conditions: [{ key: entry.key, revision: entry.revision }] };

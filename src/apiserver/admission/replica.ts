@@ -17,10 +17,10 @@ import { checkRight } from '../authz/authorizer.ts';
 import { metadataOf, withMetadata } from '../registry/metadata-of.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { namespacePrefix } from '../registry/storage-key.ts';
-import { decodeStoredJson } from '../schema/decode-json.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { AdmissionRequest, AdmissionRule } from './admission-rule.ts';
+import { decodeShared } from './store-view.ts';
 
 /**
  * Stamps each demotion. The stamp distinguishes a replica from an object that has run since, without comparing two
@@ -78,7 +78,7 @@ export const admitReplica: AdmissionRule = (request, { store }) => {
   const entry = store.get(namespacePrefix + (place.namespace ?? ''));
   if (object === undefined || subresource !== undefined || entry === undefined) return undefined;
   const isReplication = isReplicating(request, object);
-  const namespace = decodeStoredJson(entry.value) as KubernetesObject; // validated when written
+  const namespace = decodeShared(entry) as KubernetesObject; // validated when written
   const problem = isReplication ? evaluateReplication(request, namespace) : evaluateOther(request, namespace);
   if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem);
   // The precondition orders this write strictly before or after a concurrent promotion.

@@ -1,9 +1,11 @@
+import { clusters, profiles } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import type { Resource } from '../../api/resource.ts';
-import type { StoreReader } from '../../consensus/store/store.ts';
-import { prefixOf, storageKey, type ObjectPlace } from '../registry/storage-key.ts';
+import type { StoredEntry, StoreReader } from '../../consensus/store/store.ts';
+import { namespacePrefix, prefixOf, storageKey, type ObjectPlace } from '../registry/storage-key.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { JsonObject } from '../../base/json-object.ts';
+import { memoize } from '../../base/memoize.ts';
 
 /** Stored objects, with a decode cache. */
 export interface StoreView {
@@ -17,12 +19,18 @@ interface Write {
   readonly object: JsonObject;
 }
 
+/** Decodes an entry once for all callers, which must not modify the result. */
+export const decodeShared = memoize(({ value }: StoredEntry) => decodeStoredJson(value));
+// Nearly every write reads objects of these kinds, and there are few of them, so they stay decoded.
+const sharedPrefixes = [namespacePrefix, prefixOf(clusters), prefixOf(profiles)];
+
 /** Returns a view of this member's store, optionally as it would be after `write`. */
 export function viewStore(store: StoreReader, write?: Write): StoreView {
   const known = new Map<string, unknown>(write && [[storageKey(write.prefix, write.place), write.object]]);
   function read(key: string): unknown {
     const entry = known.has(key) ? undefined : store.get(key);
-    if (entry !== undefined) known.set(key, decodeStoredJson(entry.value));
+    const isShared = sharedPrefixes.some((prefix) => key.startsWith(prefix));
+    if (entry !== undefined) known.set(key, isShared ? decodeShared(entry) : decodeStoredJson(entry.value));
     return known.get(key);
   }
   return {

@@ -5,7 +5,7 @@ import type { Status } from '../../api/api-error.ts';
 import { encodeJson } from '../schema/encode-json.ts';
 import { endEarlyAnswer, isStillSending, writeAll } from './early-answer.ts';
 import { indentJson, wantsIndented } from './indent-json.ts';
-import { type Exchange, headerOf, sendHead, writeChunk } from './exchange.ts';
+import { type AnyResponse, type Exchange, headerOf, sendHead, writeChunk } from './exchange.ts';
 
 const gzipThresholdBytes = 128 * 1024; // for smaller bodies, compressing costs more than sending
 const maxWarnings = { total: 4096, each: 256 }; // characters, as in Kubernetes
@@ -66,9 +66,23 @@ export async function send(exchange: Exchange, answer: Answer): Promise<void> {
     endEarlyAnswer(exchange);
     return;
   }
-  if (method !== 'HEAD') writeChunk(response, body);
-  response.end();
+  endWith(response, method === 'HEAD' ? undefined : body);
   if (!response.writableFinished) await untilTaken(exchange);
+}
+
+/**
+ * Node's HTTP/2 response waits for trailers after the body, so the end of the stream would reach the client in a second
+ * write, one turn of the event loop later. The stream itself sends everything at once.
+ */
+function endWith(response: AnyResponse, body: Buffer | undefined): void {
+  const hasBody = body !== undefined && body.length > 0;
+  if (hasBody && 'stream' in response && !response.stream.closed && !response.stream.destroyed) {
+    response.stream.respond({ ...response.getHeaders(), ':status': response.statusCode });
+    response.stream.end(body);
+    return;
+  }
+  if (hasBody) writeChunk(response, body);
+  response.end();
 }
 
 /** Data that a slow client has not read stays in memory, so the request's deadline also applies to sending it. */

@@ -1,3 +1,4 @@
+import { copyJson } from '../../base/copy-json.ts';
 import { memoize } from '../../base/memoize.ts';
 import { objectMetaSchema } from './builtin/object-meta-schema.ts';
 import { childSchema } from './child-schema.ts';
@@ -38,7 +39,7 @@ function fillAbsent(object: JsonObject, schema: OpenApiSchema): JsonObject {
     const isNull = Object.hasOwn(object, key) && object[key] === null;
     if (Object.hasOwn(object, key) && !(isNull && child.nullable !== true)) continue;
     filled ??= { ...object };
-    filled[key] = structuredClone(child.default);
+    filled[key] = copyJson(child.default);
   }
   return filled ?? object;
 }

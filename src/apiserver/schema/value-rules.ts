@@ -1,7 +1,8 @@
 import type { StatusCause } from '../../api/api-error.ts';
 import { explainConfig } from '../../api/instance/config-keys.ts';
+import { memoize } from '../../base/memoize.ts';
 import { encodeSorted } from '../managed-fields/sets/encode-sorted.ts';
-import { childSchema } from './child-schema.ts';
+import { childrenOf, childSchema } from './child-schema.ts';
 import { fieldCause } from './field-cause.ts';
 import { childPath, indexPath } from './field-path.ts';
 import { type JsonObject, isJsonObject, ownProperty, listEntries } from '../../base/json-object.ts';
@@ -29,6 +30,15 @@ export function checkValueRules(value: unknown, schema: OpenApiSchema, path = ''
   return [fieldCause.notServed(path, value, served)];
 }
 
+/** Whether the schema or one below it has such a rule. Most have none, and their values need not be visited. */
+const hasRules: (schema: OpenApiSchema) => boolean = memoize(
+  (schema: OpenApiSchema) =>
+    schema['x-muster-served'] !== undefined ||
+    schema['x-kubernetes-embedded-resource'] === true ||
+    (schema['x-kubernetes-list-type'] ?? 'atomic') !== 'atomic' ||
+    childrenOf(schema, '').some((child) => hasRules(child.schema)),
+);
+
 function checkObject(object: JsonObject, schema: OpenApiSchema, path: string): StatusCause[] {
   const served = schema['x-muster-served'];
   return [
@@ -36,7 +46,9 @@ function checkObject(object: JsonObject, schema: OpenApiSchema, path: string): S
     ...(served === undefined ? [] : findUnservedKeys(object, served.map(String), path)),
     ...listEntries(object).flatMap(([key, member]) => {
       const child = childSchema(schema, key);
-      return child === undefined ? [] : checkValueRules(member, child, childPath(path, key));
+      return child === undefined || !hasRules(child)
+        ? []
+        : checkValueRules(member, child, childPath(path, key));
     }),
   ];
 }

@@ -55,6 +55,7 @@ export interface SnapshotAgentDeps extends AgentTools, HeldVolumeDeps, ForeignDe
   readonly wake: (key: string) => void;
 }
 
+const firstProgressMs = 300;
 const progressRecheckMs = 2_000;
 const trashRecheckMs = 200;
 const resyncMs = 10 * 60_000;
@@ -135,12 +136,16 @@ async function keep(
   const step = { action: 'createSnapshot', ...place, from: image } as const;
   // Checked again with no `await` before the job, because a handover waits only for jobs that have begun.
   if (isHeld(deps, stored)) return { recheckMs: progressRecheckMs };
+  const isFirstStep =
+    !isBeingTaken(deps, stored, place) && findCondition(stored.status, readyCondition) === undefined;
   const message = deps.disks.changeSnapshot(pool, step, {
     doing,
     wake,
     around,
     isForeign: image?.kind === 'foreign',
   });
+  // Progress is not reported yet, because most pools take a snapshot faster than the status write would finish.
+  if (isFirstStep && message === doing) return { recheckMs: firstProgressMs };
   // A retry does not hide the last error until it makes progress.
   if (message !== doing || findCondition(stored.status, readyCondition)?.reason !== 'Failed')
     await report(deps, stored, { status: 'False', reason: 'Taking', message }, signal);

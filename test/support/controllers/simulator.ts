@@ -103,8 +103,8 @@ export async function startSimulator(
       await Promise.all(all.slice(start, start + batch).map(write));
       await advance(batch);
     }
-    // The instance controller gathers a burst of requests for this long.
-    await advance(100);
+    // The instance controller waits for a pause of this length after a burst.
+    await advance(500);
     await nextTurn();
   }
   await advance(3_000);

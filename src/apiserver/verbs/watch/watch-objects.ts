@@ -1,6 +1,8 @@
 import { randomInt } from 'node:crypto';
 import type { Writable } from 'node:stream';
 import { apiError } from '../../../api/api-error.ts';
+import { controllersGroup } from '../../../api/names.ts';
+import { gaugeLoad } from '../../../base/gauge-load.ts';
 import { isConsensusError } from '../../../consensus/consensus-error.ts';
 import { openMessages } from '../../channels/open-messages.ts';
 import { commonHeaders } from '../../http/answer.ts';
@@ -43,6 +45,8 @@ export async function watchObjects(deps: WatchDeps, context: ResourceContext): P
     encoder,
     clock: deps.clock,
     allowsBookmarks: options.allowsBookmarks,
+    // The controllers' caches are filled on this thread, between a client's requests.
+    findDelayMs: context.user.groups.includes(controllersGroup) ? gaugeLoad(deps.clock) : undefined,
   });
   // However the watch ends, including by an error during setup, no timer or listener is left behind.
   using undo = new DisposableStack();

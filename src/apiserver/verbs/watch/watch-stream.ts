@@ -11,6 +11,8 @@ export interface WatchStreamOptions {
   readonly encoder: WatchEncoder;
   readonly clock: Clock;
   readonly allowsBookmarks: boolean;
+  /** Called for each change. Returns how long it may wait for more. */
+  readonly findDelayMs?: (() => number) | undefined;
 }
 
 // client-node abandons a watch that is silent for 30 s. More frequent bookmarks would be a large part of an idle member's
@@ -72,7 +74,7 @@ export class WatchStream {
     this.#toldMs = this.#options.clock.monotonicMs();
     if (!this.#isLive) this.#catchUpCount += 1;
     if (this.#queue.length - this.#catchUpCount > maxQueuedChanges) this.#cutOff();
-    else this.#push(() => this.#options.encoder.change(change, transition));
+    else this.#push(() => this.#options.encoder.change(change, transition), this.#options.findDelayMs?.());
   }
 
   pushBookmark(revision: number, isInitialEnd: boolean): void {
@@ -104,20 +106,21 @@ export class WatchStream {
     this.#pump();
   }
 
-  #push(item: Item): void {
+  #push(item: Item, delayMs = 0): void {
     if (this.#isEnding) return;
     this.#queue.push(item);
-    this.#pump();
+    this.#pump(delayMs);
   }
 
   /**
    * Delays the write by two event loop turns. The change was committed in this turn, so the writer's response goes out
    * first, then the feed to the other members, and only then this member's own watch events.
    */
-  #pump(): void {
+  #pump(delayMs = 0): void {
     if (this.#isWriting || this.#hasEnded) return;
     this.#isWriting = true;
-    setImmediate(() => setImmediate(() => this.#start()));
+    if (delayMs > 0) this.#options.clock.after(delayMs, () => this.#start());
+    else setImmediate(() => setImmediate(() => this.#start()));
   }
 
   #start(): void {

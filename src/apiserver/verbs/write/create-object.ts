@@ -126,8 +126,8 @@ async function insertOnce(
       const entry = deps.store.get(key);
       const there = entry === undefined ? undefined : metadataOf(kind.codec.decode(entry));
       const refusal = alreadyExists(kind, place.name, there?.deletionTimestamp !== undefined);
-      const isShared = companions.some((companion) => companion.key === result.key);
-      throw result.key === key ? refusal : new LostRace(refusal, isShared);
+      // Any other key is one that other writers change too, such as a snapshot's source.
+      throw result.key === key ? refusal : new LostRace(refusal, true);
     }
   }
 }

@@ -49,7 +49,7 @@ describe('reconcilers/instance/deletion', () => {
         members.find(({ metadata }) => metadata.name === wanted);
       const outcome = await runStep(deletion, instance, { getMember });
       const hasMember = (wanted: string): boolean => getMember(wanted) !== undefined;
-      await runStep(finalizer, instance, { hasMember, isResolvable: () => true });
+      await runStep(finalizer, instance, { hasMember });
       assert.deepEqual([outcome, instance.metadata.finalizers], [want, keeps]);
     });
   }
@@ -66,13 +66,6 @@ describe('reconcilers/instance/deletion', () => {
     assert.deepEqual(instance.status.move, move);
     await run();
     assert.equal(instance.status.move, undefined);
-  });
-
-  it('is prepared before the instance is placed', async () => {
-    const instance = buildInstance('web');
-    await runStep(finalizer, instance, { hasMember: () => false, isResolvable: () => true });
-    await runStep(finalizer, instance, { hasMember: () => false, isResolvable: () => true });
-    assert.deepEqual(instance.metadata.finalizers, [ours]);
   });
 });
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { finalizer, held } from '../../../../src/reconcilers/instance/finalizer.ts';
+import { finalizer } from '../../../../src/reconcilers/instance/finalizer.ts';
 import { buildInstance, runStep } from '../../../support/build-objects.ts';
 
 const ours = 'muster.dev/instance';
@@ -10,13 +10,11 @@ describe('reconcilers/instance/finalizer', () => {
     name: string;
     deleting?: boolean;
     on?: string;
-    unresolvable?: boolean;
     given?: string[];
     want: string[] | undefined;
   }[] = [
-    { name: 'is put before anything else happens', want: [ours] },
-    { name: 'waits for what the instance refers to', unresolvable: true, want: undefined },
-    { name: 'is put on what has a member all the same', unresolvable: true, on: 'a', want: [ours] },
+    { name: 'is left to the write that places the instance', want: undefined },
+    { name: 'is restored on a placed instance', on: 'a', want: [ours] },
     { name: 'stays beside those of others', given: ['x/y', ours], want: ['x/y', ours] },
     {
       name: 'goes when no member ever had the instance',
@@ -40,7 +38,7 @@ describe('reconcilers/instance/finalizer', () => {
     },
     { name: 'is not put on what is being deleted', deleting: true, want: undefined },
   ];
-  for (const { name, deleting = false, unresolvable = false, on, given, want } of cases) {
+  for (const { name, deleting = false, on, given, want } of cases) {
     it(name, async () => {
       const draft = buildInstance('web', {
         ...(deleting ? { deletionTimestamp } : {}),
@@ -49,21 +47,8 @@ describe('reconcilers/instance/finalizer', () => {
       });
       await runStep(finalizer, draft, {
         hasMember: (member) => member === 'a',
-        isResolvable: () => !unresolvable,
       });
       assert.deepEqual(draft.metadata.finalizers, want);
     });
   }
-
-  it('is there before a member is chosen', async () => {
-    assert.equal(
-      await runStep(held, buildInstance('web'), undefined),
-      'waiting: NotHeldYet: waiting for its finalizer',
-    );
-    assert.equal(await runStep(held, buildInstance('web', { finalizers: [ours] }), undefined), 'settled');
-    assert.equal(
-      await runStep(held, buildInstance('web', { status: { member: 'a' } }), undefined),
-      'settled',
-    );
-  });
 });
