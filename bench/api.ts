@@ -40,7 +40,7 @@ const reads = new Set<InstanceCall>(['get', 'list', 'table']);
 const changes: readonly InstanceCall[] = ['get', 'create', 'create-plain', 'update', 'patch', 'apply'];
 
 if (process.getuid?.() !== 0) throw new Error('network namespaces need root: sudo npm run bench:api');
-const peer = await measurePeer({ rounds: flags.quick ? 1 : 3, durationMs: times.durationMs }, report);
+const peer = await measurePeer({ rounds: flags.quick ? 1 : 5, durationMs: times.durationMs }, report);
 if (flags['peer-only']) process.exit();
 await using muster = await startBenchCluster({ name: 'bapi', subnet: 93, members: 3, report });
 await waitUntilSettled(muster);

@@ -10,7 +10,7 @@ const passing = [instancesOf(passingNamespace), `/api/v1/namespaces/${passingNam
 const callsPerConnection = 64;
 
 export type InstanceCall =
-  'apply' | 'create' | 'create-plain' | 'get' | 'list' | 'patch' | 'table' | 'update';
+  'apply' | 'apply-plain' | 'create' | 'create-plain' | 'get' | 'list' | 'patch' | 'table' | 'update';
 
 export interface InstanceTarget {
   readonly at: TlsTarget;
@@ -98,6 +98,12 @@ async function callOnce(
       const body = buildInstance(nameOf(run, client, 0), { description });
       const path = `${own}?fieldManager=bench&force=true`;
       return send(session, ['PATCH', path, body, 'application/apply-patch+yaml'], [200]);
+    }
+    case 'apply-plain': {
+      const name = nameOf(run, client, 0);
+      const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { description } };
+      const path = `${passing[1]}/${name}?fieldManager=bench&force=true`;
+      return send(session, ['PATCH', path, body, 'application/apply-patch+yaml'], [200, 201]);
     }
     case 'update': {
       // As client libraries do it: read, change, write with the version that was read.

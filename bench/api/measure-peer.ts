@@ -17,8 +17,12 @@ export interface Turn extends LoadResult {
   readonly cpuMsPerCall: number;
 }
 
+/** The `-plain` calls are on ConfigMaps, which no controller watches in either system. */
+const calls = ['create', 'apply', 'create-plain', 'apply-plain'] as const;
+export type PeerCall = (typeof calls)[number];
+
 export interface PeerRow {
-  readonly call: 'apply' | 'create';
+  readonly call: PeerCall;
   readonly clients: number;
   readonly ours: readonly Turn[];
   readonly theirs: readonly Turn[];
@@ -29,6 +33,8 @@ export interface PeerFigures {
   readonly rows: readonly PeerRow[];
 }
 
+// V8 takes thousands of calls to optimize the write path.
+const warmTurnMs = 8_000;
 const module = new URL('./instance-load.ts', import.meta.url);
 
 /** Uses a cluster of its own, so that the created objects do not affect the other measurements. */
@@ -55,24 +61,29 @@ export async function measurePeer(
     system: ApiSystem,
     target: Omit<InstanceTarget, 'at'>,
     clients: number,
+    turnMs = durationMs,
   ): Promise<Turn> {
     const warmUpMs = 500;
     const before = await system.readCpuSeconds();
-    const result = await runLoad(module, { ...target, at: system.at }, { clients, durationMs, warmUpMs });
+    const result = await runLoad(
+      module,
+      { ...target, at: system.at },
+      { clients, durationMs: turnMs, warmUpMs },
+    );
     if (result.failures > 0) throw new Error(`a call to ${system.name} failed: ${result.firstFailure}`);
     if (system === muster) {
       // Each new Instance is marked as Stalled after this time, which must not fall into a later turn.
-      if (target.call === 'create') await delay(patienceMs);
+      if (target.call === 'create') await delay(patienceMs + 1_000);
+      // The controllers begin when the burst has paused.
+      await delay(500);
       await waitUntilIdle(cluster, report);
     }
-    const calls = (result.perSecond * (durationMs + warmUpMs)) / 1_000;
+    const calls = (result.perSecond * (turnMs + warmUpMs)) / 1_000;
     return { ...result, cpuMsPerCall: (((await system.readCpuSeconds()) - before) * 1_000) / calls };
   }
 
-  const calls = ['create', 'apply'] as const;
-  // Lets V8 compile the write path, and both systems fill their caches.
   for (const call of calls)
-    for (const system of systems) await runTurn(system, { call, run: `warm-${call}` }, 64);
+    for (const system of systems) await runTurn(system, { call, run: `warm-${call}` }, 64, warmTurnMs);
 
   const rows: PeerRow[] = [];
   for (const clients of [1, 64]) {

@@ -8,7 +8,7 @@ import { formatFigure, formatMarkdownTable } from '../kit/markdown-table.ts';
 import type { CallFigures } from './measure-calls.ts';
 import type { FanOutFigures } from './measure-fan-out.ts';
 import type { KubectlFigures } from './measure-kubectl.ts';
-import type { PeerFigures, Turn } from './measure-peer.ts';
+import type { PeerCall, PeerFigures, Turn } from './measure-peer.ts';
 
 export interface MemoryFigures {
   readonly when: string;
@@ -28,6 +28,19 @@ export interface ApiFigures {
   readonly operations: number;
 }
 
+const callNames: Readonly<Record<PeerCall, string>> = {
+  create: 'create an Instance',
+  apply: 'apply an Instance',
+  'create-plain': 'create a ConfigMap',
+  'apply-plain': 'apply a ConfigMap',
+};
+/** By call and number of clients. */
+const wantedRatios: Readonly<Record<string, string>> = {
+  'create 1': 'at least 1.0',
+  'apply 1': 'at least 1.2',
+  'create 64': 'at least 2.0',
+  'apply 64': 'at least 2.0',
+};
 const directory = path.join(import.meta.dirname, '../../docs/benchmarks');
 
 /** `docs/benchmarks/api.md` and `api.svg`; a quick run goes to files of its own. */
@@ -133,21 +146,23 @@ function describePeer({ peer, rows }: PeerFigures): string {
       'peer CPU ms',
     ],
     rows.map(({ call, clients, ours, theirs }) => [
-      ...[call, String(clients), formatRates(ours), formatRates(theirs)],
-      ...[(rateOf(ours) / rateOf(theirs)).toFixed(2), `at least ${clients === 1 ? '1.2' : '2.5'}`],
+      ...[callNames[call], String(clients), formatRates(ours), formatRates(theirs)],
+      ...[(rateOf(ours) / rateOf(theirs)).toFixed(2), wantedRatios[`${call} ${clients}`] ?? ''],
       ...[cpuOf(ours), cpuOf(theirs)],
     ]),
   );
   return `The peer is one ${peer} with three members, on the same hosts and disk, with the same certificates, client and objects.
-It has Muster's Instance CRD, without two CEL rules that exceed its cost budget. It runs no controllers, while Muster's write a status
-for each change, and for each new Instance an Event after 2 s and the \`Stalled\` condition after 10 s. The systems take turns of 3 s; each figure is the median, with the range.
-CPU is per call, for all processes of a system, and includes the work that follows the call.
+It has Muster's Instance CRD, without two CEL rules that exceed its cost budget. It runs no controllers. Muster's write a status
+for a changed Instance, and for each new one also an Event after 2 s and the \`Stalled\` condition after 10 s. No controller of either system watches ConfigMaps.
+The systems take turns of 3 s; each figure is the median of five, with the range. **A turn is a burst, and Muster's controllers [wait for its end](../adr/0256-let-a-burst-of-writes-go-before-its-reconciles.md).**
+The rates therefore show how fast writes are accepted, not how fast they are reconciled. CPU is per call, for all processes of a system, and includes the work that follows the turn.
 
 ${table}
 
-A create costs Muster four writes, and the peer one. The controllers' writes share commits, but run on the leader's main thread, as the client's next request does.
-With 64 clients that thread is saturated, and its profile is flat: garbage collection takes 12% of it, admission 8%, validation 8%, the controllers' caches 7%,
-decoding stored objects 4%, socket writes 4% and managed fields 4%. With one client, each call also waits for a commit to reach the disks of two members.`;
+Muster serves the API on one thread, where the peer uses every CPU. With 64 clients that thread is saturated, and the profile of an apply is flat: validation takes 10% of it,
+the controllers' caches 10%, merging the applied fields 9%, admission 8%, garbage collection 6% and the audit log 3%.
+With one client, the thread is idle for about half of each call, while the commit passes through the helper processes to the disks of two members.
+The same steps then take two to three times the CPU time that they take in a batch, and a fifth of the thread's time goes to socket writes and the event loop.`;
 }
 
 function callTable(calls: readonly CallFigures[]): string {

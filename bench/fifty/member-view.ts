@@ -4,9 +4,10 @@ import type { Member } from '../../src/api/generated/member.ts';
 import type { Network } from '../../src/api/generated/network.ts';
 import type { StoragePool } from '../../src/api/generated/storage-pool.ts';
 import type { JsonClient } from '../kit/json-client.ts';
+import { patienceMs } from '../systems/system.ts';
 
 const base = '/apis/muster.dev/v1alpha1';
-const lookEveryMs = 250;
+const lookEveryMs = 1_000;
 
 export interface Roles {
   readonly voters: number;
@@ -42,24 +43,23 @@ export async function readView(client: JsonClient): Promise<ClusterView> {
   };
 }
 
-/** Answers the first view that is as wanted, and after how long. */
+/** Returns the first view that is as wanted. */
 export async function waitForView(
   client: JsonClient,
   what: string,
-  timeoutMs: number,
   isWanted: (view: ClusterView) => boolean,
-): Promise<number> {
+): Promise<ClusterView> {
   const startedMs = performance.now();
   let last = 'no answer';
-  while (performance.now() - startedMs < timeoutMs) {
+  while (performance.now() - startedMs < patienceMs) {
     try {
       const view = await readView(client);
-      if (isWanted(view)) return performance.now() - startedMs;
+      if (isWanted(view)) return view;
       last = `${view.members.length} members, ${view.online.length} online, ${JSON.stringify(view.roles)}, ${view.furnished} furnished`;
     } catch (error) {
       last = String(error);
     }
     await delay(lookEveryMs);
   }
-  throw new Error(`not ${what} after ${timeoutMs / 1_000} s: ${last}`);
+  throw new Error(`not ${what} after ${patienceMs / 1_000} s: ${last}`);
 }

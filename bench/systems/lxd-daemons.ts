@@ -93,7 +93,7 @@ async function readAgeMs(host: LabMember): Promise<number> {
   return 1_000 * (nowSeconds - Number((await findLxdDaemon(host)).startTicks) / ticksPerSecond);
 }
 
-async function listOnline(asked: LabMember): Promise<readonly LxdMember[]> {
+export async function listOnline(asked: LabMember): Promise<readonly LxdMember[]> {
   const members = (await callAt(asked)('GET', '/1.0/cluster/members?recursion=1')) as readonly LxdMember[]; // LXD's own form
   return members.filter(({ status }) => status === 'Online');
 }
