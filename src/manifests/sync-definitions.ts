@@ -24,12 +24,13 @@ const fieldManager = 'muster-definitions';
 /** Reads this release's CRDs. */
 export async function readCrds(directory: string): Promise<CustomResourceDefinition[]> {
   const names = (await readdir(directory)).filter((name) => name.endsWith('.yaml')).toSorted();
-  return Promise.all(
-    names.map(async (name) => {
-      const text = await readFile(path.join(directory, name), 'utf8');
-      return load(text) as CustomResourceDefinition; // the file is part of this release
-    }),
-  );
+  const definitions: CustomResourceDefinition[] = [];
+  // One file at a time, so that a new leader serves its followers between them.
+  for (const name of names) {
+    const text = await readFile(path.join(directory, name), 'utf8');
+    definitions.push(load(text) as CustomResourceDefinition); // our own file
+  }
+  return definitions;
 }
 
 export type CrdSync = (

@@ -16,6 +16,9 @@ type Clues = Readonly<Record<'lost' | 'successor' | 'told', string | undefined>>
 // The number of members to ask per round. All members that lose the leader search at the same time. If each asked all
 // others, the TLS handshakes of fifty members would keep the hosts too busy to elect the next leader.
 const askedPerRound = 3;
+// The first rounds ask only voters, which are the first to know a new leader. A hub that waited for a spare's answer would
+// hold up its own spares.
+const voterRounds = 3;
 
 /**
  * Returns the next member to ask for the leader, or undefined at the end of a round. The order is the named successor,
@@ -24,7 +27,7 @@ const askedPerRound = 3;
 export function chooseCandidate(
   { self, peers, leaderHint, isVoter, random }: SearchDeps,
   { successor, told, lost }: Clues,
-  tried: ReadonlySet<string>,
+  { tried, failedRounds }: { readonly tried: ReadonlySet<string>; readonly failedRounds: number },
 ): Peer | undefined {
   const others = peers.list().filter(({ id }) => id !== self.id && !tried.has(id));
   const hint = leaderHint();
@@ -33,10 +36,12 @@ export function chooseCandidate(
     others.find(({ id }) => id === hint) ??
     others.find(({ name }) => name === told);
   if (named !== undefined || tried.size >= askedPerRound) return named;
-  // Voters are the first to know a new leader. The last member asked is any, in case the known roles are out of date.
+  const isLiveVoter = ({ id, name }: Peer): boolean => id !== self.id && name !== lost && isVoter(name);
+  const voters = others.filter(isLiveVoter);
+  if (failedRounds < voterRounds && peers.list().some(isLiveVoter)) return shuffle(voters, random)[0];
+  // The last member asked is any, in case the known roles are out of date.
   const isLast = tried.size + 1 === askedPerRound;
-  const voters = isLast ? [] : others.filter(({ name }) => name !== lost && isVoter(name));
-  return shuffle(voters.length > 0 ? voters : others, random)[0];
+  return shuffle(voters.length > 0 && !isLast ? voters : others, random)[0];
 }
 
 export function shuffle<T>(items: readonly T[], random: () => number): T[] {

@@ -55,8 +55,8 @@ const unreachableRounds = 12;
 const patientMs = 1_000;
 const patientRounds = 5;
 // How long a spare waits at a hub that has no leader, before it tries another. This outlasts an election with a split vote. A
-// random part of up to half of it is added, so that the spares of a partitioned hub do not all move at once.
-const hubPatienceMs = 2_500;
+// random part of up to a third of it is added, so that the spares of a partitioned hub do not all move at once.
+const hubPatienceMs = 3_000;
 // Extends a spare's timeouts after a failed round. If its host or the hub is overloaded, more attempts only add to the load.
 const overloadedMs = 6_000;
 
@@ -194,7 +194,11 @@ export class LeaderLink {
     // A voter need not wait at other members, because its own node will name the leader.
     const isVoter = !this.#isSpare() && !this.#options.isStandBy();
     const ask: Ask = failedRounds < patientRounds && !isVoter ? { isPatient: true } : askLeader;
-    for (let peer = this.#nextCandidate(tried); peer !== undefined; peer = this.#nextCandidate(tried)) {
+    const next = (): Peer | undefined => {
+      const clues = { successor: this.#successor, told: this.#told, lost: this.#lost };
+      return chooseCandidate(this.#options, clues, { tried, failedRounds });
+    };
+    for (let peer = next(); peer !== undefined; peer = next()) {
       tried.add(peer.id);
       if (await this.#try(peer, ask, signal)) return true;
       if (signal.aborted || this.#options.isLeading()) return false;
@@ -232,11 +236,6 @@ export class LeaderLink {
       if (peer.name === this.#told) this.#lost = peer.name;
       return false;
     }
-  }
-
-  #nextCandidate(tried: ReadonlySet<string>): Peer | undefined {
-    const clues = { successor: this.#successor, told: this.#told, lost: this.#lost };
-    return chooseCandidate(this.#options, clues, tried);
   }
 
   /**
@@ -343,7 +342,7 @@ export class LeaderLink {
   async #askToFollow(connection: PeerConnection, peer: Peer, ask: Ask): Promise<Header> {
     const { clock, state, random } = this.#options;
     const waitMs =
-      ask.isHub === true && ask.isPatient === true ? hubPatienceMs * (1 + random() / 2) : undefined;
+      ask.isHub === true && ask.isPatient === true ? hubPatienceMs * (1 + random() / 3) : undefined;
     using deadline = createDeadline(
       clock,
       followLimitMs + (waitMs ?? 0) + (ask.extraMs ?? 0),
