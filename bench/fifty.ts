@@ -45,15 +45,20 @@ for (const count of counts) {
   const kills = await killEach(cluster, isWhole && count === countWithoutKills ? [] : [...victims, ...hub]);
   runs.push({ system: cluster.name, count, joinedMs, network, kills });
 }
-if (lxdCount > 0) {
-  await using cluster = await startLargeLxd(lxdCount);
-  runs.push({ system: cluster.name, count: lxdCount, kills: await killEach(cluster, victims) });
+try {
+  await using cluster = lxdCount === 0 ? undefined : await startLargeLxd(lxdCount);
+  if (cluster !== undefined)
+    runs.push({ system: cluster.name, count: lxdCount, kills: await killEach(cluster, victims) });
+} catch (error) {
+  // The figures for Muster took minutes, so they are still reported.
+  console.error(error);
+  process.exitCode = 1;
 }
 
 const page = path.join(import.meta.dirname, '../docs/benchmarks/fifty.md');
 const text = await format(describeRuns(runs), { ...(await resolveConfig(page)), parser: 'markdown' });
 console.log(text);
-const out = isWhole ? page : flags.out;
+const out = isWhole && process.exitCode === undefined ? page : flags.out;
 if (out !== undefined) await writeFile(out, text);
 
 async function killEach(cluster: LargeCluster, chosen: readonly Role[]): Promise<readonly Kill[]> {

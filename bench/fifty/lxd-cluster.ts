@@ -31,7 +31,9 @@ export async function startLargeLxd(count: number): Promise<LargeCluster> {
           all.length === count && all.includes('leader') && all.filter((role) => role === 'voter').length >= 2
         );
       };
-      await poll('all members of LXD', isWhole, 1_000);
+      await poll('all members of LXD', isWhole, 1_000).catch((cause: unknown) => {
+        throw new Error(`only these members of LXD are online: ${[...found].join(' ')}`, { cause });
+      });
       return found;
     },
     write: (member) => succeeds(callAt(member)('PATCH', project, { description: randomUUID() })),
