@@ -11,11 +11,11 @@ import { createTestPki, type IssuedCertificate } from '../../support/certificate
 describe('consensus/peer/peer-tls', () => {
   let client: IssuedCertificate;
   let own: IssuedCertificate;
-  let stranger: IssuedCertificate;
+  let impostor: IssuedCertificate;
 
   before(async () => {
     const pki = await createTestPki();
-    [client, own, stranger] = [
+    [client, own, impostor] = [
       await pki.issueMember('a'),
       await pki.issueMember('b'),
       await pki.issueMember('c'),
@@ -68,7 +68,7 @@ describe('consensus/peer/peer-tls', () => {
 
   it('refuses another key at the address of a member that it has a session with', async () => {
     await assert.rejects(
-      dialEach([createMemberContext(own), createMemberContext(stranger)]),
+      dialEach([createMemberContext(own), createMemberContext(impostor)]),
       /connecting to member b/,
     );
   });
