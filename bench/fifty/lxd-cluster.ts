@@ -18,14 +18,20 @@ export async function startLargeLxd(count: number): Promise<LargeCluster> {
       () => true,
       () => false,
     );
+  // LXD 5.0.2 cannot list the members on a former leader that has come back as a spare, so the one that fails is replaced.
+  let turn = 0;
+  const listRoles = async (): Promise<Map<string, Role>> => {
+    const online = await listOnline(members[turn % count] ?? first).catch(() => undefined);
+    if (online === undefined) turn += 1;
+    return new Map(online?.map((member) => [member.server_name, roleOf(member.roles)]));
+  };
   return {
     name: `LXD ${(await callAt(first)('GET', '/1.0')).environment?.server_version ?? ''}`,
     members,
     async waitForRoles() {
       let found = new Map<string, Role>();
       const isWhole = async (): Promise<boolean> => {
-        const online = await listOnline(first).catch(() => []);
-        found = new Map(online.map((member) => [member.server_name, roleOf(member.roles)]));
+        found = await listRoles();
         const all = [...found.values()];
         return (
           all.length === count && all.includes('leader') && all.filter((role) => role === 'voter').length >= 2
