@@ -10,21 +10,19 @@ import type { MemberListenerRoutes } from './link/member-listener.ts';
 import type { HostPort } from './link/split-address.ts';
 import { Departures } from './membership/departures.ts';
 import { LeaveOffice } from './membership/leave-office.ts';
-import type { Membership, Peer, PeerDirectory } from './membership/membership.ts';
+import type { Membership, PeerDirectory } from './membership/membership.ts';
 import { mirrorPeers, readPeersFile } from './membership/peers-file.ts';
 import { RaftMembership } from './membership/raft-membership.ts';
 import { registerSelf } from './membership/register-self.ts';
 import { StoredPeerDirectory } from './membership/stored-peer-directory.ts';
-import { LeaderLink } from './peer/leader-link.ts';
 import { LeaderReports } from './peer/leader-reports.ts';
-import { defaultPeerTiming } from './peer/peer-connection.ts';
-import { createPeerServer, type PeerServer } from './peer/peer-server.ts';
+import type { PeerServer } from './peer/peer-server.ts';
 import type { DiskGauge } from './space/disk-gauge.ts';
 import { gaugeOwnDisk } from './space/own-disk.ts';
 import { SpaceGuard } from './space/space-guard.ts';
 import { TargetHolder, createLeadershipView } from './store/commit-target.ts';
 import { defaultCompactionLimits, type CompactionLimits } from './store/leading/compactor.ts';
-import { LeadershipManager } from './store/leading/leadership-manager.ts';
+import type { LeadershipManager } from './store/leading/leadership-manager.ts';
 import { ReplicatedStore } from './store/replicated-store.ts';
 import { StoreState } from './store/state/store-state.ts';
 import { readStatistics } from './store/read-statistics.ts';
@@ -32,20 +30,13 @@ import type { StoreStatistics } from './store/store.ts';
 import type { WritableStore } from './store/writable-store.ts';
 import { StoreCounters } from './store/store-counters.ts';
 import { createTransactionIds } from './store/transaction-ids.ts';
+import { wireRoles, type Roles } from './wire-roles.ts';
 
 const databaseName = 'dqlite';
 const reserveName = 'reserve';
 // The prefix of the membership keys: peers and tombstones.
 const internalPrefix = '/muster/';
 const defaultPatienceMs = 3_000; // enough for two elections
-// A new leader waits for the previous leader's lease to expire, so all members must use the same value, across releases
-// too.
-const defaultLeaseMs = 100;
-const leaseLatencies = 5;
-// With this default, clusters of up to nine members use no hubs (members that relay for the leader). The extra hop costs a
-// millisecond, and would save little at that size.
-const defaultDirectSpares = 4;
-const usualReplicas = 5;
 const bootstrapLimitMs = 30_000;
 
 /** Starts this member's part of the replicated store. Resolves when it serves, with or without a leader. */
@@ -58,10 +49,6 @@ export async function startConsensus(options: ConsensusOptions): Promise<Consens
     throw error;
   }
   return member;
-}
-
-function chooseLeaseMs({ readLeaseMs, networkLatencyMs }: ConsensusOptions['timing'] = {}): number {
-  return readLeaseMs ?? (networkLatencyMs === undefined ? defaultLeaseMs : networkLatencyMs * leaseLatencies);
 }
 
 class MemberConsensus implements Consensus {
@@ -149,7 +136,22 @@ class MemberConsensus implements Consensus {
 
     const mirror = mirrorPeers(peersPath, peers, logger);
     this.#onClose(mirror.close);
-    const parts = this.#connect(engine, peers, mirror.putFirst);
+    const parts = wireRoles(this.#options, {
+      engine,
+      peers,
+      store: this.store,
+      state,
+      targets,
+      counters: this.#counters,
+      departures: this.#departures,
+      disk: this.disk,
+      reports: this.reports,
+      compaction: this.#compactionLimits,
+      findRefusal: (transaction, read) => this.#started.guard.findRefusal(transaction, read),
+      findGuard: () => this.#running?.guard,
+      onHub: mirror.putFirst,
+      onClose: (close) => this.#onClose(close),
+    });
     peers.follow(state);
     parts.keeper.start();
     this.#onClose(() => parts.keeper.close());
@@ -166,82 +168,7 @@ class MemberConsensus implements Consensus {
     await registration.done(deadline.signal);
   }
 
-  /** Creates the components for leading and following, without starting them. */
-  #connect(engine: Engine, peers: PeerDirectory, onHub: (hub: Peer) => void): Connected {
-    const { self, tls, clock, logger } = this.#options;
-    const directSpares = this.#options.timing?.directSpares ?? defaultDirectSpares;
-    const { database } = engine;
-    const state = this.#state;
-    const targets = this.#targets;
-    const roleOf = (member: string): string | undefined => this.#options.readRole?.(this.store, member);
-    const keeper = new LeadershipManager({
-      self,
-      database,
-      state,
-      targets,
-      clock,
-      logger,
-      counters: this.#counters,
-      leaseMs: chooseLeaseMs(this.#options.timing),
-      compaction: this.#compactionLimits,
-      findRefusal: (transaction, read) => this.#started.guard.findRefusal(transaction, read),
-      restartNode: () => engine.restart(),
-      isDiskFull: () => this.disk.report.level === 'full',
-      readRole: () => roleOf(self.name),
-    });
-    const timing = defaultPeerTiming;
-    const departures = this.#departures;
-    this.#onClose(
-      keeper.subscribe(() => {
-        if (keeper.term === undefined) departures.clear();
-      }),
-    );
-    const server = createPeerServer({
-      tls,
-      peers,
-      state,
-      clock,
-      logger,
-      timing,
-      departures,
-      term: () => keeper.term,
-      leader: () => targets.current?.leader ?? peers.findById(keeper.databaseLeaderId ?? '')?.name,
-      lookForTerm: () => keeper.look(),
-      upstream: () => leaderLink.upstream,
-      waitForTarget: async (limitMs, signal) => {
-        await targets.wait(() => true, limitMs, signal);
-      },
-      takeReport: this.reports.take,
-      directSpares,
-      onDiskLevels: () => this.#running?.guard.look(),
-    });
-    this.#onClose(() => server.close());
-    const leaderLink: LeaderLink = new LeaderLink({
-      self,
-      tls,
-      peers,
-      state,
-      targets,
-      clock,
-      logger,
-      timing,
-      random: Math.random,
-      firstHub: peers.list().length > usualReplicas + directSpares ? peers.list()[0]?.name : undefined,
-      onHub,
-      isLeading: () => keeper.term !== undefined,
-      leaderHint: () => keeper.databaseLeaderId,
-      isStandBy: () => keeper.role === 'stand-by',
-      isVoter: (member) => roleOf(member) === 'voter',
-      subscribe: (changed) => keeper.subscribe(changed),
-      onQuiet: () => keeper.lookNow(),
-      diskLevel: () => this.disk.report.level,
-      onSpace: (level) => this.#running?.guard.inherit(level),
-    });
-    this.#onClose(this.disk.subscribe(() => leaderLink.reportDiskLevel()));
-    return { keeper, server, leaderLink };
-  }
-
-  #takeOffice({ engine, peers, keeper, server, leaderLink }: Connected & Wired): Running {
+  #takeOffice({ engine, peers, keeper, server, leaderLink }: Roles & Wired): Running {
     const { self, clock, logger } = this.#options;
     const { database } = engine;
     const departures = this.#departures;
@@ -385,12 +312,6 @@ class MemberConsensus implements Consensus {
   #onClose(close: () => Promise<void> | void): void {
     this.#closers.push(close);
   }
-}
-
-interface Connected {
-  readonly keeper: LeadershipManager;
-  readonly server: PeerServer;
-  readonly leaderLink: LeaderLink;
 }
 
 interface Wired {
