@@ -136,8 +136,6 @@ async function keep(
   const step = { action: 'createSnapshot', ...place, from: image } as const;
   // Checked again with no `await` before the job, because a handover waits only for jobs that have begun.
   if (isHeld(deps, stored)) return { recheckMs: progressRecheckMs };
-  const isFirstStep =
-    !isBeingTaken(deps, stored, place) && findCondition(stored.status, readyCondition) === undefined;
   const message = deps.disks.changeSnapshot(pool, step, {
     doing,
     wake,
@@ -145,11 +143,17 @@ async function keep(
     isForeign: image?.kind === 'foreign',
   });
   // Progress is not reported yet, because most pools take a snapshot faster than the status write would finish.
-  if (isFirstStep && message === doing) return { recheckMs: firstProgressMs };
+  if (isNew(stored, deps.clock.now()) && message === doing) return { recheckMs: firstProgressMs };
   // A retry does not hide the last error until it makes progress.
   if (message !== doing || findCondition(stored.status, readyCondition)?.reason !== 'Failed')
     await report(deps, stored, { status: 'False', reason: 'Taking', message }, signal);
   return { recheckMs: progressRecheckMs };
+}
+
+/** The creation time is in whole seconds, and by the clock of another member, which may be ahead. */
+function isNew({ metadata, status }: Snapshot, nowMs: number): boolean {
+  const ageMs = nowMs - Date.parse(metadata.creationTimestamp ?? '');
+  return findCondition(status, readyCondition) === undefined && Math.abs(ageMs) < 1_000 + firstProgressMs;
 }
 
 /**

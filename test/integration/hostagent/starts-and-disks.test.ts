@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { snapshots } from '../../../src/api/generated/resources.ts';
 import type { Snapshot } from '../../../src/api/generated/snapshot.ts';
 import { musterApiVersion as apiVersion } from '../../../src/api/meta.ts';
 import { createInstanceDisks } from '../../../src/hostagent/instance/disk/create-instance-disks.ts';
@@ -42,7 +43,13 @@ const sources = [
 
 function buildSnapshot(of: Snapshot['spec']['of'], status: Snapshot['status']): Snapshot {
   const ownerReferences = [{ apiVersion, ...of, uid: `uid-${of.name}` }];
-  const metadata = { namespace: 'default', name: 'one', uid: 's1', ownerReferences };
+  const metadata = {
+    namespace: 'default',
+    name: 'one',
+    uid: 's1',
+    ownerReferences,
+    creationTimestamp: '1970-01-01T00:00:00Z',
+  };
   return { apiVersion, kind: 'Snapshot', metadata, spec: { of }, status: { member: 'a', ...status } };
 }
 
@@ -111,7 +118,12 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
     } as unknown as ApplyPlanDeps & RestoreVolumeDeps & SnapshotAgentDeps; // likewise
     const id = locateSnapshot(snapshot)?.volume ?? '';
     return {
-      ...{ clock, jobs, starting, told, work },
+      clock,
+      jobs,
+      starting,
+      told,
+      work,
+      readStatus: async () => (await deps.clusterApi.get(snapshots, snapshot.metadata, signal))?.status,
       snapshot: () => createSnapshotAgent(deps)('default/one', signal),
       restore: () =>
         restoreVolume(
@@ -168,6 +180,19 @@ describe('hostagent: a start, and work that needs a disk at rest', () => {
       assert.deepEqual(member.told, ['start', 'createSnapshot', 'NotOneMoment']);
     });
   }
+
+  it('reports that a snapshot is being taken only once that has lasted, however often it is reconciled', async () => {
+    const member = await openMember(buildSnapshot(sources[0], {}));
+    await member.snapshot();
+    await member.work.begun;
+    await member.snapshot();
+    assert.equal((await member.readStatus())?.conditions, undefined);
+    await member.clock.advance(1_500);
+    await member.snapshot();
+    assert.equal((await member.readStatus())?.conditions?.[0]?.reason, 'Taking');
+    member.work.end();
+    await member.jobs.ended();
+  });
 
   const taken = buildSnapshot(sources[1], { takenAt: '2026-01-01T00:00:00Z' });
 
