@@ -5,7 +5,7 @@ import type { Instance } from '../../src/api/generated/instance.ts';
 import { clusterTimeoutMs, kubectlPath, type TestCluster, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { assertHostsAre, type HostState, readHostState } from '../support/observers/host-state.ts';
-import { waitForRoles } from '../support/observers/member-roles.ts';
+import { findLeader, waitForRoles } from '../support/observers/member-roles.ts';
 import {
   applyImage,
   applyInstances,
@@ -15,6 +15,7 @@ import {
   waitForState,
   waitUntilReady,
 } from '../support/workloads/instances.ts';
+import { applyNetwork } from '../support/workloads/networks.ts';
 
 const ten = Array.from({ length: 10 }, (_, index) => `ten-${index}`);
 
@@ -115,6 +116,20 @@ describe('cluster: first light', function () {
   it('leaves no process, interface, mount or file when they are deleted', async () => {
     await open().kubectl(['delete', 'instances', '--all', '--timeout=90s'], { timeoutMs: 100_000 });
     await assertHostsAre(await open().lab.listMembers(), hostsBefore);
+  });
+
+  it("writes the members' entries for a new network on the leader alone", async () => {
+    const { other: member } = await findLeader(open());
+    const countWrites = async (): Promise<string[]> =>
+      (await open().kubectl(['get', '--raw', '/metrics'], { member }))
+        .split('\n')
+        .filter((line) =>
+          /^apiserver_request_total\{verb="patch".*"networks",subresource="status"/.test(line),
+        );
+    const before = await countWrites();
+    const network = await applyNetwork(open(), 'second', { type: 'bridge' });
+    assert.equal(network.status?.members?.length, 3);
+    assert.deepEqual(await countWrites(), before);
   });
 });
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { getPriority, tmpdir } from 'node:os';
 import path from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -79,6 +80,12 @@ describe('consensus/engine', function () {
       logger: silentLogger,
     });
     await assert.rejects(second, /another process uses the database directory/);
+  });
+
+  it('runs the helper at niceness -10 where that is permitted', async () => {
+    cluster = await startEngineCluster(1);
+    const permitted = spawnSync('nice', ['-n', String(-10 - getPriority()), 'nice'], { encoding: 'utf8' });
+    assert.equal(getPriority(cluster.nodes[0]?.engine.pid), Number(permitted.stdout));
   });
 
   it('starts the helper again when it was killed, with all data', async () => {

@@ -12,13 +12,10 @@ const encoder: WatchEncoder = {
 };
 const change = {} as Change; // the encoder of this test reads nothing of it
 
-function open(allowsBookmarks: boolean) {
+function open(allowsBookmarks: boolean, findDelayMs?: () => number) {
   const clock = new FakeClock();
   const response = new PassThrough();
-  const stream = new WatchStream({
-    ...{ clock, encoder, allowsBookmarks },
-    response,
-  });
+  const stream = new WatchStream({ clock, encoder, allowsBookmarks, response, findDelayMs });
   const lines: string[] = [];
   response.on('data', (chunk: Buffer) => lines.push(...chunk.toString().trimEnd().split('\n')));
   stream.reached(7);
@@ -54,6 +51,18 @@ describe('apiserver/verbs/watch-stream', () => {
       assert.deepEqual(lines, ['change', 'bookmark 7'], `changed after ${changedAt} s`);
       stream.finish();
     }
+  });
+
+  it('holds changes for the given delay, and then writes all of them', async () => {
+    const { clock, stream, lines } = open(false, () => 1_500);
+    await pass(clock, 1);
+    stream.pushChange(change, { isBefore: true, isAfter: true });
+    await pass(clock, 1);
+    stream.pushChange(change, { isBefore: true, isAfter: true });
+    assert.deepEqual(lines, []);
+    await pass(clock, 1);
+    assert.deepEqual(lines, ['change', 'change']);
+    stream.finish();
   });
 
   it('keeps silent where nobody asked for bookmarks', async () => {
