@@ -93,7 +93,7 @@ function evaluateQuorum({ cluster, members }: ClusterReading): Finding {
   const online = voters.filter((voter) => !isUnheard(voter));
   const leader = cluster?.status?.leader;
   const survives = online.length - (Math.floor(voters.length / 2) + 1);
-  const message = `${leader ?? 'nobody'} is the leader; ${online.length} of ${voters.length} voters are online`;
+  const message = `${leader ?? 'no member'} is the leader; ${online.length} of ${voters.length} voters are online`;
   if (leader === undefined || online.length === 0) {
     const help = 'a member that has just started needs a moment; if this lasts, read the log of musterd';
     return (online.length === 0 ? bad : warning)('database', message, help);

@@ -295,7 +295,7 @@ class ServerOfPeers implements PeerServer {
     if (term !== undefined) return term;
     throw new ConsensusError(
       'NotLeader',
-      `this member is not the leader; ${this.#options.leader() ?? 'nobody known'} is`,
+      `this member is not the leader, which is ${this.#options.leader() ?? 'not known'}`,
     );
   }
 

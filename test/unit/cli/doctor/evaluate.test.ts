@@ -150,12 +150,12 @@ describe('cli/doctor', () => {
     [
       'a database without a leader',
       { cluster: undefined },
-      [/^warning database: nobody is the leader; 3 of 3/],
+      [/^warning database: no member is the leader; 3 of 3/],
     ],
     [
       'a member that has no objects yet',
       { cluster: undefined, members: [], instances: [] },
-      [/^bad database: nobody is the leader; 0 of 0/, /^unknown objects: not checked/],
+      [/^bad database: no member is the leader; 0 of 0/, /^unknown objects: not checked/],
     ],
     [
       'a voter that is away',
