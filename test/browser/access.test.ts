@@ -16,7 +16,9 @@ import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/
 describe('the web page: signing in, and rights', function () {
   this.timeout(180_000);
   const cluster = useTestCluster({
-    ...{ name: 'weba', subnet: 170, members: 1 },
+    name: 'weba',
+    subnet: 170,
+    members: 1,
     async prepare(started) {
       await applyImage(started);
       await started.apply(buildInstance('web'));

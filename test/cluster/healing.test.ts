@@ -23,7 +23,9 @@ import { buildInstance, waitUntilReady } from '../support/workloads/instances.ts
 describe('cluster: healing a member that is cut off', function () {
   this.timeout(clusterTimeoutMs);
   const open = useTestCluster({
-    ...{ name: 'heal', subnet: 143, members: 3 },
+    name: 'heal',
+    subnet: 143,
+    members: 3,
     async prepare(cluster) {
       await turnHealingOn(cluster);
       await cluster.apply(buildInstance('data', { placement: { member: 'n3' } }));

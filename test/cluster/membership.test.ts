@@ -112,7 +112,9 @@ describe('cluster: membership', function () {
       { apiVersion, kind: 'Cluster', metadata: { name: 'cluster' }, spec: { imagesMinimalReplica: 2 } },
       { apiVersion, kind: 'StoragePool', metadata: { name: 'meanwhile' }, spec: { driver: 'dir' } },
       {
-        ...{ apiVersion, kind: 'Network', metadata: { name: 'mwbr0' } },
+        apiVersion,
+        kind: 'Network',
+        metadata: { name: 'mwbr0' },
         spec: { type: 'bridge', ipv4: { address: '10.128.13.1/24' } },
       },
     ]);

@@ -203,7 +203,9 @@ async function giveAllRights(cluster: TestCluster, { namespace, user }: Tenant):
   const metadata = { name: 'everything', namespace };
   await cluster.apply({ apiVersion, kind: 'Role', metadata, rules: [allRights] });
   await cluster.apply({
-    ...{ apiVersion, kind: 'RoleBinding', metadata },
+    apiVersion,
+    kind: 'RoleBinding',
+    metadata,
     subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name: user }],
     roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'everything' },
   });

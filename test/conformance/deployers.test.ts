@@ -7,7 +7,9 @@ const rbac = 'rbac.authorization.k8s.io';
 const instances = '/apis/muster.dev/v1alpha1/namespaces/default/instances';
 const typed = (type: string) => ({ 'content-type': `application/${type}` });
 const buildInstance = (name: string, spec: object = {}) => ({
-  ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', metadata: { name, namespace: 'default' } },
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'Instance',
+  metadata: { name, namespace: 'default' },
   spec: { image: 'busybox', ...spec },
 });
 

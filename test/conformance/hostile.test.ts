@@ -100,13 +100,11 @@ describe('apiserver: hostile input', function () {
   it('takes no object of so many small fields that each write of it would cost seconds', async () => {
     const data = Object.fromEntries(Array.from({ length: 60_000 }, (_, index) => [`k${index}`, '']));
     const managedFields = Array.from({ length: 12_000 }, (_, index) => ({
-      ...{
-        manager: `m${index}`,
-        operation: 'Update',
-        apiVersion: 'v1',
-        fieldsType: 'FieldsV1',
-        fieldsV1: {},
-      },
+      manager: `m${index}`,
+      operation: 'Update',
+      apiVersion: 'v1',
+      fieldsType: 'FieldsV1',
+      fieldsV1: {},
     }));
     for (const object of [
       { metadata: { name: 'many' }, data },

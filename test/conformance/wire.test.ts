@@ -14,7 +14,9 @@ const definition = {
     scope: 'Namespaced',
     versions: [
       {
-        ...{ name: 'v1', served: true, storage: true },
+        name: 'v1',
+        served: true,
+        storage: true,
         subresources: {
           status: {},
           scale: { specReplicasPath: '.spec.size', statusReplicasPath: '.status.size' },

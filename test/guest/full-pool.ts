@@ -61,7 +61,13 @@ describe('a VM in a thin pool of LVM', () => {
       dd if=boot of=${device} conv=fsync status=none`);
 
     const spec: InstanceSpec = {
-      ...{ name, uid: 'u', epoch: 1, hostname: 'vm', rootfs, environment: {}, devices: [] },
+      name,
+      uid: 'u',
+      epoch: 1,
+      hostname: 'vm',
+      rootfs,
+      environment: {},
+      devices: [],
       limits: { cpuCount: 1, memoryBytes: 64 * mib, ...disk },
       machine: { hasSecureBoot: false, hasBios: true },
     };

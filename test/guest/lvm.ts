@@ -28,7 +28,9 @@ function open(name: string, settings: PoolSettings = {}, source = `/tmp/${name}.
   const driver = guest.host.storage.lvm ?? assert.fail();
   const pool = { name, uid: `uid-${name}`, source, settings: { volumeSize: '64MiB', ...settings } };
   return {
-    ...{ driver, pool, image: guest.smallImage },
+    driver,
+    pool,
+    image: guest.smallImage,
     async apply(...steps: readonly StorageStep[]) {
       for (const step of steps) await driver.apply(pool, step, signal);
     },

@@ -124,12 +124,18 @@ describe('OVN with the datapath of the kernel', function () {
 
   it('carries TCP between them, and to the world', async () => {
     const ports = hosts.map(({ name, number, nic: { id, hwaddr } }): NetworkPort => ({
-      ...{ apiVersion: '', kind: '', metadata: { name: id, namespace: 'default' } },
+      apiVersion: '',
+      kind: '',
+      metadata: { name: id, namespace: 'default' },
       spec: { network: 'fabric', instance: `c${number}`, device: 'eth0', member: name, hwaddr },
       status: { hwaddr, ipv4Address: `10.1.0.1${number}` },
     }));
     const { rows } = renderCluster({
-      ...{ clusterId: 'c', networks, ports, members: [...members.values()], listenAddresses: new Set() },
+      clusterId: 'c',
+      networks,
+      ports,
+      members: [...members.values()],
+      listenAddresses: new Set(),
       findLiveTarget: () => undefined,
       compileRules: () => ({ policy: { groups: [], sets: new Map(), problems: [] }, forwards: [] }),
     });

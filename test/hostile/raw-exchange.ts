@@ -15,7 +15,11 @@ export function exchangeBytes(
   return new Promise((resolve) => {
     const chunks: Buffer[] = [];
     const socket = connect({
-      ...{ host: '127.0.0.1', port, servername: 'localhost', ca, ...login },
+      host: '127.0.0.1',
+      port,
+      servername: 'localhost',
+      ca,
+      ...login,
       ALPNProtocols: [alpn],
       rejectUnauthorized: false,
     });

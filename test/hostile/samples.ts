@@ -56,15 +56,13 @@ const bare = (name: string): readonly Omit<Sample, 'path'>[] => [
   {
     collection: `${core}/events`,
     object: {
-      ...{
-        apiVersion: 'v1',
-        kind: 'Event',
-        metadata,
-        reason: 'Tested',
-        message: 'a text',
-        type: 'Normal',
-        count: 2,
-      },
+      apiVersion: 'v1',
+      kind: 'Event',
+      metadata,
+      reason: 'Tested',
+      message: 'a text',
+      type: 'Normal',
+      count: 2,
       involvedObject: {
         apiVersion: 'v1',
         kind: 'ConfigMap',
@@ -80,7 +78,9 @@ const bare = (name: string): readonly Omit<Sample, 'path'>[] => [
   {
     collection: `/apis/coordination.k8s.io/v1/namespaces/${tenantNamespace}/leases`,
     object: {
-      ...{ apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata },
+      apiVersion: 'coordination.k8s.io/v1',
+      kind: 'Lease',
+      metadata,
       spec: {
         holderIdentity: 'me',
         leaseDurationSeconds: 15,
@@ -92,7 +92,9 @@ const bare = (name: string): readonly Omit<Sample, 'path'>[] => [
   {
     collection: `${rbac}/roles`,
     object: {
-      ...{ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role', metadata },
+      apiVersion: 'rbac.authorization.k8s.io/v1',
+      kind: 'Role',
+      metadata,
       rules: [
         {
           apiGroups: ['', 'muster.dev'],
@@ -106,7 +108,9 @@ const bare = (name: string): readonly Omit<Sample, 'path'>[] => [
   {
     collection: `${rbac}/rolebindings`,
     object: {
-      ...{ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'RoleBinding', metadata },
+      apiVersion: 'rbac.authorization.k8s.io/v1',
+      kind: 'RoleBinding',
+      metadata,
       subjects: [{ kind: 'User', apiGroup: 'rbac.authorization.k8s.io', name: 'guest-of-tenant' }],
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name },
     },
@@ -114,14 +118,18 @@ const bare = (name: string): readonly Omit<Sample, 'path'>[] => [
   {
     collection: `${muster}/images`,
     object: {
-      ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Image', metadata },
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'Image',
+      metadata,
       spec: { source: { file: 'none.tar', member: 'n1' } },
     },
   },
   {
     collection: `${muster}/profiles`,
     object: {
-      ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Profile', metadata },
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'Profile',
+      metadata,
       spec: {
         devices: {
           root: { type: 'disk', disk: { path: '/', pool: 'local' } },
@@ -133,7 +141,9 @@ const bare = (name: string): readonly Omit<Sample, 'path'>[] => [
   {
     collection: `${muster}/instances`,
     object: {
-      ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', metadata },
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'Instance',
+      metadata,
       spec: { image: name, profiles: [name], resources: { cpus: 1, memory: '64MiB' }, running: false },
     },
   },
@@ -153,7 +163,8 @@ export function createSamples(name: string, ownerUid: string): readonly Sample[]
 export const question: Omit<Sample, 'path'> = {
   collection: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
   object: {
-    ...{ apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview' },
+    apiVersion: 'authorization.k8s.io/v1',
+    kind: 'SelfSubjectAccessReview',
     spec: {
       resourceAttributes: { group: '', resource: 'configmaps', verb: 'get', namespace: tenantNamespace },
     },

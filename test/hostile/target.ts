@@ -137,7 +137,10 @@ export async function startTarget(): Promise<Target> {
   };
 
   return {
-    ...{ port, authorityPem, admin, logins },
+    port,
+    authorityPem,
+    admin,
+    logins,
     async ask(login, method, path, body, more = {}) {
       const headers = body === undefined ? more : { 'content-type': body.type, ...more };
       const options = { dispatcher: agents[login], method, headers, body: body?.bytes ?? null };

@@ -22,7 +22,9 @@ describe('a certificate from an ACME authority on three members', function () {
   const running = new AsyncDisposableStack();
   after(() => running.disposeAsync());
   const cluster = useTestCluster({
-    ...{ name: 'renewal', subnet: 183, members: 3 },
+    name: 'renewal',
+    subnet: 183,
+    members: 3,
     async prepare(started) {
       pebble = running.use(
         await startPebble({

@@ -125,7 +125,9 @@ function describeCase([changes, alert]: (typeof cases)[number]): object {
         ];
   const expr = 'ALERTS{alertstate="firing"}';
   return {
-    ...{ name: JSON.stringify(changes), interval: '4m', input_series: series },
+    name: JSON.stringify(changes),
+    interval: '4m',
+    input_series: series,
     promql_expr_test: [
       { expr, eval_time: '0m', exp_samples: [] },
       { expr, eval_time: '1448m', exp_samples: firing },

@@ -38,8 +38,12 @@ function webServer(version: string): TestImage {
       [{ name: 'opt/bin/serve', content: entryPoint, mode: 0o755 }],
     ],
     config: {
-      ...{ Entrypoint: ['serve'], Cmd: ['httpd', '-f', '-p', '80'], WorkingDir: '/srv' },
-      ...{ Env: ['PATH=/opt/bin:/bin', 'GREETING=hello'], User: 'web', StopSignal: 'SIGQUIT' },
+      Entrypoint: ['serve'],
+      Cmd: ['httpd', '-f', '-p', '80'],
+      WorkingDir: '/srv',
+      Env: ['PATH=/opt/bin:/bin', 'GREETING=hello'],
+      User: 'web',
+      StopSignal: 'SIGQUIT',
     },
   };
 }

@@ -31,11 +31,15 @@ interface ApplicationStatus {
 const healthChecks = path.join(root, 'clients/argocd-cm.yaml');
 const web = buildInstance('web', { resources: { memory: '64Mi' } });
 const buildSet = (template: object, paused = false) => ({
-  ...{ apiVersion: instanceSets.apiVersion, kind: instanceSets.kind },
+  apiVersion: instanceSets.apiVersion,
+  kind: instanceSets.kind,
   // With this option Argo CD compares by the OpenAPI schema. The Instances get its default, client-side apply.
   metadata: { name: 'db', annotations: { 'argocd.argoproj.io/sync-options': 'ServerSideApply=true' } },
   spec: {
-    ...{ replicas: 2, updateStrategy: { type: 'InPlace' }, progressDeadlineSeconds: 10, paused },
+    replicas: 2,
+    updateStrategy: { type: 'InPlace' },
+    progressDeadlineSeconds: 10,
+    paused,
     template: { spec: { image: 'busybox', ...template } },
   },
 });
@@ -113,7 +117,9 @@ describe("long: Argo CD's application controller and repo server", function () {
     const destination = { name: 'muster', namespace: 'default' };
     await applyArgo('AppProject', 'default', { sourceRepos: ['*'], destinations: [destination] });
     await applyArgo('Application', 'shop', {
-      ...{ project: 'default', destination, source: { repoURL: repository.url, path: '.' } },
+      project: 'default',
+      destination,
+      source: { repoURL: repository.url, path: '.' },
       syncPolicy: { automated: { prune: true, selfHeal: true } },
     });
     startArgo();

@@ -26,7 +26,9 @@ describe('long: three members on a Ceph of three OSDs', function () {
   this.timeout(3 * healingWaitMs);
   let ceph: TestCeph;
   const open = useTestCluster({
-    ...{ name: 'cephcl', subnet: 212, members: 3 },
+    name: 'cephcl',
+    subnet: 212,
+    members: 3,
     async prepare(cluster) {
       ceph = await startCeph({ name: 'cephcl', address: `${describeNetwork(cluster.lab.spec)}.1`, osds: 3 });
       const { apiVersion, kind } = storagePools;

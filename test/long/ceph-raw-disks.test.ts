@@ -17,7 +17,9 @@ describe('long: the raw disks of a VM on Ceph', function () {
   this.timeout(2 * bootMs);
   let ceph: TestCeph;
   const cluster = useTestCluster({
-    ...{ name: 'cephraw', subnet: 215, members: 1 },
+    name: 'cephraw',
+    subnet: 215,
+    members: 1,
     async prepare(own) {
       ceph = await startCeph({ name: 'cephraw', address: `${describeNetwork(own.lab.spec)}.1`, osds: 1 });
       const { apiVersion, kind } = storagePools;

@@ -67,7 +67,9 @@ describe('long: programs that deploy and wait', function () {
       const labels = { 'kustomize.toolkit.fluxcd.io/name': 'apps' };
       const space = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'flux-apps', labels } };
       const build = (kind: string, name: string, spec: object) => ({
-        ...{ apiVersion: 'muster.dev/v1alpha1', kind, metadata: { name, namespace: 'default', labels } },
+        apiVersion: 'muster.dev/v1alpha1',
+        kind,
+        metadata: { name, namespace: 'default', labels },
         spec,
       });
       const inSpace = '/apis/muster.dev/v1alpha1/namespaces/default';

@@ -21,7 +21,10 @@ const waitMs = 90_000;
 describe('long: a fault is told, leaves nothing half-made, and passes with its cause', function () {
   this.timeout(4 * waitMs);
   const open = useTestCluster({
-    ...{ name: 'causes', subnet: 141, members: 2, prepare: applyImage },
+    name: 'causes',
+    subnet: 141,
+    members: 2,
+    prepare: applyImage,
     // With mounts of its own, so that a tool can be taken from it alone.
     runtime: ({ name }) => (name === 'n2' ? { launcher: ['unshare', '--mount'] } : undefined),
   });

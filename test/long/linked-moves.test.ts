@@ -24,7 +24,9 @@ describe('long: copies and moves between linked clusters', function () {
   });
   const begin = (cluster: TestCluster, name: string, spec: Omit<TransferSpec, 'of'>) =>
     cluster.apply({
-      ...{ apiVersion: transfers.apiVersion, kind: transfers.kind, metadata: { name } },
+      apiVersion: transfers.apiVersion,
+      kind: transfers.kind,
+      metadata: { name },
       spec: { of: { kind: 'Instance', name: 'web' }, ...spec },
     });
   const until = (cluster: TestCluster, name: string, wanted: RegExp) =>

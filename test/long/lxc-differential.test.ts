@@ -32,7 +32,11 @@ describe('long: lxc against LXD and against Muster', function () {
     const image = path.join(directory, 'box.tar.xz');
     await buildBusyboxImage(image, 1);
     const side = (name: string, lxdDirectory: string, octet: number, names: Side['names']): Side => ({
-      ...{ lxdDirectory, image, octet, names, home: path.join(directory, name) },
+      lxdDirectory,
+      image,
+      octet,
+      names,
+      home: path.join(directory, name),
     });
     held.sides = [
       side('of-lxd', old.directory, 201, { POOL: 'lxdpool', NET: 'lxdbr0', LAN: 'lan1' }),

@@ -82,13 +82,14 @@ describe("long: other clients of LXD's API", function () {
 
   async function run(...[program = '', ...args]: readonly string[]): Promise<string> {
     const env = {
-      ...{ HOME: cluster().directory, PATH: `${lxdPrograms}:/usr/bin:/bin`, LC_ALL: 'C.UTF-8' },
-      ...{
-        LXD_DIR: lxdDirectory(),
-        LXD_CONF: fileOf('lxc'),
-        INCUS_DIR: lxdDirectory(),
-        INCUS_CONF: fileOf('incus'),
-      },
+      HOME: cluster().directory,
+      PATH: `${lxdPrograms}:/usr/bin:/bin`,
+      LC_ALL: 'C.UTF-8',
+
+      LXD_DIR: lxdDirectory(),
+      LXD_CONF: fileOf('lxc'),
+      INCUS_DIR: lxdDirectory(),
+      INCUS_CONF: fileOf('incus'),
       // Packer would ask its makers for a newer release.
       CHECKPOINT_DISABLE: '1',
     };
@@ -140,8 +141,14 @@ describe("long: other clients of LXD's API", function () {
 
   it('Ansible creates a container, changes nothing in a second run, and finds it in its inventory', async () => {
     const container = {
-      ...{ url: socketUrl(), name: 'web', state: 'started', wait_for_ipv4_addresses: true, timeout: 120 },
-      ...{ source: { type: 'image', alias: 'base' }, profiles: ['default'], ignore_volatile_options: true },
+      url: socketUrl(),
+      name: 'web',
+      state: 'started',
+      wait_for_ipv4_addresses: true,
+      timeout: 120,
+      source: { type: 'image', alias: 'base' },
+      profiles: ['default'],
+      ignore_volatile_options: true,
       config: { 'limits.memory': '256MiB', 'limits.cpu': '1', 'user.role': 'web' },
       devices: { scratch: { type: 'none' } },
     };

@@ -24,7 +24,10 @@ describe('long: a VM of 0.2.0', function () {
     previous = await ensureRelease(release020);
   });
   const cluster = useTestCluster({
-    ...{ name: 'vmup', subnet: 145, members: 1, prepare: importMachineImage },
+    name: 'vmup',
+    subnet: 145,
+    members: 1,
+    prepare: importMachineImage,
     runtime: () =>
       previous === undefined ? undefined : { program: [path.join(previous, 'build/bin/musterd')] },
   });
@@ -34,9 +37,13 @@ describe('long: a VM of 0.2.0', function () {
   const inside = (name: string, script: string) =>
     eventually(`answer of ${name}`, bootMs, () => driveMachine(cluster, name).sh(script));
   const manifest = {
-    ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', metadata: { name: 'old' } },
+    apiVersion: 'muster.dev/v1alpha1',
+    kind: 'Instance',
+    metadata: { name: 'old' },
     spec: {
-      ...{ type: 'virtual-machine', image: 'guest', resources: { memory: '256MiB' } },
+      type: 'virtual-machine',
+      image: 'guest',
+      resources: { memory: '256MiB' },
       devices: { root: { type: 'disk', disk: { path: '/', pool: 'local', size: '128MiB' } } },
     },
   };

@@ -94,7 +94,11 @@ describe('long: moves that are disturbed', function () {
           }
         }
         return {
-          ...{ source, target, leader, send, until },
+          source,
+          target,
+          leader,
+          send,
+          until,
           reach: (phase: string) => until(({ move }) => move?.phase === phase),
           remove: () => api.delete(instances, named, {}, signal),
           [Symbol.asyncDispose]: () => api.close(),

@@ -26,7 +26,8 @@ describe('long: OVN leaves nothing behind', function () {
   const readHosts = async () =>
     (await Promise.all(members().map(readHostState))).map(
       ({ processes, links, firewall, files }: HostState) => ({
-        ...{ links, firewall: firewall.split(/^(?=table)/m).toSorted() },
+        links,
+        firewall: firewall.split(/^(?=table)/m).toSorted(),
         // A musterd starts that one with its first container.
         programs: processes
           .map((line) => line.split(' ')[0])

@@ -37,7 +37,9 @@ describe('long: ACLs and forwards on OVN', function () {
   const prober = (party: Party): Prober => probers.get(party) ?? assert.fail(party);
   after(() => Promise.all(probers.values().map((one) => one.stop())));
   const cluster = useOvnCluster({
-    ...{ name: 'ovnacl', subnet: 105, members: 3 },
+    name: 'ovnacl',
+    subnet: 105,
+    members: 3,
     async prepare(started) {
       for (const [name, labels] of Object.entries(castNamespaces)) await addNamespace(started, name, labels);
       await applyOvnNetwork(started, 'stage', {

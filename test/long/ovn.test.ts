@@ -32,14 +32,14 @@ const all = [1, 2, 3];
 describe('long: networks of type ovn on three members', function () {
   this.timeout(420_000);
   const cluster = useOvnCluster({
-    ...{ name: 'ovn', subnet: 172, members: 3 },
+    name: 'ovn',
+    subnet: 172,
+    members: 3,
     async prepare(started) {
       await applyOvnNetwork(started, 'fabric', {
-        ...{
-          ovn: { uplink: 'world' },
-          ipv4: { address: '10.201.0.1/24' },
-          ipv6: { address: 'fd42:1::1/64' },
-        },
+        ovn: { uplink: 'world' },
+        ipv4: { address: '10.201.0.1/24' },
+        ipv6: { address: 'fd42:1::1/64' },
         grants: [{ instances: ['default/c3'], routes: ['10.202.0.0/24'] }],
       });
       await launchGuests(

@@ -118,7 +118,9 @@ describe('long: networks on the members’ own interfaces', function () {
     const [beside, behind] = ['fd95::110', addressOn(202)];
     await cluster().apply(
       buildInstance('vm', {
-        ...{ type: 'virtual-machine', image: 'guest', resources: { memory: '256MiB' } },
+        type: 'virtual-machine',
+        image: 'guest',
+        resources: { memory: '256MiB' },
         migration: { stateful: true, maxPauseMilliseconds: 120_000 },
         placement: { member: 'n1' },
         devices: { eth0: nicInfo('wide'), eth1: nicInfo('near', { ipv4Address: behind }) },

@@ -23,7 +23,9 @@ const specs: Readonly<Record<string, Network['spec']>> = {
 };
 const nic = (network: string, more: object = {}) => ({ type: 'nic', nic: { network, ...more } });
 const devices = {
-  ...{ eth0: nic('port0'), eth1: nic('mac0'), eth2: nic('lent') },
+  eth0: nic('port0'),
+  eth1: nic('mac0'),
+  eth2: nic('lent'),
   eth3: nic('routed0', { ipv4Address: '192.0.2.5' }),
 };
 

@@ -51,7 +51,9 @@ describe('cluster: an in-place rollout of containers', function () {
   before(async () => {
     const spec = { image: 'busybox', config: { 'environment.RELEASE': '1' }, readiness };
     await cluster().apply({
-      ...{ apiVersion: instanceSets.apiVersion, kind: instanceSets.kind, metadata: { name: 'db' } },
+      apiVersion: instanceSets.apiVersion,
+      kind: instanceSets.kind,
+      metadata: { name: 'db' },
       spec: {
         replicas: 3,
         updateStrategy: { type: 'InPlace' },

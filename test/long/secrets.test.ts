@@ -32,8 +32,12 @@ describe('long: Secrets in a VM', function () {
   before(() =>
     cluster().apply(
       buildInstance('vm', {
-        ...{ type: 'virtual-machine', image: 'guest', resources: { memory: '256MiB' }, ...inputs },
-        ...{ migration: { stateful: true, maxPauseMilliseconds: 120_000 }, placement: { member: 'n1' } },
+        type: 'virtual-machine',
+        image: 'guest',
+        resources: { memory: '256MiB' },
+        ...inputs,
+        migration: { stateful: true, maxPauseMilliseconds: 120_000 },
+        placement: { member: 'n1' },
       }),
     ),
   );

@@ -29,7 +29,9 @@ describe('long: images that rely on cloud-init and netplan', function () {
     previous = await ensureRelease(release020);
   });
   const cluster = useTestCluster({
-    ...{ name: 'stock', subnet: 139, members: 1 },
+    name: 'stock',
+    subnet: 139,
+    members: 1,
     runtime: () =>
       previous === undefined ? undefined : { program: [path.join(previous, 'build/bin/musterd')] },
   });

@@ -26,14 +26,13 @@ describe('consensus: members under faults', function () {
   it(`keeps every promise (seed ${seed})`, async () => {
     const random = createRandom(seed);
     const result = await runFaults({
-      ...{
-        cluster: get(),
-        random,
-        faults: random.shuffle([...faults, random.pick(others)].map(findFault)),
-        durationMs: 0,
-        report,
-      },
-      ...{ calmMs: [300, 800], clientsPerMember: 2 },
+      cluster: get(),
+      random,
+      faults: random.shuffle([...faults, random.pick(others)].map(findFault)),
+      durationMs: 0,
+      report,
+      calmMs: [300, 800],
+      clientsPerMember: 2,
     });
     const shortcomings = findShortcomings(result);
     if (shortcomings.length > 0) console.log(explainResult(result, seed));

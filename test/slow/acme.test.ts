@@ -28,7 +28,9 @@ describe('a certificate from an ACME authority', function () {
   const running = new AsyncDisposableStack();
   after(() => running.disposeAsync());
   const cluster = useTestCluster({
-    ...{ name: 'acmeone', subnet: 182, members: 1 },
+    name: 'acmeone',
+    subnet: 182,
+    members: 1,
     async prepare({ lab, directory }) {
       pebble = running.use(
         await startPebble({ host: lab.member(1), directory, validitySeconds: 90 * 86_400 }),

@@ -54,7 +54,9 @@ const posts: Readonly<Record<string, object>> = {
   '/apis/apiextensions.k8s.io/v1/customresourcedefinitions': {
     metadata: { name: 'samples.example.com' },
     spec: {
-      ...{ group: 'example.com', scope: 'Cluster', names: { plural: 'samples', kind: 'Sample' } },
+      group: 'example.com',
+      scope: 'Cluster',
+      names: { plural: 'samples', kind: 'Sample' },
       versions: [
         { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } },
       ],

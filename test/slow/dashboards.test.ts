@@ -163,7 +163,9 @@ describe('slow: what k9s, Headlamp and Grafana ask for', function () {
     const kubectl = (words: string) => cluster().kubectl(words.split(' '), { member: 2 });
     const apply = (description: string) =>
       cluster().apply({
-        ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'StoragePool', metadata: { name: 'tight' } },
+        apiVersion: 'muster.dev/v1alpha1',
+        kind: 'StoragePool',
+        metadata: { name: 'tight' },
         spec: {
           driver: 'dir',
           description,
@@ -191,7 +193,9 @@ describe('slow: what k9s, Headlamp and Grafana ask for', function () {
 
   it('tells how full a root disk is, where its pool counts that', async () => {
     await cluster().apply({
-      ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'StoragePool', metadata: { name: 'counted' } },
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'StoragePool',
+      metadata: { name: 'counted' },
       spec: { driver: 'btrfs', size: '256MiB' },
     });
     const root = { type: 'disk', disk: { path: '/', pool: 'counted', size: '64MiB' } } as const;

@@ -20,7 +20,9 @@ describe('cluster: a restore and a removal whose client is killed, and then the 
   this.bail(true); // each continues where the previous one ended
   const environment: Record<string, string> = { MUSTER_ARTIFICIAL_FEATURE_LEVEL: '3' };
   const cluster = useTestCluster({
-    ...{ name: 'cutoff', subnet: 57, members: 3 },
+    name: 'cutoff',
+    subnet: 57,
+    members: 3,
     runtime: () => ({ environment }),
     prepare: applyImage,
   });

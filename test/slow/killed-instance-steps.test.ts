@@ -202,7 +202,9 @@ describe('slow: what becomes of instances', function () {
     for (const file of [stateFile('cut'), ...recordsOf('cut')]) writeFileSync(file, '{"damaged');
     agent = await host.startAgent();
     await agent.ask({
-      ...{ verb: 'patch', resource: instances, name: { namespace: 'default', name: 'cut' } },
+      verb: 'patch',
+      resource: instances,
+      name: { namespace: 'default', name: 'cut' },
       patch: { spec: { description: 'seen' } },
     });
     await eventually(

@@ -37,7 +37,9 @@ describe('cluster: Operations', function () {
   /** The member with all instances. It does not lead at first. */
   let host = 0;
   const cluster = useTestCluster({
-    ...{ name: 'ops', subnet: 41, members: 3 },
+    name: 'ops',
+    subnet: 41,
+    members: 3,
     async prepare(started) {
       await applyImage(started);
       await waitForRoles(started, { 'database-leader': 1, 'database-voter': 2 });
@@ -62,7 +64,9 @@ describe('cluster: Operations', function () {
   };
   const get = (name: string) => cluster().get(instances, name, { member: host });
   const build = (action: string, name: string, more: object = {}) => ({
-    ...{ apiVersion, kind: 'Operation', metadata: { generateName: `${name}-` } },
+    apiVersion,
+    kind: 'Operation',
+    metadata: { generateName: `${name}-` },
     spec: { action, of: { kind: 'Instance', name }, ...more },
   });
   const create = async (operation: object) =>

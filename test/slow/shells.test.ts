@@ -52,7 +52,9 @@ describe('cluster: shells in an instance, through another member', function () {
     assert.deepEqual(
       await start('exec', '-i', 'far', '--', 'sh', '-c', 'hostname; cat; echo so >&2; exit 9').done('in'),
       {
-        ...{ stdout: 'far\nin', stderr: 'so\n', code: 9 },
+        stdout: 'far\nin',
+        stderr: 'so\n',
+        code: 9,
       },
     );
   });

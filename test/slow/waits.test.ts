@@ -54,7 +54,9 @@ describe('cluster: who waits for an object', function () {
     assert.equal(code, 200, text);
   };
   const build = (kind: string, name: string, spec: object) => ({
-    ...{ apiVersion: 'muster.dev/v1alpha1', kind, metadata: { name } },
+    apiVersion: 'muster.dev/v1alpha1',
+    kind,
+    metadata: { name },
     spec,
   });
 

@@ -17,7 +17,9 @@ const apiVersion = 'muster.dev/v1alpha1';
 describe('the web page: forms and YAML', function () {
   this.timeout(180_000);
   const cluster = useTestCluster({
-    ...{ name: 'webe', subnet: 167, members: 1 },
+    name: 'webe',
+    subnet: 167,
+    members: 1,
     async prepare(started) {
       await applyImage(started);
       const small = {
@@ -214,20 +216,16 @@ describe('the web page: forms and YAML', function () {
       properties: { colour: { type: 'string', enum: ['red', 'blue'] }, legs: { type: 'integer' } },
     };
     const version = {
-      ...{
-        name: 'v1',
-        served: true,
-        storage: true,
-        schema: { openAPIV3Schema: { type: 'object', properties: { spec } } },
-      },
+      name: 'v1',
+      served: true,
+      storage: true,
+      schema: { openAPIV3Schema: { type: 'object', properties: { spec } } },
       additionalPrinterColumns: [{ name: 'Legs', type: 'integer', jsonPath: '.spec.legs' }],
     };
     await cluster().apply({
-      ...{
-        apiVersion: 'apiextensions.k8s.io/v1',
-        kind: 'CustomResourceDefinition',
-        metadata: { name: 'chairs.example.org' },
-      },
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: 'chairs.example.org' },
       spec: {
         group: 'example.org',
         scope: 'Namespaced',

@@ -16,7 +16,9 @@ import { applyImage, applyInstances, buildInstance } from '../support/workloads/
 describe('the web page: hostile texts', function () {
   this.timeout(600_000);
   const cluster = useTestCluster({
-    ...{ name: 'webh', subnet: 177, members: 1 },
+    name: 'webh',
+    subnet: 177,
+    members: 1,
     async prepare(started) {
       await applyImage(started);
       await applyInstances(started, ['web']);
@@ -59,8 +61,12 @@ describe('the web page: hostile texts', function () {
 
   flow('keeps the first page when a tenant writes half a character into an Event', '', async (visit) => {
     await cluster().apply({
-      ...{ apiVersion: 'v1', kind: 'Event', metadata: { name: 'half', namespace: 'default' } },
-      ...{ type: 'Warning', reason: 'Half', lastTimestamp: '2999-01-01T00:00:00Z' },
+      apiVersion: 'v1',
+      kind: 'Event',
+      metadata: { name: 'half', namespace: 'default' },
+      type: 'Warning',
+      reason: 'Half',
+      lastTimestamp: '2999-01-01T00:00:00Z',
       involvedObject: { apiVersion: instances.apiVersion, kind: 'Instance', namespace: 'default', name: 'x' },
     });
     // kubectl would fix it.
@@ -96,7 +102,8 @@ describe('the web page: hostile texts', function () {
 
   flow('offers no command in which a name would be a flag', 'roles?ns=default', async (visit) => {
     await cluster().apply({
-      ...{ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role' },
+      apiVersion: 'rbac.authorization.k8s.io/v1',
+      kind: 'Role',
       metadata: { name: '--all', namespace: 'default' },
     });
     await visit.choose('--all', 'Delete');

@@ -22,7 +22,9 @@ import {
 describe('the web page: instances', function () {
   this.timeout(180_000);
   const cluster = useTestCluster({
-    ...{ name: 'webi', subnet: 166, members: 2 },
+    name: 'webi',
+    subnet: 166,
+    members: 2,
     async prepare(started) {
       await applyImage(started);
       const web = buildInstance('web', { placement: { member: 'n2' } });

@@ -19,7 +19,9 @@ describe('the web page: members, and their failures', function () {
       assert.deepEqual(states, Array(3).fill('Online voter'));
     });
   const cluster = useTestCluster({
-    ...{ name: 'webm', subnet: 168, members: 3 },
+    name: 'webm',
+    subnet: 168,
+    members: 3,
     async prepare(started) {
       await applyImage(started);
       await started.apply(buildList(['a', 'b', 'c'].map((name) => buildInstance(name))));

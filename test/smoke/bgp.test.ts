@@ -147,7 +147,7 @@ describe('smoke: BGP, against a router of FRR', function () {
       apiVersion: 'v1',
       kind: 'Secret',
       metadata,
-      ...{ data: { top: btoa('sesame\n') } },
+      data: { top: btoa('sesame\n') },
     });
     await untilLearnt(subnet);
     await untilSessions('muster0', /"10.9.0.9","state":"Established"/);

@@ -14,7 +14,9 @@ const listenAddress = '198.51.100.80';
 describe('smoke: draining and liveness', function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({
-    ...{ name: 'drain', subnet: 112, members: 2 },
+    name: 'drain',
+    subnet: 112,
+    members: 2,
     async prepare(started) {
       await applyImage(started);
       const grants = [{ instances: ['default/*'], listenAddresses: [`${listenAddress}/32`] }];

@@ -49,7 +49,8 @@ describe('smoke: the questions of muster init, at a terminal', function () {
   let claim: ClaimedDirectory;
   let lab: ReturnType<typeof createLab>;
   const readEnv = () => ({
-    ...{ ...process.env, HOME: claim.directory },
+    ...process.env,
+    HOME: claim.directory,
     KUBECONFIG: path.join(lab.member(1).dataDirectory, 'admin.kubeconfig'),
   });
   const muster = (line: string) => runMuster({ kubectlEnv: readEnv() }, line.split(' '));
@@ -79,9 +80,16 @@ describe('smoke: the questions of muster init, at a terminal', function () {
 
   it('creates a cluster interactively with btrfs in a file and an existing bridge, and stores the MAAS key', async () => {
     const shown = await answerInit(lab.member(1), {
-      ...{ 'member name': 'n1', 'storage backend': 'btrfs', subvolume: 'no', 'Size in GiB': '1' },
-      ...{ 'connect to a MAAS': 'yes', 'host in MAAS': 'rack-1', 'URL of': 'https://maas.example/MAAS' },
-      ...{ 'API key': key, 'use an existing bridge': 'yes', 'Name of the existing bridge': 'lan1' },
+      'member name': 'n1',
+      'storage backend': 'btrfs',
+      subvolume: 'no',
+      'Size in GiB': '1',
+      'connect to a MAAS': 'yes',
+      'host in MAAS': 'rack-1',
+      'URL of': 'https://maas.example/MAAS',
+      'API key': key,
+      'use an existing bridge': 'yes',
+      'Name of the existing bridge': 'lan1',
       'cached images': 'no',
     });
     assert(!shown.includes(key));

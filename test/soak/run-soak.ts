@@ -35,14 +35,12 @@ const anywhere = {
 const shared = ['musterbr0', 'vxlan', 'fan', 'ovn', 'macvlan', 'port', 'routed'];
 /** They begin on the release before, and keep their first instances for long. */
 const earlyTenants: readonly Tenant[] = [1, 2].map((number) => ({
-  ...{
-    number,
-    isMachine: false,
-    pools: ['local'],
-    networks: ['musterbr0'],
-    volumePools: ['local'],
-    steps: 40,
-  },
+  number,
+  isMachine: false,
+  pools: ['local'],
+  networks: ['musterbr0'],
+  volumePools: ['local'],
+  steps: 40,
 }));
 const laterTenants: readonly Tenant[] = [
   { ...anywhere, number: 3, networks: shared },
@@ -143,13 +141,16 @@ async function runRound(stage: Stage, random: Random, faults: readonly Fault[]):
   const { journal, faulty } = stage;
   const prefix = `r${random.between(0, 1e9)}`;
   const result = await runFaults({
-    ...{ cluster: faulty, random: random.fork(prefix), prefix, faults, durationMs: 0 },
-    ...{
-      calmMs: [3_000, 15_000],
-      clientsPerMember: 1,
-      pauseMs: 1_500,
-      report: (line) => journal.report(line),
-    },
+    cluster: faulty,
+    random: random.fork(prefix),
+    prefix,
+    faults,
+    durationMs: 0,
+
+    calmMs: [3_000, 15_000],
+    clientsPerMember: 1,
+    pauseMs: 1_500,
+    report: (line) => journal.report(line),
   });
   for (const { check, what } of result.violations) journal.found(check, what);
   for (const { name } of result.faults) journal.count(`fault ${name}`);

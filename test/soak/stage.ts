@@ -44,22 +44,23 @@ export async function openStage(random: Random): Promise<Stage> {
   const upgraded = new Set<string>();
   const programs = { former: [await buildFormerMusterd()], present: musterdProgram() };
   const faulty = await openFaultCluster({
-    ...{ name: 'soak', subnet: 226, memberCount, diskMiB: 8_192 },
+    name: 'soak',
+    subnet: 226,
+    memberCount,
+    diskMiB: 8_192,
     program: ({ name }) => (upgraded.has(name) ? programs.present : programs.former),
   });
   const cluster = buildTestCluster(faulty.lab, faulty.claim);
   await writeContexts(cluster);
   const apis = faulty.members.map((_, index) => ({ api: cluster.openApi(index + 1), member: index + 1 }));
   return {
-    ...{
-      faulty,
-      cluster,
-      upgraded,
-      healed: new Set(),
-      absentees: new Map(),
-      journal: new Journal(),
-      canary: `canary${randomUUID().replaceAll('-', '')}`,
-    },
+    faulty,
+    cluster,
+    upgraded,
+    healed: new Set(),
+    absentees: new Map(),
+    journal: new Journal(),
+    canary: `canary${randomUUID().replaceAll('-', '')}`,
     insist: (what, attempt) =>
       eventually(what, patienceMs, async () => {
         const { api, member } = random.pick(apis);

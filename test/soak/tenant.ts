@@ -25,7 +25,9 @@ export async function runTenant(
   const [pools, networks] = [random.shuffle(tenant.pools), random.shuffle(tenant.networks)];
   for (let life = 0; !signal.aborted; life += 1) {
     const guest = new Guest(stage, {
-      ...{ name: `t${tenant.number}x${life}`, tenant: tenant.number, isMachine: tenant.isMachine },
+      name: `t${tenant.number}x${life}`,
+      tenant: tenant.number,
+      isMachine: tenant.isMachine,
       // In turns and not by chance: a short run is to meet them all.
       pool: pools[life % pools.length] ?? '',
       network: networks[(life + Math.floor(life / networks.length)) % networks.length] ?? '',

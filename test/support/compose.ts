@@ -13,7 +13,10 @@ export async function compose(
   files: Readonly<Record<string, string>> = {},
 ): Promise<Composition> {
   const composition = await translateCompose(parseDocument(text, 'compose.yaml'), {
-    ...{ directory: '/srv/My Shop', home: '/home/me', pool: 'local', variables: { TAG: '16', EMPTY: '' } },
+    directory: '/srv/My Shop',
+    home: '/home/me',
+    pool: 'local',
+    variables: { TAG: '16', EMPTY: '' },
     readSecretFile: (file) =>
       Promise.resolve(files[file] === undefined ? undefined : Buffer.from(files[file])),
     readEnvFile: (file) =>

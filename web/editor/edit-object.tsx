@@ -96,8 +96,11 @@ function Editor({ resource, object, schema }: EditProps & { readonly schema: Sch
   const unsettled = clashes.length > 0 ? 'Resolve the conflicts first.' : undefined;
   return (
     <Workbench
-      {...{ edited, schema, theirs, onEdit }}
-      drawForm={(help) => <Form {...{ edited, schema, help, onEdit }} />}
+      edited={edited}
+      schema={schema}
+      theirs={theirs}
+      onEdit={onEdit}
+      drawForm={(help) => <Form edited={edited} schema={schema} help={help} onEdit={onEdit} />}
       dryRun={
         changes.length === 0 || obstacle !== undefined ? undefined : () => tryWrite(write).then(updatePlan)
       }

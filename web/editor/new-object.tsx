@@ -80,8 +80,12 @@ function Maker({ resource, schema, proposed }: MakerProps) {
   const Form = isInstance ? InstanceForm : PlainForm;
   return (
     <Workbench
-      {...{ edited, schema, onEdit }}
-      drawForm={(help) => <Form {...{ edited, schema, help, onEdit, resource, isNew: true }} />}
+      edited={edited}
+      schema={schema}
+      onEdit={onEdit}
+      drawForm={(help) => (
+        <Form edited={edited} schema={schema} help={help} onEdit={onEdit} resource={resource} isNew />
+      )}
       dryRun={whyNot === undefined ? () => make(true) : undefined}
       submit={{ label: 'Create', whyNot, run }}
       onDiscard={edited === first ? undefined : () => onEdit(first)}

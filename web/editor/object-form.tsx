@@ -68,7 +68,9 @@ export function SettingField({
   const { label, hint, default: fallback } = setting;
   return (
     <Field
-      {...{ label, path, help }}
+      label={label}
+      path={path}
+      help={help}
       schema={{
         ...schemaAt(schema, path),
         default: fallback,

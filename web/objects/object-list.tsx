@@ -92,7 +92,9 @@ export function ObjectList({ view, tabs }: { readonly view: View; readonly tabs:
         {makers.toReversed().map(({ label, icon, whyNot, run }) => (
           <Button
             key={label}
-            {...{ label, icon, whyNot }}
+            label={label}
+            icon={icon}
+            whyNot={whyNot}
             look={label === makers[0]?.label ? 'primary' : undefined}
             onPress={run}
           />
@@ -115,7 +117,12 @@ export function ObjectList({ view, tabs }: { readonly view: View; readonly tabs:
           <Empty objects={objects} title={title} />
         ) : (
           <ObjectTable
-            {...{ view, title, sort, openKey, selection, selected }}
+            view={view}
+            title={title}
+            sort={sort}
+            openKey={openKey}
+            selection={selection}
+            selected={selected}
             columns={open === undefined ? columns : besidePanel}
             rows={groupRows(found, all, group)}
           />

@@ -78,7 +78,12 @@ export function ObjectTable({ view, title, rows, columns, sort, openKey, selecti
             ) : (
               <ObjectRow
                 key={keyOf(row)}
-                {...{ view, columns, selection, isHurried, object: row, index: start + offset }}
+                view={view}
+                columns={columns}
+                selection={selection}
+                isHurried={isHurried}
+                object={row}
+                index={start + offset}
                 isOpen={keyOf(row) === openKey}
               />
             ),

@@ -41,7 +41,9 @@ describe('host: hostagent: what a btrfs pool lies on', function () {
     for (const step of steps) await driver.apply(pool, step, signal);
   };
   const build = (name: string, source = join(pools, `${name}.img`)): PoolRef => ({
-    ...{ name, source, uid: crypto.randomUUID() },
+    name,
+    source,
+    uid: crypto.randomUUID(),
   });
   const create = { action: 'createPool', sizeBytes } as const;
   const remove = { action: 'deletePool' } as const;

@@ -42,7 +42,10 @@ describe('host: devices', function () {
 
   const patch = (name: string, spec: object, namespace = 'blue'): Promise<unknown> =>
     tenants.agent.ask({
-      ...{ verb: 'patch', resource: instances, name: { namespace, name }, patch: { spec } },
+      verb: 'patch',
+      resource: instances,
+      name: { namespace, name },
+      patch: { spec },
     });
   /** Gives it to what runs; null takes it away. */
   const plug = (device: string, what: InstanceDevice | null): Promise<unknown> =>

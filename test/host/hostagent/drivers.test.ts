@@ -74,11 +74,14 @@ describe('host: hostagent drivers', function () {
   }));
 
   const fast = (): PoolRef => ({
-    ...{ name: 'fast', uid: '5b2f6c1e-0c4e-4e0e-9d5c-2f1f3f6a7b01' },
+    name: 'fast',
+    uid: '5b2f6c1e-0c4e-4e0e-9d5c-2f1f3f6a7b01',
     source: join(open().host.places.pools, 'fast.img'),
   });
   describeStorageDriver('btrfs', () => ({
-    ...{ driver: open().host.storage.btrfs, pool: fast(), image: volumeImage() },
+    driver: open().host.storage.btrfs,
+    pool: fast(),
+    image: volumeImage(),
   }));
 
   it('dir gives a volume to the containers’ own users', async () => {

@@ -55,7 +55,9 @@ describe('host: files of a container', function () {
     test = await createTestHost('files');
     const commands = test.inside(broker);
     host = await createHost({
-      ...{ commands, clock: systemClock, dataDir: test.dataDir },
+      commands,
+      clock: systemClock,
+      dataDir: test.dataDir,
     });
     const pool = { name: 'run', uid: 'p9', source: join(host.places.pools, 'run') };
     const image = { path: test.image, compression: 'xz' } as const;

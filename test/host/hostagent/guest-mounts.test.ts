@@ -19,7 +19,10 @@ describe("host: the scripts that mount a VM's shared directories", () => {
   afterEach(() => rmSync(root, { recursive: true }));
 
   const share = (path: string): DirectorySpec => ({
-    ...{ type: 'directory', id: path, base: '/', source: '.' },
+    type: 'directory',
+    id: path,
+    base: '/',
+    source: '.',
     path: join(root, path),
   });
 

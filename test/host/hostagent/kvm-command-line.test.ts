@@ -30,8 +30,15 @@ async function tryLaunch(machine: MachineSpec, hasVhost: boolean) {
   const commands = createCommandBroker(silentLogger);
   const rootfs = join(home, 'disk');
   const spec: InstanceSpec = {
-    ...{ name: 'vm', uid: 'u', epoch: 1, hostname: 'vm', rootfs, environment: {} },
-    ...{ limits: machineLimits, machine, devices: [vmNic, { ...vmNic, id: 'tap1' }] },
+    name: 'vm',
+    uid: 'u',
+    epoch: 1,
+    hostname: 'vm',
+    rootfs,
+    environment: {},
+    limits: machineLimits,
+    machine,
+    devices: [vmNic, { ...vmNic, id: 'tap1' }],
   };
   try {
     await mkdir(rootfs);

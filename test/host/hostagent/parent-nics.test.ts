@@ -221,7 +221,8 @@ describe('host: cards on a parent', function () {
     it('is reached from the segment over IPv4 and IPv6, also after the parent was down', async () => {
       const network = await makeRouted();
       const nic = buildNic('db', network, {
-        ...{ ipv4Address: '10.7.0.30', ipv6Address: 'fd07::30' },
+        ipv4Address: '10.7.0.30',
+        ipv6Address: 'fd07::30',
         ipv4Routes: ['10.8.0.0/28'],
       });
       await lab.start('db', nic);

@@ -39,8 +39,11 @@ describe('host: hostagent: pools whose disks are in trouble', function () {
     const devices = { root: { type: 'disk', disk: { path: '/', pool } } };
     const metadata = { name, namespace: 'default', finalizers: ['muster.dev/instance'] };
     const object = {
-      ...{ apiVersion, kind: 'Instance', metadata },
-      ...{ spec: { image: 'busybox', profiles: [], devices }, status: { member: 'm1', epoch: 1 } },
+      apiVersion,
+      kind: 'Instance',
+      metadata,
+      spec: { image: 'busybox', profiles: [], devices },
+      status: { member: 'm1', epoch: 1 },
     };
     await agent.ask({ verb: 'create', resource: instances, object });
   };
@@ -90,7 +93,9 @@ describe('host: hostagent: pools whose disks are in trouble', function () {
     agent = await host.startAgent();
     await createPool('good');
     const object = {
-      ...{ apiVersion, kind: 'Image', metadata: { name: 'busybox', namespace: 'default' } },
+      apiVersion,
+      kind: 'Image',
+      metadata: { name: 'busybox', namespace: 'default' },
       spec: { source: { file: 'busybox.tar.xz', member: 'm1' } },
     };
     await agent.ask({ verb: 'create', resource: images, object });

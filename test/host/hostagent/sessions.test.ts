@@ -35,7 +35,9 @@ describe('host: sessions in a container', function () {
     broker = createCommandBroker(silentLogger);
     test = await createTestHost('sessions');
     host = await createHost({
-      ...{ commands: test.inside(broker), clock: systemClock, dataDir: test.dataDir },
+      commands: test.inside(broker),
+      clock: systemClock,
+      dataDir: test.dataDir,
     });
     const pool = { name: 'run', uid: 'p9', source: join(host.places.pools, 'run') };
     const image = { path: test.image, compression: 'xz' } as const;
@@ -44,7 +46,13 @@ describe('host: sessions in a container', function () {
     await host.storage.dir.apply(pool, { action: 'createVolume', volume }, signal);
     rootfs = join(pool.source, 'instances', volume.name, 'rootfs');
     const spec: InstanceSpec = {
-      ...{ name, uid: 'i1', epoch: 1, hostname: 'web', rootfs, limits: {}, devices: [] },
+      name,
+      uid: 'i1',
+      epoch: 1,
+      hostname: 'web',
+      rootfs,
+      limits: {},
+      devices: [],
       environment: { COLOR: 'blue', SHAPE: 'round' },
     };
     await host.instances.apply({ action: 'define', spec }, signal);
@@ -78,7 +86,9 @@ describe('host: sessions in a container', function () {
 
   it('runs as the user and in the directory that were asked for', async () => {
     const { stdout } = await run('id -u; id -g; id -G; pwd; echo there >/dev/stdout', {
-      ...{ user: 1000, group: 1001, directory: '/tmp' },
+      user: 1000,
+      group: 1001,
+      directory: '/tmp',
     });
     assert.deepEqual(stdout, '1000\n1001\n1001\n/tmp\nthere\n');
   });

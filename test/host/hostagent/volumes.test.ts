@@ -103,7 +103,9 @@ describe('host: volumes of their own', function () {
     const { metadata } = (await getVolume()) ?? {};
     const owner = { apiVersion, kind: 'StorageVolume', name: 'data', uid: metadata?.uid ?? '' };
     const object = {
-      ...{ apiVersion, kind: 'Snapshot', status: { member: 'm1' } },
+      apiVersion,
+      kind: 'Snapshot',
+      status: { member: 'm1' },
       metadata: { ...key('data.a'), finalizers: ['muster.dev/snapshot'], ownerReferences: [owner] },
       spec: { of: { kind: 'StorageVolume', name: 'data' } },
     };
@@ -147,7 +149,9 @@ describe('host: volumes of their own', function () {
   it('is copied from a snapshot into another pool', async () => {
     const pool = { apiVersion, kind: 'StoragePool', metadata: { name: 'folders', finalizers: [] } };
     await agent.ask({
-      ...{ verb: 'create', resource: storagePools, object: { ...pool, spec: { driver: 'dir' } } },
+      verb: 'create',
+      resource: storagePools,
+      object: { ...pool, spec: { driver: 'dir' } },
     });
     const spec = { pool: 'folders', from: { kind: 'Snapshot', name: 'data.a' } };
     const metadata = { ...key('copy'), finalizers: ['muster.dev/volume'] };

@@ -26,7 +26,9 @@ describe('apiserver: what Kubernetes answers', () => {
         scope: 'Namespaced',
         names: { plural: 'farms', kind: 'Farm' },
         versions: ['v1', 'v2'].map((name) => ({
-          ...{ name, served: true, storage: name === 'v2' },
+          name,
+          served: true,
+          storage: name === 'v2',
           schema: { openAPIV3Schema: anything },
           subresources: { status: {} },
         })),

@@ -180,13 +180,16 @@ describe('apiserver: the cost of what clients send', function () {
     size: 6_400,
     prepare: (size) => {
       const schema = {
-        ...{ type: 'object', properties },
+        type: 'object',
+        properties,
         'x-kubernetes-validations': [{ rule: expression }],
       };
       const tree = buildRuleTree(schema) ?? assert.fail();
       const values = listOf(size, (name) => name);
       const object = {
-        ...{ list: values, other: values.toReversed(), text: 'x'.repeat(size) },
+        list: values,
+        other: values.toReversed(),
+        text: 'x'.repeat(size),
         map: Object.fromEntries(values.map((name) => [name, name])),
       };
       return () => runRules(tree, object, undefined);
@@ -204,7 +207,8 @@ describe('apiserver: the cost of what clients send', function () {
       size: 6_400,
       prepare: (size) => {
         const items = {
-          ...{ type: 'object', properties: { name: text } },
+          type: 'object',
+          properties: { name: text },
           'x-kubernetes-validations': [{ rule: 'self.name == oldSelf.name' }],
         };
         const keyed = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] } as const;

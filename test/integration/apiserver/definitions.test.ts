@@ -176,8 +176,13 @@ describe('apiserver definitions', function () {
     assert.deepEqual(
       resources.find(({ name }) => name === 'farms/scale'),
       {
-        ...{ name: 'farms/scale', singularName: '', namespaced: true, group: 'autoscaling', version: 'v1' },
-        ...{ kind: 'Scale', verbs: ['get', 'patch', 'update'] },
+        name: 'farms/scale',
+        singularName: '',
+        namespaced: true,
+        group: 'autoscaling',
+        version: 'v1',
+        kind: 'Scale',
+        verbs: ['get', 'patch', 'update'],
       },
     );
     const { text } = await api.send('GET', '/openapi/v3/apis/example.com/v1');

@@ -29,8 +29,14 @@ describe('apiserver events', function () {
 
   it('are the same in both groups', async () => {
     await api.send('POST', old, {
-      ...{ metadata: { name: 'one' }, involvedObject: subject, reason: 'Started', message: 'it runs' },
-      ...{ type: 'Normal', source: { component: 'agent' }, count: 3, lastTimestamp: '2024-01-01T00:00:00Z' },
+      metadata: { name: 'one' },
+      involvedObject: subject,
+      reason: 'Started',
+      message: 'it runs',
+      type: 'Normal',
+      source: { component: 'agent' },
+      count: 3,
+      lastTimestamp: '2024-01-01T00:00:00Z',
     });
     const seen = (await api.send('GET', `${young}/one`)).body as unknown as Record<string, unknown>;
     assert.deepEqual(
@@ -46,14 +52,14 @@ describe('apiserver events', function () {
     assert.equal(seen['involvedObject'], undefined);
 
     const created = await api.send('POST', young, {
-      ...{
-        metadata: { name: 'two' },
-        regarding: subject,
-        reason: 'Stopped',
-        note: 'it stopped',
-        type: 'Warning',
-      },
-      ...{ action: 'Stop', reportingController: 'muster.dev/agent', reportingInstance: 'n1' },
+      metadata: { name: 'two' },
+      regarding: subject,
+      reason: 'Stopped',
+      note: 'it stopped',
+      type: 'Warning',
+      action: 'Stop',
+      reportingController: 'muster.dev/agent',
+      reportingInstance: 'n1',
       eventTime: '2024-01-01T00:00:00.123456Z',
     });
     assert.equal(created.code, 201, created.text);

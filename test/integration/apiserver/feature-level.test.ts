@@ -20,7 +20,9 @@ describe('apiserver: what members of an earlier release would ignore', () => {
   }
   const create = (kind: string, name: string, spec: object) =>
     send('POST', `${root}/namespaces/default/${kind.toLowerCase()}s`, {
-      ...{ apiVersion, kind, spec },
+      apiVersion,
+      kind,
+      spec,
       metadata: { name },
     });
   const changeWeb = (spec: object) => send('PATCH', `${root}/namespaces/default/instances/web`, { spec });
@@ -99,17 +101,23 @@ describe('apiserver: what members of an earlier release would ignore', () => {
       patchCluster({ hostAccess: [{ networks: ['lan'], rawDnsmasq: true }] }),
     'a BackupRestore': () =>
       send('POST', `${root}/backuprestores`, {
-        ...{ apiVersion, kind: 'BackupRestore', metadata: { name: 'all' } },
+        apiVersion,
+        kind: 'BackupRestore',
+        metadata: { name: 'all' },
         spec: { backup: 'b', items: [] },
       }),
     'spec.evacuation.remove': () =>
       send('POST', `${root}/members`, {
-        ...{ apiVersion, kind: 'Member', metadata: { name: 'n9' } },
+        apiVersion,
+        kind: 'Member',
+        metadata: { name: 'n9' },
         spec: { address: 'n9:8443', evacuated: true, evacuation: { remove: true } },
       }),
     'spec.group': () =>
       send('POST', `${root}/fencedevices`, {
-        ...{ apiVersion, kind: 'FenceDevice', metadata: { name: 'left' } },
+        apiVersion,
+        kind: 'FenceDevice',
+        metadata: { name: 'left' },
         spec: { member: 'n1', agent: 'fence_apc', group: 'power' },
       }),
   })) {

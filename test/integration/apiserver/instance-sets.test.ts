@@ -106,11 +106,9 @@ describe('apiserver: the rollout settings of an InstanceSet', () => {
     ];
     await admin.send('POST', `/apis/${rbac}/v1/clusterroles`, { ...named, kind: 'ClusterRole', rules });
     await admin.send('POST', `/apis/${rbac}/v1/clusterrolebindings`, {
-      ...{
-        ...named,
-        kind: 'ClusterRoleBinding',
-        roleRef: { apiGroup: rbac, kind: 'ClusterRole', name: 'sets' },
-      },
+      ...named,
+      kind: 'ClusterRoleBinding',
+      roleRef: { apiGroup: rbac, kind: 'ClusterRole', name: 'sets' },
       subjects: [{ apiGroup: rbac, kind: 'User', name: 'ann' }],
     });
     const asAnn = { 'impersonate-user': 'ann' };

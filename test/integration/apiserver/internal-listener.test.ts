@@ -21,7 +21,8 @@ describe('apiserver: requests from within the process', () => {
 
   const enterAs = ({ certPem }: TestTls): ClusterApiConnection =>
     createClusterApi({
-      ...{ server: 'https://nowhere.invalid', caPem: '' },
+      server: 'https://nowhere.invalid',
+      caPem: '',
       connectInside: () => server.server.connectInside(certPem),
     });
 

@@ -34,12 +34,10 @@ describe('apiserver: a tenant at its limits', function () {
   before(async () => {
     server = await startTestApiServer({
       subresources: ['content', 'transfer', 'files'].map((name) => ({
-        ...{
-          group: 'muster.dev',
-          plural: name === 'files' ? 'instances' : 'snapshots',
-          name,
-          verbs: ['get', 'update'],
-        },
+        group: 'muster.dev',
+        plural: name === 'files' ? 'instances' : 'snapshots',
+        name,
+        verbs: ['get', 'update'],
         handle: ({ response }) => Promise.resolve(void response.end('disk')),
       })),
     });
@@ -452,7 +450,9 @@ describe('apiserver: a tenant at its limits', function () {
       await restrict({});
       const adopt = (who: TestClient, annotations: object) =>
         who.send('POST', path('Instance'), {
-          ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', status: { member: 'n1' } },
+          apiVersion: 'muster.dev/v1alpha1',
+          kind: 'Instance',
+          status: { member: 'n1' },
           metadata: { name: 'lost', uid: '0a1b2c3d-0a1b-4c3d-8e4f-0a1b2c3d4e5f', annotations },
           spec: { image: 'i', security: { nesting: true } },
         });

@@ -58,7 +58,9 @@ describe('apiserver: what controllers act on', () => {
     spec?: object,
     more: Partial<ObjectMeta> = {},
   ) => ({
-    ...{ apiVersion, kind, metadata: { namespace, name, ...more } },
+    apiVersion,
+    kind,
+    metadata: { namespace, name, ...more },
     ...(spec && { spec }),
   });
   const create = ({ clusterApi }: Client, ...what: Parameters<typeof build>) =>

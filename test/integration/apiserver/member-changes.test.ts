@@ -43,7 +43,9 @@ describe('apiserver: what the right to change a Member does not give', () => {
       rules: [{ apiGroups: ['muster.dev'], resources: ['members'], verbs: ['patch'] }],
     });
     await create(`/apis/${rbac}/v1/clusterrolebindings`, {
-      ...{ ...named, kind: 'ClusterRoleBinding', subjects: [{ apiGroup: rbac, kind: 'User', name: 'ada' }] },
+      ...named,
+      kind: 'ClusterRoleBinding',
+      subjects: [{ apiGroup: rbac, kind: 'User', name: 'ada' }],
       roleRef: { apiGroup: rbac, kind: 'ClusterRole', name: 'evacuating' },
     });
     const ada = { 'impersonate-user': 'ada' };

@@ -41,7 +41,9 @@ describe('apiserver: references to Secrets and ConfigMaps', () => {
     namespace = 'default',
   ) =>
     client.send('POST', `${root}/${namespace}/${kind.toLowerCase()}s${query}`, {
-      ...{ apiVersion: 'muster.dev/v1alpha1', kind, metadata: { name } },
+      apiVersion: 'muster.dev/v1alpha1',
+      kind,
+      metadata: { name },
       spec: kind === 'Instance' ? { image: 'busybox', ...spec } : spec,
     });
   const patch = (client: TestClient, path: string, body: object) =>

@@ -177,7 +177,9 @@ describe('apiserver: who may use a link, and what a standby takes', () => {
   const own = 'web.transfer-0123456789ab';
   const takeAs = async (link: string, spec: object, metadata: object = {}) => {
     const snapshot = {
-      ...{ apiVersion: snapshots.apiVersion, kind: snapshots.kind, spec: { of, ...spec } },
+      apiVersion: snapshots.apiVersion,
+      kind: snapshots.kind,
+      spec: { of, ...spec },
       metadata: { name: own, labels: { [transferLabel]: '0123456789ab' }, ...metadata },
     };
     return (await admin.send('POST', `${root}/snapshots`, snapshot, asLink(link))).code;

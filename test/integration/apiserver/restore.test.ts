@@ -23,7 +23,9 @@ describe('an object that the cluster has lost', () => {
 
   function build(name: string, metadata: object = { uid }): object {
     return {
-      ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', spec: { image: 'busybox' } },
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'Instance',
+      spec: { image: 'busybox' },
       metadata: { name, annotations: { [restoreAnnotation]: 'true' }, ...metadata },
       status: { member: 'n1', epoch: 3, imageDigest: 'sha256:1' },
     };

@@ -38,7 +38,10 @@ describe('apiserver server-side apply over HTTPS', () => {
     return `w${count}`;
   };
   const widget = (name: string, fields: object = {}, version = 'v1'): object => ({
-    ...{ apiVersion: `example.com/${version}`, kind: 'Widget', metadata: { name }, ...fields },
+    apiVersion: `example.com/${version}`,
+    kind: 'Widget',
+    metadata: { name },
+    ...fields,
   });
   const apply = (name: string, fields: object, query = 'fieldManager=m1'): Promise<TestResponse> =>
     api.send('PATCH', `${widgets}/${name}?${query}`, widget(name, fields), applyType);

@@ -136,7 +136,9 @@ describe('a tenant who wants more rights', () => {
   describe('with every right in its namespace', () => {
     const merge = { 'content-type': 'application/merge-patch+json' };
     const image = {
-      ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Image', metadata: { name: 'theirs' } },
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'Image',
+      metadata: { name: 'theirs' },
       spec: { source: { file: 'a.tar', member: 'n1' } },
     };
     const place = (): string => `${mallory.path('images')}/theirs`;

@@ -233,7 +233,8 @@ describe('apiserver: bearer tokens', function () {
     assert.equal(await whoIs(token), 401);
     const review = (audiences: readonly string[]) =>
       admin.send('POST', '/apis/authentication.k8s.io/v1/tokenreviews', {
-        ...{ apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview' },
+        apiVersion: 'authentication.k8s.io/v1',
+        kind: 'TokenReview',
         spec: { token, audiences },
       });
     const good = await review(['elsewhere']);
@@ -262,8 +263,12 @@ describe('apiserver: bearer tokens', function () {
       await new Promise<void>((resolve) => provider.listen(0, '127.0.0.1', resolve));
       issuer = `https://127.0.0.1:${(provider.address() as AddressInfo).port}`;
       const oidc = {
-        ...{ issuerURL: issuer, clientID: 'muster', caBundle: server.pki.caPem },
-        ...{ usernameClaim: 'email', groupsClaim: 'groups', groupsPrefix: 'idp:' },
+        issuerURL: issuer,
+        clientID: 'muster',
+        caBundle: server.pki.caPem,
+        usernameClaim: 'email',
+        groupsClaim: 'groups',
+        groupsPrefix: 'idp:',
         groupMappings: [{ providerGroup: 'Web Team', groups: ['web', 'staff'] }],
       };
       const cluster = { apiVersion: 'muster.dev/v1alpha1', kind: 'Cluster', metadata: { name: 'cluster' } };

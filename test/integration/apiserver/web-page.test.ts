@@ -7,7 +7,10 @@ import { openSocket, startWebBench, type WebBench } from '../../support/apiserve
 
 const maps = '/api/v1/namespaces/default/configmaps';
 const guestFile: StreamedSubresource = {
-  ...{ group: '', plural: 'configmaps', name: 'file', verbs: ['get'] },
+  group: '',
+  plural: 'configmaps',
+  name: 'file',
+  verbs: ['get'],
   handle({ response }) {
     response.end('<script>alert(1)</script>');
     return Promise.resolve();

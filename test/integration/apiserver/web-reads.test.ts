@@ -97,7 +97,8 @@ describe('apiserver: what the web page reads', function () {
       await bench.admin.send('PATCH', `${musterPath}/members/${name}/status`, { status }, merge);
     }
     await bench.admin.send('POST', '/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings', {
-      ...{ metadata: { name: 'ana' }, subjects: [{ kind: 'User', name: 'ana' }] },
+      metadata: { name: 'ana' },
+      subjects: [{ kind: 'User', name: 'ana' }],
       roleRef: { kind: 'ClusterRole', name: 'view' },
     });
     const ana = createTestClient(bench.server.url, await bench.server.tlsFor('ana'));

@@ -144,8 +144,10 @@ describe('apiserver: sessions of the web page', function () {
     const identity = `${musterPath}/identities/ana`;
     const create = () =>
       bench.admin.send('POST', `${musterPath}/identities`, {
-        ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Identity' },
-        ...{ metadata: { name: 'ana' }, spec: { groups: ['system:masters'] } },
+        apiVersion: 'muster.dev/v1alpha1',
+        kind: 'Identity',
+        metadata: { name: 'ana' },
+        spec: { groups: ['system:masters'] },
       });
     const { uid } = (await create()).body.metadata;
     const { caPem, caKeyPem } = bench.server.pki;

@@ -61,7 +61,9 @@ describe('apiserver: single sign-on to the web page', function () {
     });
     const oidc = { issuerURL: issuer, clientID: 'muster', caBundle: bench.server.pki.caPem };
     await bench.admin.send('POST', `${musterPath}/clusters`, {
-      ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Cluster', metadata: { name: 'cluster' } },
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'Cluster',
+      metadata: { name: 'cluster' },
       spec: { oidc: { ...oidc, usernameClaim: 'email', groupsClaim: 'groups' } },
     });
   });

@@ -57,8 +57,13 @@ describe('backup: single files', function () {
     const { signal } = new AbortController();
     const backup = new BackupDirectory(openDirectoryStore(at('place')), id);
     const label: BackupLabel = {
-      ...{ format: 'muster-cluster-backup/1', id, clusterId: 'c', schedule: 'nightly' },
-      ...{ startedAt: '2026-01-01T00:00:00Z', state: 'Complete', isEncrypted: false },
+      format: 'muster-cluster-backup/1',
+      id,
+      clusterId: 'c',
+      schedule: 'nightly',
+      startedAt: '2026-01-01T00:00:00Z',
+      state: 'Complete',
+      isEncrypted: false,
     };
     await backup.writeLabel(label, signal);
     const items: BackupItem[] = [];

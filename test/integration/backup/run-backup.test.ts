@@ -25,9 +25,13 @@ describe('backup: a run', function () {
 
   function backUp(day: number) {
     const label: BackupLabel = {
-      ...{ id: `nightly-2026010${day}-000000-abcdef`, startedAt: `2026-01-0${day}T00:00:00Z` },
-      ...{ clusterId: 'c', schedule: 'nightly', isEncrypted: false },
-      ...{ format: labelFormats.Incremental, state: 'Unfinished' },
+      id: `nightly-2026010${day}-000000-abcdef`,
+      startedAt: `2026-01-0${day}T00:00:00Z`,
+      clusterId: 'c',
+      schedule: 'nightly',
+      isEncrypted: false,
+      format: labelFormats.Incremental,
+      state: 'Unfinished',
     };
     const deps = {
       clusterApi: answerWith([]),

@@ -144,7 +144,9 @@ describe('backup/s3-store', function () {
   it('signs a session token as s3mini does in the calls that take extra headers', async () => {
     const requests: SignedRequest[] = [];
     const bucket = new S3mini({
-      ...{ ...keys, endpoint: place, region: 'eu-west-1' },
+      ...keys,
+      endpoint: place,
+      region: 'eu-west-1',
       fetch(url, { method = 'GET', headers } = {}) {
         requests.push({
           method,

@@ -16,7 +16,10 @@ import { answerWith } from '../../support/controllers/answer-with.ts';
 type Moment = 'tell' | 'tryStore';
 
 const label = {
-  ...{ id: 'one', clusterId: 'c', schedule: 'nightly', startedAt: '2026-01-01T00:00:00Z' },
+  id: 'one',
+  clusterId: 'c',
+  schedule: 'nightly',
+  startedAt: '2026-01-01T00:00:00Z',
   ...({ format: labelFormats.Full, state: 'Unfinished', isEncrypted: false } as const),
 };
 const build = (name: string, renamedFrom?: string, uid = name, namespace = 'blue') =>

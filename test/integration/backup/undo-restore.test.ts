@@ -8,7 +8,8 @@ import { answerWith } from '../../support/controllers/answer-with.ts';
 describe('backup: undoing an overwrite', () => {
   it('fails, and keeps the snapshot of the former disk, while that is not ready', async () => {
     const snapshot = {
-      ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Snapshot' },
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'Snapshot',
       metadata: { name: 'web.before', namespace: 'default', annotations: { [restoredByAnnotation]: 'uid' } },
       status: {
         takenAt: '2026-01-01T00:00:00Z',

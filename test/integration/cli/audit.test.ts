@@ -11,8 +11,11 @@ import { eventually } from '../../support/eventually.ts';
 
 const root = '/apis/muster.dev/v1alpha1';
 const old = {
-  ...{ stageTimestamp: '2020-01-01T00:00:00.000000Z', verb: 'delete', responseStatus: { code: 200 } },
-  ...{ user: { username: 'former' }, objectRef: { resource: 'secrets', namespace: 'blue', name: 'old' } },
+  stageTimestamp: '2020-01-01T00:00:00.000000Z',
+  verb: 'delete',
+  responseStatus: { code: 200 },
+  user: { username: 'former' },
+  objectRef: { resource: 'secrets', namespace: 'blue', name: 'old' },
   requestObject: { data: 'never told' },
 };
 const hostile = [

@@ -97,7 +97,9 @@ describe("cli: LXD's forms", function () {
     await run('echo 2 | $muster profile set dash user.a=b limits.cpu=-');
     assert.match((await shell('$muster profile set dash user.a -')).stderr, /standard input, which is empty/);
     assert.deepEqual(await readProfile('dash'), {
-      ...{ cloudInit: { userData: '#cloud-config\n' }, resources: { cpus: 2 }, config: { 'user.a': 'b' } },
+      cloudInit: { userData: '#cloud-config\n' },
+      resources: { cpus: 2 },
+      config: { 'user.a': 'b' },
     });
   });
 
@@ -108,13 +110,11 @@ describe("cli: LXD's forms", function () {
       input,
     );
     assert.deepEqual((await clusterApi.get(instances, { namespace, name: 'web1' }, signal))?.spec, {
-      ...{
-        image: 'busybox',
-        running: false,
-        profiles: [],
-        resources: { memory: '1Gi' },
-        config: { 'user.team': 'green' },
-      },
+      image: 'busybox',
+      running: false,
+      profiles: [],
+      resources: { memory: '1Gi' },
+      config: { 'user.team': 'green' },
       devices: { ...devices, root: { type: 'disk', disk: { ...devices.root.disk, size: '1GiB' } } },
     });
     assert.equal((await run(`$muster list -c n -o csv 'w.*[0-9]$' 'user.team=gr.*'`)).stdout, 'web1\n');

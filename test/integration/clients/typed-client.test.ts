@@ -48,7 +48,9 @@ async function startRelay(url: string) {
   }
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return {
-    ...{ state, cut, url: `https://127.0.0.1:${(server.address() as AddressInfo).port}` },
+    state,
+    cut,
+    url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
     [Symbol.dispose]: () => (cut(), void server.close()),
   };
 }

@@ -36,7 +36,10 @@ describe('consensus/membership', function () {
     const names = ['n4', 'n5', 'n6', 'n7', 'n8'];
     const joining = names.map((name, index) => ({
       ...member('n2').self,
-      ...{ name, id: String(1_000 + index), address: `${name}:8443`, publicKeySha256: name },
+      name,
+      id: String(1_000 + index),
+      address: `${name}:8443`,
+      publicKeySha256: name,
     }));
     await Promise.all(joining.map((peer) => membership.add(peer, deadline())));
     const roles = await listRoles();

@@ -126,7 +126,9 @@ describe('controllers', function () {
   it('ties a snapshot to its instance, puts it beside the disk, and deletes it in time', async () => {
     await createInstances(cluster, ['web']);
     const build = (name: string, expiresAt?: string) => ({
-      ...{ apiVersion: snapshots.apiVersion, kind: 'Snapshot', metadata: { name, namespace: 'default' } },
+      apiVersion: snapshots.apiVersion,
+      kind: 'Snapshot',
+      metadata: { name, namespace: 'default' },
       spec: {
         of: { kind: 'Instance', name: 'web' } as const,
         ...(expiresAt === undefined ? {} : { expiresAt }),

@@ -86,7 +86,9 @@ describe('controllers: a Restriction', function () {
     await cluster.patch(restrictions, 'default', { spec: { clusterGroups: [] } });
     await untilListed(['Instance new clusterGroups', 'Instance old clusterGroups']);
     await cluster.create(storageVolumes, {
-      ...{ apiVersion, kind: 'StorageVolume', metadata: { name: 'data', namespace: 'default' } },
+      apiVersion,
+      kind: 'StorageVolume',
+      metadata: { name: 'data', namespace: 'default' },
       spec: { pool: 'local', from: { kind: 'Transfer', name: 'data' } },
     });
     const read = async () => (await cluster.get(storageVolumes, 'data'))?.status;

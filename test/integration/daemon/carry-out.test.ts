@@ -51,12 +51,13 @@ describe('daemon: a member that carries out a step of an exchange', () => {
 
   function rotationIn(step: RotationStep): OpenRotation {
     return {
-      ...{ step, startedAt: '2026-01-01T00:00:00Z', endsAt: '2026-02-01T00:00:00Z' },
-      ...{
-        formerCert: former.certPem,
-        newCert: next.certPem,
-        keys: { former: former.keyPem, new: next.keyPem },
-      },
+      step,
+      startedAt: '2026-01-01T00:00:00Z',
+      endsAt: '2026-02-01T00:00:00Z',
+
+      formerCert: former.certPem,
+      newCert: next.certPem,
+      keys: { former: former.keyPem, new: next.keyPem },
     };
   }
 

@@ -19,7 +19,10 @@ interface Widget extends KubernetesObject {
   readonly spec: { readonly size: number; readonly color: string };
 }
 const widgets: Resource<Widget> = {
-  ...{ apiVersion: 'example.com/v1', kind: 'Widget', plural: 'widgets', namespaced: true },
+  apiVersion: 'example.com/v1',
+  kind: 'Widget',
+  plural: 'widgets',
+  namespaced: true,
 };
 const web = (name: string): { name: string; namespace: string } => ({ name, namespace: 'web' });
 

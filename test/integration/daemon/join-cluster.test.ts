@@ -36,7 +36,9 @@ describe('daemon: asking to join', () => {
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const token = {
-      ...{ serverName: 'b', secret: 'x', fingerprint: fingerprintOf(pki.caPem) },
+      serverName: 'b',
+      secret: 'x',
+      fingerprint: fingerprintOf(pki.caPem),
       addresses: [`127.0.0.1:${(server.address() as AddressInfo).port}`],
       expiresAt: formatTimestamp(expiresMs),
     };

@@ -28,13 +28,11 @@ interface Payload {
 const key = randomBytes(32);
 const parse = ({ body }: Received): Payload => JSON.parse(body) as Payload;
 const buildEvent = (name: string, reason: string, more: object = {}) => ({
-  ...{
-    apiVersion: 'v1',
-    kind: 'Event',
-    metadata: { name, namespace: 'default' },
-    type: 'Warning' as const,
-    reason,
-  },
+  apiVersion: 'v1',
+  kind: 'Event',
+  metadata: { name, namespace: 'default' },
+  type: 'Warning' as const,
+  reason,
   involvedObject: { apiVersion: 'example.com/v1', kind: 'Toy', name, namespace: 'default' },
   ...more,
 });

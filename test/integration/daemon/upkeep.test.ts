@@ -137,7 +137,9 @@ describe('daemon: backups, upgrades and support bundles', function () {
   it('writes a support bundle in which no planted secret is', async () => {
     await create(secrets, 'login', { stringData: { password: 'canarySecret' } });
     const spec = {
-      ...{ image: 'busybox', description: 'canaryNote', cloudInit: { userData: 'password: canaryCloud' } },
+      image: 'busybox',
+      description: 'canaryNote',
+      cloudInit: { userData: 'password: canaryCloud' },
       config: { 'environment.name': 'canaryEnvironment', 'user.canaryKey': 'x' },
     };
     const annotations = {

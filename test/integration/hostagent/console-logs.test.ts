@@ -120,7 +120,8 @@ describe('hostagent: the times of a console log', () => {
 
   it('thins bursts of marks first, and keeps the last mark', () => {
     const marks = Array.from({ length: maxMarks }, (_, index) => ({
-      ...{ sizeBytes: index + 1, checksum: 0 },
+      sizeBytes: index + 1,
+      checksum: 0,
       atMs: index < 100 ? index * 60_000 : 6_000_000 + index,
     }));
     const thinned = parseMarks(formatMarks(thinMarks(marks)));

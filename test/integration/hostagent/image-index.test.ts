@@ -43,14 +43,21 @@ describe('hostagent/image: the index of a remote', () => {
   const publish = (products: readonly object[], headers: OutgoingHttpHeaders = {}): void =>
     void files.set('list', { body: JSON.stringify({ products }), headers });
   const buildImage = (source: Image['spec']['source'], status: Image['status'] = {}): Image => ({
-    ...{ apiVersion: '', kind: '', metadata: { name: 'os' }, spec: { source }, status },
+    apiVersion: '',
+    kind: '',
+    metadata: { name: 'os' },
+    spec: { source },
+    status,
   });
   function open(image: Image) {
     const remote = { apiVersion: '', kind: '', metadata: { name: 'ours' }, spec: { url } };
     const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + aheadMs };
     return createSourceOpener({
-      ...{ web: { clock, listRemotes: () => [remote] }, importDirectory: '', architecture: 'x86_64' },
-      ...{ takeUpload: () => undefined, publish: () => Promise.reject(new Error('no snapshots')) },
+      web: { clock, listRemotes: () => [remote] },
+      importDirectory: '',
+      architecture: 'x86_64',
+      takeUpload: () => undefined,
+      publish: () => Promise.reject(new Error('no snapshots')),
     })(image, undefined, () => undefined, signal);
   }
   const find = (alias: string, status?: Image['status']) =>

@@ -69,7 +69,12 @@ describe('hostagent: snapshots that a tenant misuses', () => {
     const jobs = createJobs({ maxAtOnce: 1, signal });
     const store = { find: () => Promise.resolve(undefined) };
     return {
-      ...{ clock, jobs, logger, random: Math.random, memberName: 'b', events: { record: ignore } },
+      clock,
+      jobs,
+      logger,
+      random: Math.random,
+      memberName: 'b',
+      events: { record: ignore },
       clusterApi: new MemoryClusterApi([volume, snapshot]),
       disks: createInstanceDisks({ drivers: { dir: driver, btrfs: driver }, records, store, jobs }),
     };
@@ -102,8 +107,10 @@ describe('hostagent: snapshots that a tenant misuses', () => {
     const deps = {
       trash: noTrash,
       ...(await openMember()),
-      ...{ snapshots: cacheOf(snapshot), volumes: cacheOf(volume) },
-      ...{ placed: { get: ignore, list: () => [] }, leaving: { list: () => [] } },
+      snapshots: cacheOf(snapshot),
+      volumes: cacheOf(volume),
+      placed: { get: ignore, list: () => [] },
+      leaving: { list: () => [] },
       records: createRecordStore<VolumeRecord>(join(directory, 'volumes')),
       instances: { list: () => Promise.resolve([]), observe: () => Promise.resolve(undefined) },
     };

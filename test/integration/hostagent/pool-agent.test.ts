@@ -59,7 +59,9 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     const cache: { pool: StoragePool | undefined } = { pool: undefined };
     const desired = (wanted: string): object => ({ spec: { members: [{ name: 'm1', source: wanted }] } });
     await clusterApi.create(storagePools, {
-      ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'StoragePool', metadata: { name } },
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'StoragePool',
+      metadata: { name },
       spec: { ...spec, members: [{ name: 'm1', source }] },
     });
     const clock = new FakeClock();
@@ -67,14 +69,12 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     const sessions = { open: () => Promise.reject(new Error('no sessions')) };
     const trees = { commands: broker, clock, files: createPoolFiles(broker), idMap, ids, sessions };
     const reconcile = createPoolAgent({
-      ...{
-        memberName: 'm1',
-        clusterApi,
-        records,
-        clock,
-        random: () => 0,
-        logger: silentLogger,
-      },
+      memberName: 'm1',
+      clusterApi,
+      records,
+      clock,
+      random: () => 0,
+      logger: silentLogger,
       checkSmart: createSmartCheck(broker, clock),
       events: { record: () => undefined },
       drivers: {

@@ -55,7 +55,10 @@ describe('hostagent/instance/prepare-disk: a wish that changes while its job is 
     const deps = {
       trash: noTrash,
       isDraining: () => Promise.resolve(false),
-      ...{ disks, wake: ignore, events: { record: ignore }, driver: { observe: ignore } },
+      disks,
+      wake: ignore,
+      events: { record: ignore },
+      driver: { observe: ignore },
       records: createInstanceRecords(directory, { warn: ignore }),
       informers: { images: { get: ignore }, snapshots: { get: () => snapshot } },
     } as unknown as PrepareDiskDeps; // all that these passes use

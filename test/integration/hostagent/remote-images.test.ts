@@ -56,12 +56,11 @@ describe('hostagent/image: what comes over the network', () => {
   ): Promise<StoredImage> {
     const openSource = createSourceOpener({
       web: { clock: systemClock, listRemotes: () => remotes },
-      ...{
-        importDirectory: directory,
-        architecture: 'amd64',
-        takeUpload: () => undefined,
-        publish: () => Promise.reject(new Error('no snapshots')),
-      },
+
+      importDirectory: directory,
+      architecture: 'amd64',
+      takeUpload: () => undefined,
+      publish: () => Promise.reject(new Error('no snapshots')),
     });
     const image = { apiVersion: '', kind: 'Image', metadata: { name: 'small' }, spec: { source } };
     const found = await openSource(image, wanted, (progress) => told.push(progress), signal);
@@ -73,7 +72,10 @@ describe('hostagent/image: what comes over the network', () => {
     return buffer(content.stream);
   };
   const ours = (): ImageRemote => ({
-    ...{ apiVersion: '', kind: 'ImageRemote', metadata: { name: 'ours' }, spec: { url: server.url } },
+    apiVersion: '',
+    kind: 'ImageRemote',
+    metadata: { name: 'ours' },
+    spec: { url: server.url },
   });
   const small = { remote: 'ours', alias: 'small' };
 

@@ -55,7 +55,11 @@ describe('hostagent/instance/prepare-disk: restored backups and pool moves', () 
     const events = { record: (_of: unknown, _type: string, reason: string) => reasons.push(reason) };
     const deps = {
       isDraining: () => Promise.resolve(false),
-      ...{ disks, wake: ignore, events, driver: { observe: ignore }, clock: systemClock },
+      disks,
+      wake: ignore,
+      events,
+      driver: { observe: ignore },
+      clock: systemClock,
       records: createInstanceRecords(directory, { warn: ignore }),
       informers: { images: { get: ignore } },
     } as unknown as PrepareDiskDeps; // all that these passes use

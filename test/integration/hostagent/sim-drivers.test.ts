@@ -119,8 +119,14 @@ describe('hostagent: simulated drivers', () => {
     describeInstanceDriver('sim', () => ({
       driver: driver(),
       spec: {
-        ...{ name: 'default_web', uid: 'i1', epoch: 2, hostname: 'web', rootfs: '/nonexistent' },
-        ...{ environment: {}, limits: {}, devices: [] },
+        name: 'default_web',
+        uid: 'i1',
+        epoch: 2,
+        hostname: 'web',
+        rootfs: '/nonexistent',
+        environment: {},
+        limits: {},
+        devices: [],
       },
       device: testNic,
       isPlugged: ({ runsWith }) => runsWith?.devices.length === 1,

@@ -91,8 +91,16 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
     const reconcile = createInstanceAgent({
       templates: { find: () => Promise.resolve(undefined) },
       volumeCopies: { join: () => assert.fail(), receive: () => assert.fail('nothing moves here') },
-      ...{ memberName: 'm1', clusterApi, clock, disks, records, strays, logger: silentLogger },
-      ...{ random: () => 0, events, restarts: createRestartPolicy() },
+      memberName: 'm1',
+      clusterApi,
+      clock,
+      disks,
+      records,
+      strays,
+      logger: silentLogger,
+      random: () => 0,
+      events,
+      restarts: createRestartPolicy(),
       driver,
       drains: new Drains({ clock, events, driver, forwards: empty, networks: empty }),
       liveness: new LivenessProbes(clock, driver, () => undefined),
@@ -126,7 +134,10 @@ describe('hostagent/instance/look-after-strays, with a disk that comes and goes'
       },
     });
     return {
-      ...{ pool, records, cache, clusterApi },
+      pool,
+      records,
+      cache,
+      clusterApi,
       /** One pass; answers the ids of the strays that it knows then. */
       run: async () => {
         await reconcile('default/web', signal);
@@ -197,7 +208,8 @@ function cacheOf<T extends KubernetesObject>(get: () => T | undefined): Informer
 
 function buildInstance(uid: string): Instance {
   return {
-    ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Instance' },
+    apiVersion: 'muster.dev/v1alpha1',
+    kind: 'Instance',
     metadata: { name: 'web', namespace: 'default', uid },
     spec: { image: 'busybox' },
     status: { member: 'm1' },
@@ -206,7 +218,8 @@ function buildInstance(uid: string): Instance {
 
 function buildMember(annotations: Readonly<Record<string, string>>): Member {
   return {
-    ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Member' },
+    apiVersion: 'muster.dev/v1alpha1',
+    kind: 'Member',
     metadata: { name: 'm1', annotations },
     spec: { address: '192.0.2.1:8443' },
   };

@@ -49,16 +49,14 @@ describe('hostagent/volume/volume-copies', () => {
     const strays = new Set(['default_web']);
     const ignore = () => undefined;
     const copies = new VolumeCopies({
-      ...{
-        clock,
-        disks,
-        logger,
-        random: Math.random,
-        records,
-        memberName: 'b',
-        events: { record: ignore },
-        wake: ignore,
-      },
+      clock,
+      disks,
+      logger,
+      random: Math.random,
+      records,
+      memberName: 'b',
+      events: { record: ignore },
+      wake: ignore,
       clusterApi: new MemoryClusterApi([volume]),
       strays: new StrayVolumes([]),
       isDiscarded: () => false,

@@ -26,12 +26,13 @@ describe('lxd-api: networks, ACLs and forwards with the real lxc', function () {
     await fails(`${add} source=10.0.0.9-10.0.0.1`, /not a valid source/);
     const [acl] = (await member().api.list(networkACLs, { namespace: 'default' }, signal)).items;
     const translated = {
-      ...{ action: 'Allow', disabled: true, from: [{ external: true }, { ipRange: '10.0.0.1-10.0.0.9' }] },
-      ...{
-        localAddresses: ['10.9.0.2'],
-        ports: [{ protocol: 'UDP' }],
-        sourcePorts: [{ port: 53 }, { port: 60, endPort: 61 }],
-      },
+      action: 'Allow',
+      disabled: true,
+      from: [{ external: true }, { ipRange: '10.0.0.1-10.0.0.9' }],
+
+      localAddresses: ['10.9.0.2'],
+      ports: [{ protocol: 'UDP' }],
+      sourcePorts: [{ port: 53 }, { port: 60, endPort: 61 }],
     };
     assert.deepEqual(acl?.spec, {
       config: { 'user.team': 'a' },
@@ -133,8 +134,11 @@ describe('lxd-api: networks, ACLs and forwards with the real lxc', function () {
       /listen_port: 80-81\n +target_port: 90,91/,
     );
     assert.deepEqual((await member().api.get(networkForwards, at('lan-192-0-2-7'), signal))?.spec, {
-      ...{ network: 'lan', listenAddress: '192.0.2.7', config: { 'user.a': 'b' } },
-      ...{ targets: [{ address: '10.9.0.2' }], otherPorts: true },
+      network: 'lan',
+      listenAddress: '192.0.2.7',
+      config: { 'user.a': 'b' },
+      targets: [{ address: '10.9.0.2' }],
+      otherPorts: true,
       ports: [80, 81].map((port) => ({
         protocol: 'TCP',
         port,

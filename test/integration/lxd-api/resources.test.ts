@@ -100,7 +100,9 @@ describe("LXD's API: resources", function () {
     await member.api.mergePatch(restrictions, place, { spec: { pools: ['local'] } }, {}, signal);
     await member.call('PUT', '/1.0/projects/blue', { config: { ...shown, 'restricted.snapshots': 'allow' } });
     assert.deepEqual((await member.api.get(restrictions, place, signal))?.spec, {
-      ...{ devices: ['disk', 'nic', 'tpm', 'gpu'], pools: ['local'], snapshots: true },
+      devices: ['disk', 'nic', 'tpm', 'gpu'],
+      pools: ['local'],
+      snapshots: true,
     });
     await assert.rejects(
       member.call('PATCH', '/1.0/projects/blue', { config: { 'limits.garbage': '1' } }),
@@ -132,7 +134,10 @@ describe("LXD's API: resources", function () {
     const put = () => member.send('PUT', '/1.0/networks/net0', changed, { 'if-match': headers.etag ?? '' });
     assert.deepEqual([(await put()).code, (await put()).code], [200, 412]);
     assert.deepEqual((await member.api.get(networks, { name: 'net0' }, signal))?.spec, {
-      ...{ type: 'bridge', namespaces: [namespace], dns: { domain: 'lan' }, ipv6: { address: 'none' } },
+      type: 'bridge',
+      namespaces: [namespace],
+      dns: { domain: 'lan' },
+      ipv6: { address: 'none' },
     });
     await member.call('DELETE', '/1.0/networks/net0');
   });

@@ -108,11 +108,9 @@ describe('lxd-api: projects, volumes and images with the real lxc', function () 
     const { api, cluster } = member();
     const apiGroup = 'rbac.authorization.k8s.io';
     const binding = {
-      ...{
-        apiVersion: roleBindings.apiVersion,
-        kind: roleBindings.kind,
-        metadata: { namespace: 'own', name: 'eve' },
-      },
+      apiVersion: roleBindings.apiVersion,
+      kind: roleBindings.kind,
+      metadata: { namespace: 'own', name: 'eve' },
       roleRef: { apiGroup, kind: 'ClusterRole', name: 'cluster-admin' },
       subjects: [{ apiGroup, kind: 'User', name: 'eve' }],
     } as const;

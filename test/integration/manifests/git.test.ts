@@ -49,8 +49,11 @@ const build = (kind: string, name: string, spec: object) => ({
   spec,
 });
 const bind = (kind: string, role: string, subject: object, roleKind = 'ClusterRole') => ({
-  ...{ apiVersion: `${rbac}/v1`, kind, metadata: { name: role } },
-  ...{ roleRef: { apiGroup: rbac, kind: roleKind, name: role }, subjects: [subject] },
+  apiVersion: `${rbac}/v1`,
+  kind,
+  metadata: { name: role },
+  roleRef: { apiGroup: rbac, kind: roleKind, name: role },
+  subjects: [subject],
 });
 
 describe('daemon: a Git repository', function () {
@@ -294,11 +297,9 @@ describe('daemon: a Git repository', function () {
       'b.yaml': { apiVersion: 'example.com/v1', kind: 'Note', metadata: { name: 'b' } },
       'c.yaml': { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'fresh' } },
       'd.yaml': {
-        ...{
-          apiVersion: 'apiextensions.k8s.io/v1',
-          kind: 'CustomResourceDefinition',
-          metadata: { name: 'notes.example.com' },
-        },
+        apiVersion: 'apiextensions.k8s.io/v1',
+        kind: 'CustomResourceDefinition',
+        metadata: { name: 'notes.example.com' },
         spec: {
           group: 'example.com',
           scope: 'Namespaced',

@@ -36,7 +36,10 @@ const password = 'four words and a number 7';
 // Two or three seconds, and ten are promised; but the members share this machine with other tests, and may elect.
 const limitMs = 30_000;
 const serviceAccounts = {
-  ...{ apiVersion: 'v1', kind: 'ServiceAccount', plural: 'serviceaccounts', namespaced: true },
+  apiVersion: 'v1',
+  kind: 'ServiceAccount',
+  plural: 'serviceaccounts',
+  namespaced: true,
 } as const;
 const limits = { connectMs: 10_000, replyMs: 10_000 };
 
@@ -156,8 +159,11 @@ describe('daemon: a member removed as compromised', function () {
       store: new InMemoryStore(),
       clock: systemClock,
     }).issue({
-      ...{ namespace: 'default', name: 'default', uid: account?.metadata.uid ?? '' },
-      ...{ audiences: [], expirationSeconds: 3_600 },
+      namespace: 'default',
+      name: 'default',
+      uid: account?.metadata.uid ?? '',
+      audiences: [],
+      expirationSeconds: 3_600,
     });
     return new Map<string, ListenAddress>([
       ['its admin.kubeconfig', api({ certPem: admin.certPem ?? '', keyPem: admin.keyPem ?? '' })],
@@ -193,8 +199,12 @@ describe('daemon: a member removed as compromised', function () {
     const [host = '', port] = address.split(':');
     return new Promise((resolve) => {
       const socket = connect({
-        ...{ host, port: Number(port), cert: certPem, key: keyPem },
-        ...{ ALPNProtocols: [peerProtocol], rejectUnauthorized: false },
+        host,
+        port: Number(port),
+        cert: certPem,
+        key: keyPem,
+        ALPNProtocols: [peerProtocol],
+        rejectUnauthorized: false,
       });
       const cancel = systemClock.after(1_000, () => {
         socket.destroy();

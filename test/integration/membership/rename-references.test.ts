@@ -43,7 +43,9 @@ describe('membership/renaming: the objects that name a member', function () {
   after(() => world[Symbol.asyncDispose]());
 
   const depsWith = (by: RenamingDeps['clusterApi'] = clusterApi): RenamingDeps => ({
-    ...{ clusterApi: by, peers: world.peers, logger: silentLogger },
+    clusterApi: by,
+    peers: world.peers,
+    logger: silentLogger,
   });
 
   /** The step that gives the member its name. Answers the one that it had. */

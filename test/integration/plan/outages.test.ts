@@ -18,7 +18,9 @@ const nic = (fields: object) => ({ devices: { eth0: { type: 'nic', nic: fields }
 const buildInstance = (name: string, spec: object) =>
   buildObject('Instance', name, { image: 'busybox', placement: { member: 'n1' }, ...spec });
 const buildCore = (kind: string, name: string, fields: object = {}) => ({
-  ...{ apiVersion: 'v1', kind, metadata: { name } },
+  apiVersion: 'v1',
+  kind,
+  metadata: { name },
   ...fields,
 });
 const forwardGrant = { instances: ['default/www'], listenAddresses: ['192.0.2.10/32'] };
@@ -65,8 +67,11 @@ describe('plan: outages and obstacles', function () {
     await patch(buildObject('Cluster', 'cluster', { hostAccess }), { isDryRun: false });
     await create(
       fabric({
-        ...{ type: 'bridge', bridge: { mode: 'vxlan' }, grants: [forwardGrant, routeGrant] },
-        ...{ ipv4: { address: '10.70.0.1/24' }, ipv6: { address: 'fd42:70::1/64' } },
+        type: 'bridge',
+        bridge: { mode: 'vxlan' },
+        grants: [forwardGrant, routeGrant],
+        ipv4: { address: '10.70.0.1/24' },
+        ipv6: { address: 'fd42:70::1/64' },
       }),
       plain({ type: 'bridge', ipv4: { address: '10.72.0.1/24' } }),
       buildObject('Profile', 'app', nic({ network: 'fabric' })),
@@ -84,7 +89,8 @@ describe('plan: outages and obstacles', function () {
       }),
       buildInstance('off', { ...nic({ network: 'plain' }), running: false }),
       buildObject('NetworkForward', 'www', {
-        ...{ network: 'fabric', listenAddress: '192.0.2.10' },
+        network: 'fabric',
+        listenAddress: '192.0.2.10',
         targets: [{ instance: 'web' }],
       }),
     );
@@ -262,11 +268,14 @@ describe('plan: outages and obstacles', function () {
     const pinned = buildObject('Instance', 'off', { placement: { member: 'n2' } });
     const { metadata } = await members.until(instances, 'off', () => true);
     const lastMove = {
-      ...{ from: 'n1', to: 'n2', reason: 'Requested', result: 'Failed', message: 'the disk is full' },
-      ...{
-        generation: (metadata.generation ?? 0) + 1,
-        endedAt: new Date().toISOString().replace(/\.\d+/, ''),
-      },
+      from: 'n1',
+      to: 'n2',
+      reason: 'Requested',
+      result: 'Failed',
+      message: 'the disk is full',
+
+      generation: (metadata.generation ?? 0) + 1,
+      endedAt: new Date().toISOString().replace(/\.\d+/, ''),
     };
     await members.patch(instances, 'off', { status: { lastMove } });
     await patch(pinned, { isDryRun: false });

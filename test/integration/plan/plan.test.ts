@@ -243,10 +243,13 @@ describe('plan: on three members', function () {
       properties: { spec: { type: 'object', properties: { size: { type: 'integer' } } } },
     };
     const definition = {
-      ...{ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' },
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
       metadata: { name: 'toys.example.com' },
       spec: {
-        ...{ group: 'example.com', scope: 'Namespaced', names: { kind: 'Toy', plural: 'toys' } },
+        group: 'example.com',
+        scope: 'Namespaced',
+        names: { kind: 'Toy', plural: 'toys' },
         versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: schema } }],
       },
     };

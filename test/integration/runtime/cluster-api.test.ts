@@ -100,7 +100,8 @@ describe('runtime cluster API over HTTPS', () => {
 
   it('refuses the writes of a leader whose term is over', async () => {
     const deposed = createClusterApi({
-      ...{ server: server.url, ...server.adminTls },
+      server: server.url,
+      ...server.adminTls,
       extraHeaders: leaderHeaders(99),
     });
     try {

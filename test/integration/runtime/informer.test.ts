@@ -26,7 +26,11 @@ function buildSettings(name: string): ConfigMap {
 async function serveAgain({ store, pki, url }: TestApiServer): Promise<ApiServer> {
   const { certPem, keyPem } = await pki.issueMember('member-1');
   const server = createApiServer({
-    ...{ store, clock: systemClock, logger: silentLogger, version: '0.0.0-test', memberName: 'member-1' },
+    store,
+    clock: systemClock,
+    logger: silentLogger,
+    version: '0.0.0-test',
+    memberName: 'member-1',
     tokenKeys: () => [new Uint8Array(32)],
     authorities: () => [pki.caPem],
     tls: { certPem, keyPem },

@@ -55,7 +55,7 @@ describe('subresources: hostile clients of sessions', function () {
     const driver = {
       ...sim,
       observe: (name) =>
-        Promise.resolve({ ...{ name, uid: held.uid, epoch: 1 }, state: 'Running', isFrozen: false }),
+        Promise.resolve({ name, uid: held.uid, epoch: 1, state: 'Running', isFrozen: false }),
       open: async (name, program, signal) => {
         sessions.add(signal);
         signal.addEventListener('abort', () => sessions.delete(signal));

@@ -79,10 +79,14 @@ describe('daemon: sessions in instances', function () {
   ] as const) {
     it(`runs a program in ${name} when ${asked} is asked`, async () => {
       assert.deepEqual(await muster(asked, ['exec', name, '--', 'cat'], 'hello\n'), {
-        ...{ stdout: 'hello\n', stderr: '', code: 0 },
+        stdout: 'hello\n',
+        stderr: '',
+        code: 0,
       });
       assert.deepEqual(await muster(asked, ['exec', name, 'nothing']), {
-        ...{ stdout: '', stderr: 'nothing: command not found\n', code: 127 },
+        stdout: '',
+        stderr: 'nothing: command not found\n',
+        code: 127,
       });
     });
   }

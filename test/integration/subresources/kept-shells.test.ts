@@ -28,7 +28,8 @@ describe('subresources: shells that wait', function () {
   const running = new Set<AbortSignal>();
   const open = (query: string, as = cookie) =>
     openShellSocket(`${bench.server.url}${instances}/web/exec?stdin=true&stdout=true&${query}`, {
-      ...{ ca: bench.server.pki.caPem, headers: { cookie: as } },
+      ca: bench.server.pki.caPem,
+      headers: { cookie: as },
     });
   const keep = (id = 'abcdefgh', as = cookie) => open(`command=cat&tty=true&keep=${id}`, as);
   const allEnd = () => waitUntil(() => assert.equal(running.size, 0));
@@ -54,8 +55,10 @@ describe('subresources: shells that wait', function () {
       connections: new MemberConnections(endpoint),
     };
     const subresources = createInstanceSubresources({
-      ...{ ...member, usage: createUsageReader({ ...member, find: () => undefined }) },
-      ...{ events: { record: () => undefined }, find: () => ({ driver, ...surroundings }) },
+      ...member,
+      usage: createUsageReader({ ...member, find: () => undefined }),
+      events: { record: () => undefined },
+      find: () => ({ driver, ...surroundings }),
     });
     bench = await startWebBench({ subresources });
     const head = { apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', metadata: { name: 'web' } };

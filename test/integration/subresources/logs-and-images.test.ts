@@ -50,8 +50,10 @@ describe('subresources: a part of a log or of an image', function () {
     const subresources = [
       createImageContent({ ...member, imageStore: { open }, uploads: { offer: () => assert.fail() } }),
       ...createInstanceSubresources({
-        ...{ ...member, usage: createUsageReader(member) },
-        ...{ events: { record: () => undefined }, find: () => ({ driver, ...surroundings }) },
+        ...member,
+        usage: createUsageReader(member),
+        events: { record: () => undefined },
+        find: () => ({ driver, ...surroundings }),
       }),
     ];
     bench = await startWebBench({ subresources });

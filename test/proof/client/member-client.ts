@@ -61,7 +61,10 @@ export function createMemberClient(address: string, tls: ClientTls): MemberClien
       const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
       try {
         const response = await agent.request({
-          ...{ origin, path, method, signal: AbortSignal.timeout(timeoutMs) },
+          origin,
+          path,
+          method,
+          signal: AbortSignal.timeout(timeoutMs),
           headers: { ...(body === undefined ? {} : { 'content-type': contentType }), ...headers },
           body: body === undefined ? null : JSON.stringify(body),
         });

@@ -115,7 +115,12 @@ export async function openFaultCluster(options: FaultClusterOptions): Promise<Fa
   }
 
   const cluster: FaultCluster = {
-    ...{ lab, claim, disks, clocks, stalls, members },
+    lab,
+    claim,
+    disks,
+    clocks,
+    stalls,
+    members,
     async add(number, through) {
       const member = await prepare(number);
       await lab.add(member, through.lab);

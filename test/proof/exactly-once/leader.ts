@@ -15,7 +15,10 @@ export function startLeader(stage: Stage, silentMsOf: (member: string) => number
   const process = new SimProcess(stage, () => false);
   const settings = () => healingSettings(process.cached(clusters)[0]);
   const healer = new Healer({
-    ...{ clock, settings, silentMsOf, clusterApi: process.api },
+    clock,
+    settings,
+    silentMsOf,
+    clusterApi: process.api,
     events: { record: () => undefined },
     assumed: { assume: () => undefined, forget: () => undefined },
     powerCuts: { ensure: () => ({}) },

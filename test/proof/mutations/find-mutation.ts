@@ -25,7 +25,11 @@ export async function findMutation(
   const prefix = `${mutation.name.replaceAll(/\W/g, '')}${options.seed}.`.toLowerCase();
   // Without a fault there is only work; it counts as a calm before the first one that never comes.
   const { violations } = await runFaults({
-    ...{ cluster, prefix, durationMs: 0, clientsPerMember: 3, report: options.report },
+    cluster,
+    prefix,
+    durationMs: 0,
+    clientsPerMember: 3,
+    report: options.report,
     random: createRandom(options.seed),
     faults: mutation.faults.map(findFault),
     calmMs: mutation.faults.length === 0 ? [workMs, workMs] : [500, 800],

@@ -36,7 +36,8 @@ export async function meetFault(
   const met = recorder.operations.filter((one) => one.startMs < endMs && one.endMs > startMs);
   return {
     name: fault.name,
-    ...{ what, recoveryMs },
+    what,
+    recoveryMs,
     lastedMs: endMs - startMs,
     metCount: met.length + recorder.openCount,
     failedCount: met.filter(({ outcome }) => outcome.kind !== 'known').length,

@@ -69,7 +69,11 @@ export async function startTestApiServer(overrides: Partial<ApiServerDeps> = {})
   const adminTls = toTls(admin);
   await installDefinitions(url, adminTls);
   return {
-    ...{ url, adminTls, pki, store, server },
+    url,
+    adminTls,
+    pki,
+    store,
+    server,
     tlsFor: async (user, groups = []) => toTls(await pki.issueClient(user, groups)),
     trust(pems) {
       authorities = pems;

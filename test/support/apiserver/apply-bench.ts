@@ -44,7 +44,10 @@ export function createApplyBench(schema: OpenApiSchema): ApplyBench {
     return new Date(second * 1000).toISOString().replace('.000', '');
   };
   const nameOf = (name: string, operation: ManagerIdentity['operation']): ManagerIdentity => ({
-    ...{ name, operation, apiVersion: identity.apiVersion, subresource: '' },
+    name,
+    operation,
+    apiVersion: identity.apiVersion,
+    subresource: '',
   });
   const store = (input: JsonObject, tracking: Tracking, time: string): void => {
     const { object: pruned } = kindSchema.prune(input);
@@ -72,7 +75,12 @@ export function createApplyBench(schema: OpenApiSchema): ApplyBench {
       const configuration = complete(content);
       const live = stored ?? {};
       const applied = applyToObject({
-        ...{ live, configuration, self, isForced: force, time, findType },
+        live,
+        configuration,
+        self,
+        isForced: force,
+        time,
+        findType,
         applyDefaults: (merged) => kindSchema.applyDefaults(merged),
       });
       store(applied.object, { kind: 'apply', self, managers: applied.managers }, time);

@@ -20,7 +20,9 @@ function buildVersion(name: string, storage: boolean): object {
   };
   const condition = { type: 'object', required: ['type'], properties: { type: text, status: text } };
   const keyed = (items: object, ...keys: string[]): object => ({
-    ...{ type: 'array', items, 'x-kubernetes-list-type': 'map' },
+    type: 'array',
+    items,
+    'x-kubernetes-list-type': 'map',
     'x-kubernetes-list-map-keys': keys,
   });
   const spec = {
@@ -38,7 +40,9 @@ function buildVersion(name: string, storage: boolean): object {
     properties: { phase: text, replicas: { type: 'integer' }, conditions: keyed(condition, 'type') },
   };
   return {
-    ...{ name, storage, served: true },
+    name,
+    storage,
+    served: true,
     schema: { openAPIV3Schema: { type: 'object', properties: { spec, status } } },
     subresources: {
       status: {},

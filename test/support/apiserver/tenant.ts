@@ -45,7 +45,10 @@ export async function createTenant(options: TenantOptions): Promise<Tenant> {
     const tls = { caPem: adminTls.caPem, certPem: certificate, keyPem };
     const api = createTestClient(url, tls);
     return {
-      ...{ namespace, user, tls, api },
+      namespace,
+      user,
+      tls,
+      api,
       path: (plural, group = 'muster.dev') =>
         `${versionPaths[group] ?? `/apis/${group}/v1`}/namespaces/${namespace}/${plural}`,
       close: () => api.close(),

@@ -33,7 +33,12 @@ export async function startWebBench(overrides: Partial<ApiServerDeps> = {}) {
     return (JSON.parse(text) as SignInCode).code;
   };
   return {
-    ...{ server, admin, browser, time, signIn, issueCode },
+    server,
+    admin,
+    browser,
+    time,
+    signIn,
+    issueCode,
     cookieFor: async (tls?: ClientTls) => cookieOf(await signIn({ code: await issueCode(tls) })),
     stateOf: async (cookie: string) =>
       readState(await browser.send('GET', '/ui/session', undefined, { cookie })),

@@ -76,7 +76,12 @@ export class BareHosts {
     const host = this.host(number);
     const { name, address, directory } = host;
     const settings = {
-      ...{ name, number, address, withheld, hub: this.hubNamespace, shared: this.sharedDirectory },
+      name,
+      number,
+      address,
+      withheld,
+      hub: this.hubNamespace,
+      shared: this.sharedDirectory,
       namespace: describeMember(this.spec, number).namespace,
       layers: (await ensureLayersFor(options)).join(':'),
       has_uplink: options.hasUplink === true ? 'yes' : '',

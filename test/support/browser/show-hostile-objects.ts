@@ -93,14 +93,12 @@ async function buildHostile(cluster: TestCluster, resource: AnyResource): Promis
   const build = (name: string, text: string, more: object = {}): JsonObject => ({
     ...(fillAll(schema, text) as JsonObject), // of an object
     metadata: {
-      ...{
-        name,
-        uid: name,
-        resourceVersion: '1',
-        creationTimestamp: text,
-        labels: { [text]: text },
-        annotations: { [text]: text, ...more },
-      },
+      name,
+      uid: name,
+      resourceVersion: '1',
+      creationTimestamp: text,
+      labels: { [text]: text },
+      annotations: { [text]: text, ...more },
       ...(resource.namespaced ? { namespace: 'default' } : {}),
     },
   });

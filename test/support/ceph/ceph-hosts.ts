@@ -81,7 +81,11 @@ export function useCephHosts(driverName: 'ceph' | 'cephfs', name: string = drive
       const driver = driverOf(host);
       const observe = () => driver.observe(pool, signal);
       return {
-        ...{ driver, pool, host, test, observe },
+        driver,
+        pool,
+        host,
+        test,
+        observe,
         image: { path: test.image, compression: 'xz' } as const,
         openDriver: async (commands: CommandRunner) => driverOf(await openHost(commands, test.dataDir)),
         async apply(...steps: readonly StorageStep[]) {

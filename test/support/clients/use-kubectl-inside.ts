@@ -16,7 +16,9 @@ export async function useKubectlInside(cluster: TestCluster, version: string): P
   };
   const script = 'hostname; echo so >&2; exit 9';
   assert.deepEqual(await kubectl('exec', 'far', '--', 'sh', '-c', script), {
-    ...{ stdout: 'far\n', stderr: 'so\ncommand terminated with exit code 9\n', code: 9 },
+    stdout: 'far\n',
+    stderr: 'so\ncommand terminated with exit code 9\n',
+    code: 9,
   });
   const directory = path.join(cluster.directory, `cp${version}`);
   await mkdir(directory);

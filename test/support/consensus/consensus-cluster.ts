@@ -63,7 +63,8 @@ export class ConsensusCluster {
   ): Promise<ConsensusCluster> {
     const root = await mkdtemp(path.join(tmpdir(), 'muster-store-'));
     const cluster = new ConsensusCluster(root, await createTestPki(), {
-      ...{ timing, logger },
+      timing,
+      logger,
       ...(mount === undefined ? {} : { mount }),
     });
     try {

@@ -36,8 +36,13 @@ export class SqliteDatabase implements DatabaseClient {
       query(sql, params) {
         return Promise.resolve(read(database, sql, params));
       },
-      ...{ leader: unused, cluster: unused, addNode: unused, assignRole: unused },
-      ...{ removeNode: unused, transfer: unused, dump: unused },
+      leader: unused,
+      cluster: unused,
+      addNode: unused,
+      assignRole: unused,
+      removeNode: unused,
+      transfer: unused,
+      dump: unused,
       closed: false,
       onClose: () => undefined,
       close: () => undefined,

@@ -88,15 +88,15 @@ export const cases: readonly Case[] = [
     script: within('top', ordinary + highIds),
   },
   {
-    ...{ name: 'a privileged container', shape: { isShared: true }, isPrivileged: true },
+    name: 'a privileged container',
+    shape: { isShared: true },
+    isPrivileged: true,
     script: within('top', ordinary + highIds + privileged),
   },
   {
-    ...{
-      name: 'a privileged container with long paths and flags',
-      shape: { isShared: true },
-      isPrivileged: true,
-    },
+    name: 'a privileged container with long paths and flags',
+    shape: { isShared: true },
+    isPrivileged: true,
     script:
       within('deep', ordinary + highIds + privileged + within('sub', flagged)) +
       bury +
@@ -144,7 +144,8 @@ function describeCase(
   const assertWhole = async (end: TransferEnd, volume: string) =>
     assert.equal(await read(end, volume), held.expected);
   const imageOf = (isTrusted: boolean): Extract<VolumeOrigin, { kind: 'image' }> => ({
-    ...{ kind: 'image', digest },
+    kind: 'image',
+    digest,
     image: { path: join(held.directory, 'packed'), compression: 'gzip', isBare: true, isTrusted },
   });
 

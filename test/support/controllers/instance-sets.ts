@@ -35,7 +35,9 @@ export function buildReplicas(words: string): readonly Instance[] {
     return {
       ...head,
       metadata: {
-        ...{ ...metadata, uid: metadata.name, generation: 1 },
+        ...metadata,
+        uid: metadata.name,
+        generation: 1,
         ...(has('x') && { deletionTimestamp: '2026-01-01T00:00:00Z' }),
         ...(has('t') && { annotations: { 'muster.dev/surge': 'true' } }),
       },

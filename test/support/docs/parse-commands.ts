@@ -26,7 +26,9 @@ export function readStep(command: string, line: number): Step {
   const [, comment = ''] = /\s# (.*)/.exec(beforeDocument) ?? [];
   const [, exitCode] = /^exit code (\d+)/.exec(comment) ?? [];
   return {
-    ...{ line, command, isEndless: comment.includes('until Ctrl-C') },
+    line,
+    command,
+    isEndless: comment.includes('until Ctrl-C'),
     place: /^(?:on|in) (\w+)(?:$|[:,;])/.exec(comment)?.[1],
     typed: /answer "(.+?)"/.exec(comment)?.[1] ?? (comment.includes('$EDITOR') ? '' : undefined),
     exitCode: exitCode === undefined ? undefined : Number(exitCode),

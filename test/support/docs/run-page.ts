@@ -77,7 +77,8 @@ async function runStep(step: Step, state: string, { env, places, stepSeconds = u
   // timeout signals the whole process group, as a terminal does.
   const limit = ['--signal=INT', `--kill-after=${windUpSeconds}`, String(seconds)];
   const { code, stderr, stdout } = await tryCommand('timeout', [...limit, ...words], {
-    ...{ env, timeoutMs: (seconds + windUpSeconds + 10) * 1_000 },
+    env,
+    timeoutMs: (seconds + windUpSeconds + 10) * 1_000,
     input: typed === undefined ? '' : `${typed}\n`,
   });
   if (code === (isEndless ? timedOut : exitCode)) return undefined;

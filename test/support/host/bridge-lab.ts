@@ -47,7 +47,9 @@ export function openBridgeLab(commands: CommandRunner, count: number) {
     );
     const portsDirectory = join(directory, `${name}-ports`);
     const driver = createBridgeDriver({
-      ...{ clock, portsDirectory, directory: join(directory, name) },
+      clock,
+      portsDirectory,
+      directory: join(directory, name),
       commands: {
         run: (command, given) =>
           commands.run(

@@ -37,7 +37,13 @@ export async function openEmptyMachine(hostName: string) {
   const monitor = new Monitor({ clock, commands }, join(places.machines, name));
   const rootfs = join(host.dataDir, 'volume', 'rootfs');
   const usual: InstanceSpec = {
-    ...{ name, uid: 'u', epoch: 1, hostname: 'vm', rootfs, environment: {}, devices: [] },
+    name,
+    uid: 'u',
+    epoch: 1,
+    hostname: 'vm',
+    rootfs,
+    environment: {},
+    devices: [],
     limits: machineLimits,
     machine: { hasSecureBoot: false, beginsEmpty: true },
   };
@@ -46,7 +52,12 @@ export async function openEmptyMachine(hostName: string) {
   await mkdir(rootfs, { recursive: true });
   const observe = () => driver.observe(name, signal);
   return {
-    ...{ driver, host, monitor, observe, places, rootfs },
+    driver,
+    host,
+    monitor,
+    observe,
+    places,
+    rootfs,
     readStatus: async () => (await monitor.read('query-status', signal))['status'],
     /** One round of the agent. */
     async desired(changes: Partial<InstanceSpec> = {}, more: Partial<DesiredInstance> = {}): Promise<void> {

@@ -22,7 +22,11 @@ export async function createLoopDriver(
   const { idMap } = await readInstanceHost();
   const files = createPoolFiles(commands);
   return createBlockDriver({
-    ...{ commands, files, idMap, clock: systemClock, directory: places.pools },
+    commands,
+    files,
+    idMap,
+    clock: systemClock,
+    directory: places.pools,
     sessions: createSessionRunner(commands, `${places.sessions}2`),
     ids: createIdBook(idMap, createRecordStore(join(places.records, 'ids'))),
     name: 'lvm',

@@ -19,7 +19,12 @@ const name = 'default_vm';
 const monitor = new Monitor({ clock, commands }, `/run/data/machines/${name}`);
 const ask = async (command: string) => JSON.stringify(await monitor.ask(command, {}, signal));
 const spec: InstanceSpec = {
-  ...{ name, uid: 'u', epoch: 1, hostname: 'vm', rootfs: '/run/volume/rootfs', environment: {} },
+  name,
+  uid: 'u',
+  epoch: 1,
+  hostname: 'vm',
+  rootfs: '/run/volume/rootfs',
+  environment: {},
   limits: { memoryBytes: 64 * 2 ** 20 },
   machine: { hasSecureBoot: false, hasHugePages: true, beginsEmpty: true },
   devices: [{ type: 'pci', id: 'sound', address: '0000:00:09.0' }],

@@ -86,7 +86,12 @@ export async function openTenants(
     );
   }
   return {
-    ...{ host, agent, create, createInstance, until, within },
+    host,
+    agent,
+    create,
+    createInstance,
+    until,
+    within,
     async startInstance(namespace, instance, spec) {
       await createInstance(namespace, instance, spec);
       const { status } = await until(namespace, instance, (seen) => isTrue(seen.status, 'Ready'));

@@ -33,13 +33,13 @@ export async function runLine(
 ): Promise<string> {
   await mkdir(home, { recursive: true });
   const env = {
-    ...{
-      PATH: `${lxdPrograms}:/usr/bin:/bin`,
-      HOME: home,
-      LXD_DIR: lxdDirectory,
-      LXD_CONF: path.join(home, 'config'),
-    },
-    ...{ ...names, IMAGE: image, OCTET: String(octet) },
+    PATH: `${lxdPrograms}:/usr/bin:/bin`,
+    HOME: home,
+    LXD_DIR: lxdDirectory,
+    LXD_CONF: path.join(home, 'config'),
+    ...names,
+    IMAGE: image,
+    OCTET: String(octet),
   };
   const { code, output } = await new Promise<{ code: unknown; output: string }>((resolve) => {
     const script = `exec 2>&1 </dev/null\n${line}`;

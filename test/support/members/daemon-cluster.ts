@@ -85,7 +85,11 @@ export class DaemonCluster implements AsyncDisposable {
     const dataDir = describeDataDir(this.dataDir(name));
     await completeIdentity(dataDir, (await requireConfig(dataDir)).name, systemClock);
     const running = await startMember({
-      ...{ dataDir, manifests, version: readVersion(), logger: silentLogger, drivers },
+      dataDir,
+      manifests,
+      version: readVersion(),
+      logger: silentLogger,
+      drivers,
       platform: linuxPlatform,
       featureLevels: ownFeatureLevels,
       config: await requireConfig(dataDir),

@@ -9,7 +9,9 @@ async function run(): Promise<void> {
   if (role === 'initiator') {
     await runTrustSession(
       {
-        ...{ passphrase, host, name: 'first' },
+        passphrase,
+        host,
+        name: 'first',
         admit: (asking) =>
           asking.name === 'refused'
             ? Promise.reject(new Error('the operator declined'))

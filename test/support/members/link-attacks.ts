@@ -30,7 +30,10 @@ export async function startHostileCluster(): Promise<HostileCluster> {
   const hostile: HostileCluster = {
     token: encodeLinkToken({
       serverName: `x.${crypto.randomUUID()}.link.muster.internal`,
-      ...{ fingerprint: pinOfKey(createPublicKey(key)), addresses, secret: 'a'.repeat(64), expiresAt: '' },
+      fingerprint: pinOfKey(createPublicKey(key)),
+      addresses,
+      secret: 'a'.repeat(64),
+      expiresAt: '',
     }),
     answer: (_request, response) => void response.end(JSON.stringify({ member: 'h1', addresses })),
     [Symbol.dispose]() {

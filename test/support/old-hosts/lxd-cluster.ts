@@ -35,8 +35,11 @@ export async function joinCluster(joiner: OldDaemon, first: OldDaemon): Promise<
   const certificate = await readFile(path.join(first.directory, 'cluster.crt'), 'utf8');
   const token = (await first.client('cluster', 'add', '--quiet', joiner.host.name)).trim();
   const request = {
-    ...{ enabled: true, server_name: joiner.host.name, server_address: joiner.address },
-    ...{ cluster_address: first.address, cluster_certificate: certificate },
+    enabled: true,
+    server_name: joiner.host.name,
+    server_address: joiner.address,
+    cluster_address: first.address,
+    cluster_certificate: certificate,
     ...(first.kind === 'lxd' ? { cluster_password: token } : { cluster_token: token }),
   };
   await joiner.client('query', '--wait', '-X', 'PUT', '-d', JSON.stringify(request), '/1.0/cluster');

@@ -59,7 +59,11 @@ export async function startOldDaemon(
   const clientProgram = await writeClient(programs, host, directory);
   const stop = await launch(programs, host, directory);
   const daemon: OldDaemon = {
-    ...{ kind, host, directory, clientProgram, stop },
+    kind,
+    host,
+    directory,
+    clientProgram,
+    stop,
     socket: path.join(directory, 'unix.socket'),
     address: `${host.ipAddress}:${ports[kind]}`,
     client: (...args) => runCommand(clientProgram, args, { timeoutMs: limitMs }),

@@ -26,7 +26,10 @@ type What = `${'tcp' | 'udp'}${'' | '6'}/${number}` | 'ping' | 'ping6';
 
 function cases(...rows: readonly (readonly [Party, Party, What, Fate])[]): readonly AclCase[] {
   return rows.map(([from, to, what, want]) => ({
-    ...{ from, to, want, family: /^[a-z]+6/.test(what) ? 6 : 4 },
+    from,
+    to,
+    want,
+    family: /^[a-z]+6/.test(what) ? 6 : 4,
     protocol: what.startsWith('ping') ? 'ping' : what.startsWith('tcp') ? 'tcp' : 'udp',
     port: Number(what.split('/')[1] ?? 0),
   }));
@@ -184,8 +187,10 @@ export const aclScenes: readonly AclScene[] = [
         egress: { defaultAction: 'Allow', rules: [{ action: 'Reject', ports: port(8000) }] },
       }),
       buildAcl('other/open', {
-        ...{ instanceSelector: {}, priority: 0 },
-        ...{ ingress: { rules: [{ action: 'Allow' }] }, egress: { rules: [{ action: 'Allow' }] } },
+        instanceSelector: {},
+        priority: 0,
+        ingress: { rules: [{ action: 'Allow' }] },
+        egress: { rules: [{ action: 'Allow' }] },
       }),
       buildAcl('shop/db', { ...app('db'), ingress: { rules: [{ action: 'Allow', ports: port(5432) }] } }),
     ],

@@ -49,8 +49,11 @@ export class BridgeStage {
   constructor(memberCount: 1 | 3) {
     this.#members = Array.from({ length: memberCount }, (_, index) => `n${index + 1}` as const);
     const nodes = this.#members.map((name, index) => ({
-      ...{ name, hwaddr: `02:00:00:00:01:0${index + 1}`, tunnelAddress: `198.51.100.${index + 1}` },
-      ...{ ipv4Address: `10.77.0.20${index + 1}`, ipv6Address: `fd77::20${index + 1}` },
+      name,
+      hwaddr: `02:00:00:00:01:0${index + 1}`,
+      tunnelAddress: `198.51.100.${index + 1}`,
+      ipv4Address: `10.77.0.20${index + 1}`,
+      ipv6Address: `fd77::20${index + 1}`,
     }));
     const grants = [{ instances: ['*'], listenAddresses: listenSubnets }];
     const mode = memberCount === 1 ? 'standard' : 'vxlan';
@@ -214,7 +217,9 @@ export class BridgeStage {
 function buildPort(player: Player, acls: readonly string[] = []): NetworkPort {
   const { hwaddr, ipv4, ipv6, labels, member, namespace } = cast[player];
   return {
-    ...{ apiVersion: musterApiVersion, kind: 'NetworkPort', metadata: { name: player, namespace, labels } },
+    apiVersion: musterApiVersion,
+    kind: 'NetworkPort',
+    metadata: { name: player, namespace, labels },
     spec: {
       network: 'stage',
       instance: player,

@@ -57,7 +57,10 @@ export function castNics(nicAcls: PolicyObjects['nicAcls'] = {}): readonly Polic
 export function castSources(objects: PolicyObjects): PolicySources {
   const { acls, addressSets = [], networkAcls = [], nicAcls } = objects;
   return {
-    ...{ acls, networkAcls, gateways: Object.values(castNetwork), nics: castNics(nicAcls) },
+    acls,
+    networkAcls,
+    gateways: Object.values(castNetwork),
+    nics: castNics(nicAcls),
     getAddressSet: (namespace, name) =>
       addressSets.find(({ metadata }) => metadata.namespace === namespace && metadata.name === name),
     getNamespaceLabels: (namespace) => castNamespaces[namespace],

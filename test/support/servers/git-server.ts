@@ -41,7 +41,10 @@ export async function startGitServer(
   await once(server, 'listening');
   const url = `${tls === undefined ? 'http' : 'https'}://${host}:${(server.address() as AddressInfo).port}/`; // it listens on TCP
   const self: GitServer = {
-    ...{ url, root, requests: [], intercept: undefined },
+    url,
+    root,
+    requests: [],
+    intercept: undefined,
     create: (name, flags = []) => createRepository(root, url, name, flags),
     async [Symbol.asyncDispose]() {
       server.close();
@@ -60,9 +63,15 @@ async function runBackend(root: string, request: IncomingMessage, response: Serv
   const { pathname, search } = new URL(request.url ?? '', 'http://git');
   const { 'content-type': type, 'content-encoding': encoding, 'git-protocol': protocol } = request.headers;
   const env = {
-    ...{ PATH: process.env['PATH'], GIT_PROJECT_ROOT: root, GIT_HTTP_EXPORT_ALL: '1' },
-    ...{ PATH_INFO: pathname, QUERY_STRING: search.slice(1), REQUEST_METHOD: request.method },
-    ...{ CONTENT_TYPE: type, HTTP_CONTENT_ENCODING: encoding, GIT_PROTOCOL: protocol?.toString() },
+    PATH: process.env['PATH'],
+    GIT_PROJECT_ROOT: root,
+    GIT_HTTP_EXPORT_ALL: '1',
+    PATH_INFO: pathname,
+    QUERY_STRING: search.slice(1),
+    REQUEST_METHOD: request.method,
+    CONTENT_TYPE: type,
+    HTTP_CONTENT_ENCODING: encoding,
+    GIT_PROTOCOL: protocol?.toString(),
   };
   const backend = spawn('git', ['http-backend'], { env, stdio: ['pipe', 'pipe', 'ignore'] });
   request.pipe(backend.stdin).on('error', () => undefined); // it need not read what it refuses
@@ -93,7 +102,9 @@ async function createRepository(
   await mkdir(directory, { recursive: true });
   await git(['init', '--initial-branch=main', ...flags]);
   return {
-    ...{ url: url + name, directory, git },
+    url: url + name,
+    directory,
+    git,
     async commit(files, subject = 'Change it', before = []) {
       for (const [file, content] of Object.entries(files)) {
         const full = path.join(directory, file);

@@ -101,7 +101,10 @@ function writeFiles(
   const read = (name: string): Buffer => readFileSync(path(name));
   const together = (name: string): string => hash(Buffer.concat([read('meta.tar.xz'), read(name)]));
   const item = (ftype: string, name: string) => ({
-    ...{ ftype, path: name, size: read(name).length, sha256: hash(read(name)) },
+    ftype,
+    path: name,
+    size: read(name).length,
+    sha256: hash(read(name)),
   });
   const metadata = {
     ...item('lxd.tar.xz', 'meta.tar.xz'),
@@ -109,12 +112,17 @@ function writeFiles(
     combined_rootxz_sha256: together('root.tar.xz'),
   };
   const product = (alias: string, items: object) => ({
-    ...{ aliases: alias, arch: 'amd64', os: 'Busybox', release_title: '1', variant: 'default' },
+    aliases: alias,
+    arch: 'amd64',
+    os: 'Busybox',
+    release_title: '1',
+    variant: 'default',
     versions: { '20260901_0524': { items } },
   });
   const products = {
     'busybox:1:amd64:default': product(aliases, {
-      ...{ metadata, root: item('squashfs', 'root.squashfs') },
+      metadata,
+      root: item('squashfs', 'root.squashfs'),
     }),
     'busybox:1:amd64:bare': product('bare', { metadata, root: item('root.tar.xz', 'root.tar.xz') }),
   };

@@ -141,12 +141,14 @@ async function deploy(machine: MaasMachine, userData: string, options: MaasOptio
 
 function show({ id, status, zone, tags, addresses = [] }: MaasMachine): object {
   return {
-    ...{ system_id: id, hostname: `node-${id}`, status_name: status, status_message: status },
-    ...{
-      zone: { name: zone, id: 1 },
-      pool: { name: 'default', id: 0 },
-      tag_names: tags,
-      ip_addresses: addresses,
-    },
+    system_id: id,
+    hostname: `node-${id}`,
+    status_name: status,
+    status_message: status,
+
+    zone: { name: zone, id: 1 },
+    pool: { name: 'default', id: 0 },
+    tag_names: tags,
+    ip_addresses: addresses,
   };
 }

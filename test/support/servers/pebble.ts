@@ -42,8 +42,13 @@ export async function startPebble({ host, directory, validitySeconds }: PebbleOp
   const { caPem, ...tls } = await createServerCertificate(ip);
   const file = (name: string): string => path.join(directory, `pebble.${name}`);
   const pebble = {
-    ...{ listenAddress: `${ip}:14000`, managementListenAddress: `${ip}:15000`, httpPort: 80, tlsPort: 443 },
-    ...{ certificate: file('crt'), privateKey: file('key'), certificateValidityPeriod: validitySeconds },
+    listenAddress: `${ip}:14000`,
+    managementListenAddress: `${ip}:15000`,
+    httpPort: 80,
+    tlsPort: 443,
+    certificate: file('crt'),
+    privateKey: file('key'),
+    certificateValidityPeriod: validitySeconds,
     profiles: {
       default: { description: 'where it has profiles, they say how long', validityPeriod: validitySeconds },
     },

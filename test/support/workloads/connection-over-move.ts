@@ -12,7 +12,9 @@ export async function assertConnectionSurvivesMove(cluster: TestCluster, network
   await importMachineImage(cluster);
   await cluster.apply(
     buildInstance('vm', {
-      ...{ type: 'virtual-machine', image: 'guest', resources: { memory: '256MiB' } },
+      type: 'virtual-machine',
+      image: 'guest',
+      resources: { memory: '256MiB' },
       migration: { stateful: true, maxPauseMilliseconds: 120_000 },
       placement: { member: 'n1' },
       devices: { eth0: { type: 'nic', nic: { network } } },

@@ -83,11 +83,9 @@ export function findGuest(
       tryCommand('nsenter', ['-t', pid, '-n', ...words], { timeoutMs: 30_000 });
     if (ownAddress !== undefined) await enter(['ip', 'addr', 'replace', ownAddress, 'dev', 'eth0']);
     return {
-      ...{
-        name,
-        namespace,
-        address: ownAddress === undefined ? addressOf(instance) : hostOfCidr(ownAddress),
-      },
+      name,
+      namespace,
+      address: ownAddress === undefined ? addressOf(instance) : hostOfCidr(ownAddress),
       run: (line) => enter(['-m', '-p', '-r', '-w', '/bin/sh', '-c', `PATH=/bin:/sbin:/usr/bin; ${line}`]),
       runOurs: (...command) => enter(command),
     };

@@ -35,13 +35,15 @@ const lowLevel = {
 describe('the keys that LXD profiles use', () => {
   it('are read back as they were set', () => {
     const keys = {
-      ...{ 'boot.autostart': 'false', 'limits.memory': '50%', 'limits.memory.swap': 'true' },
-      ...{ 'linux.kernel_modules': 'overlay,nf_nat', 'linux.sysctl.net.ipv4.ip_forward': '1' },
-      ...{
-        'raw.idmap': 'both 1000 1000',
-        'raw.lxc': 'lxc.cap.drop=\n',
-        'environment.discovery.type': 'single',
-      },
+      'boot.autostart': 'false',
+      'limits.memory': '50%',
+      'limits.memory.swap': 'true',
+      'linux.kernel_modules': 'overlay,nf_nat',
+      'linux.sysctl.net.ipv4.ip_forward': '1',
+
+      'raw.idmap': 'both 1000 1000',
+      'raw.lxc': 'lxc.cap.drop=\n',
+      'environment.discovery.type': 'single',
     };
     const spec = configChangeFor(Object.entries(keys));
     assert.deepEqual(
@@ -115,7 +117,9 @@ describe('the keys that LXD profiles use', () => {
         disk: { type: 'disk', disk: { path: '/mnt', source: "/srv/Ann's a,b=c/" } },
         node: { type: 'unix-char', unixDevice: { source: '/dev/zfs', dataset: 'tank/blue' } },
         port: { type: 'proxy', proxy: { listen: 'tcp:[::]:80', connect: 'tcp:127.0.0.1:80' } },
-        ...{ gpu: { type: 'gpu' }, usb: { type: 'usb', usb: { vendorId: '046d' } }, tpm: { type: 'tpm' } },
+        gpu: { type: 'gpu' },
+        usb: { type: 'usb', usb: { vendorId: '046d' } },
+        tpm: { type: 'tpm' },
       },
     });
     const [, command = ''] =

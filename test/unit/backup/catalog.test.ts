@@ -8,7 +8,10 @@ import { buildImage, buildInstance, buildVolume } from '../../support/build-obje
 /** Newest first: C is complete, P partial, U unfinished; s is of another schedule, c of another cluster. */
 function buildLabels(letters: string): readonly BackupLabel[] {
   return letters.split('').map((letter, at) => ({
-    ...{ format: labelFormats.Full, id: `${at}`, startedAt: '', isEncrypted: false },
+    format: labelFormats.Full,
+    id: `${at}`,
+    startedAt: '',
+    isEncrypted: false,
     clusterId: letter === 'c' ? 'other' : 'own',
     schedule: letter === 's' ? 'other' : 'own',
     state: letter === 'P' ? 'Partial' : letter === 'U' ? 'Unfinished' : 'Complete',
@@ -65,7 +68,8 @@ describe('backup: retention', () => {
     it(`with ${JSON.stringify(retention)}, keeps ${kept}`, () => {
       const labels = times.split(' ').map((id): BackupLabel => ({
         ...(buildLabels(id.endsWith('?') ? 'P' : 'C')[0] ?? assert.fail()),
-        ...{ id, startedAt: `2026-${id.slice(0, 8)}:00:00.000Z` },
+        id,
+        startedAt: `2026-${id.slice(0, 8)}:00:00.000Z`,
       }));
       const expired = listExpired(labels, labels[0] ?? assert.fail(), retention);
       assert.equal(

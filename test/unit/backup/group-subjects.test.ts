@@ -12,11 +12,17 @@ const attach = (names: readonly string[], readOnly = false): Record<string, Inst
     names.map((name) => [name, { type: 'disk', disk: { volume: name, path: `/${name}`, readOnly } }]),
   );
 const instance = (name: string, spec: Instance['spec'], member = 'n1'): Instance => ({
-  ...{ apiVersion, kind: 'Instance', metadata: named(name), spec },
+  apiVersion,
+  kind: 'Instance',
+  metadata: named(name),
+  spec,
   status: { member, imageDigest: 'sha256:0' },
 });
 const volume = (name: string): StorageVolume => ({
-  ...{ apiVersion, kind: 'StorageVolume', metadata: named(name), spec: { pool: 'local' } },
+  apiVersion,
+  kind: 'StorageVolume',
+  metadata: named(name),
+  spec: { pool: 'local' },
   status: { member: 'n1', path: '/pool' },
 });
 const profile: Profile = {

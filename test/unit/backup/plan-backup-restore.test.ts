@@ -35,7 +35,9 @@ function plan(
   laterMs = 0,
 ): string {
   const operation: Operation = {
-    ...{ apiVersion, kind: 'Operation', status: { applied: true, ...status } },
+    apiVersion,
+    kind: 'Operation',
+    status: { applied: true, ...status },
     metadata: { name: 'op', namespace: 'blue', uid: 'u', creationTimestamp: '2026-01-01T00:00:00Z' },
     spec: { action: 'RestoreBackup', of: { kind: 'Instance', name: 'web' }, restorePoint: 'one', ...spec },
   };

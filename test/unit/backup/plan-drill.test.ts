@@ -11,8 +11,11 @@ const build = (
   spec: Partial<BackupSchedule['spec']>,
   status: BackupSchedule['status'] = {},
 ): BackupSchedule => ({
-  ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'BackupSchedule', metadata: { name: 'nightly', uid: 'u' } },
-  ...{ spec: { to: '/backups', ...spec }, status },
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'BackupSchedule',
+  metadata: { name: 'nightly', uid: 'u' },
+  spec: { to: '/backups', ...spec },
+  status,
 });
 const named = (name: string) => ({ namespace: 'default', name });
 const result = (name: string, passed: boolean) => ({

@@ -5,11 +5,19 @@ import type { BackupItem } from '../../../src/backup/backup-index.ts';
 import { buildPoints, groupItems, isGranted } from '../../../src/backup/points/plan-points.ts';
 
 const buildSchedule = (inherit = '', uid = 's'): BackupSchedule => ({
-  ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'BackupSchedule', spec: { to: '/vault' } },
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'BackupSchedule',
+  spec: { to: '/vault' },
   metadata: { name: 'nightly', uid, annotations: { [inheritBackupsAnnotation]: inherit } },
 });
 const buildItem = (kind: BackupItem['kind'], namespace: string, name: string): BackupItem => ({
-  ...{ kind, namespace, name, uid: name, file: 'disk', digest: 'digest', sizeBytes: 7 },
+  kind,
+  namespace,
+  name,
+  uid: name,
+  file: 'disk',
+  digest: 'digest',
+  sizeBytes: 7,
 });
 const label = { id: 'one', startedAt: '2026-01-01T00:00:00Z' };
 

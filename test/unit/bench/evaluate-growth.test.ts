@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { evaluateGrowth, raisePeaks, type Stretch } from '../../../bench/churn/evaluate-growth.ts';
 
 const stretch = (memoryBytes: number, diskBytes: number): Stretch => ({
-  ...{ writes: 1, seconds: 1 },
+  writes: 1,
+  seconds: 1,
   peaks: [{ memoryBytes, diskBytes }],
 });
 

@@ -129,7 +129,9 @@ describe('cli: planning an adoption', () => {
     const config = {
       'linux.kernel_modules': 'adopted-by-muster',
       'user.muster.kept': JSON.stringify({ config: { 'linux.kernel_modules': 'overlay' } }),
-      ...{ 'linux.sysctl.vm.swappiness': '1', 'raw.idmap': 'uid 1000 1000', 'raw.lxc': 'lxc.cap.drop=' },
+      'linux.sysctl.vm.swappiness': '1',
+      'raw.idmap': 'uid 1000 1000',
+      'raw.lxc': 'lxc.cap.drop=',
     };
     assert.deepEqual(plan({ instances: [{ ...instance('a', {}), config }] }).instances.map(planHostAccess), [
       {

@@ -27,8 +27,12 @@ describe('cli/export/export-index', () => {
 
   it('takes along what an instance is, and not where it was', () => {
     const spec = {
-      ...{ image: 'debian', profiles: ['web'], running: true, placement: { member: 'n1' } },
-      ...{ from: { kind: 'Snapshot' as const, name: 'a.b' }, restore: { snapshot: 'a.c' } },
+      image: 'debian',
+      profiles: ['web'],
+      running: true,
+      placement: { member: 'n1' },
+      from: { kind: 'Snapshot' as const, name: 'a.b' },
+      restore: { snapshot: 'a.c' },
     };
     assert.deepEqual(specForImport(spec, 'import-1'), {
       image: 'import-1',

@@ -32,7 +32,8 @@ describe('cli/policy-words', () => {
     assert.deepEqual(
       parseRule('egress', ['action=drop', 'destination=::1', 'protocol=icmp6', 'icmp_type=128']),
       {
-        ...{ action: 'Drop', to: [{ ipBlock: { cidr: '::1/128' } }] },
+        action: 'Drop',
+        to: [{ ipBlock: { cidr: '::1/128' } }],
         ports: [{ protocol: 'ICMPv6', icmpType: 128 }],
       },
     );

@@ -8,7 +8,8 @@ import { MemoryClusterApi } from '../../support/controllers/memory-cluster-api.t
 describe('cli/run-operation', () => {
   it('waits for the result of a cancellation that the controller has not seen yet', async () => {
     const copy = {
-      ...{ apiVersion: operations.apiVersion, kind: operations.kind },
+      apiVersion: operations.apiVersion,
+      kind: operations.kind,
       metadata: { name: 'copy', namespace: 'default', resourceVersion: '1' },
       spec: { action: 'Copy', of: { kind: 'Instance', name: 'web' }, to: { name: 'twin' }, cancel: true },
     } as Operation;

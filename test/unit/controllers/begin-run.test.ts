@@ -15,7 +15,8 @@ import { answerWith } from '../../support/controllers/answer-with.ts';
 describe('controllers: a run of a Replicator', () => {
   const annotations = { [standbySinceAnnotation]: 'then', [replicaOfAnnotation]: 'original' };
   const namespace = (mode: string) => ({
-    ...{ apiVersion: 'v1', kind: 'Namespace' },
+    apiVersion: 'v1',
+    kind: 'Namespace',
     metadata: { name: 'default', labels: { [replicaModeLabel]: mode }, annotations },
   });
   const spec = { of: { kind: 'Instance', name: 'web' }, to: 'rome' };

@@ -62,11 +62,19 @@ function start({ roles, silence = {}, fails = () => false }: Given) {
   };
   const none = fixed();
   const informers = {
-    ...{ clusters: none, clusterGroups: none, placementGroups: none, instances: none, images: none },
-    ...{ profiles: none, storagePools: none, storageVolumes: none, networks: none },
+    clusters: none,
+    clusterGroups: none,
+    placementGroups: none,
+    instances: none,
+    images: none,
+    profiles: none,
+    storagePools: none,
+    storageVolumes: none,
+    networks: none,
     networkPorts: none,
     disruptionBudgets: none,
-    ...{ cephClusters: none, cephDisks: none },
+    cephClusters: none,
+    cephDisks: none,
     fenceDevices: none,
     snapshots: none,
     members: fixed(...names.map((name) => buildMember(name))),
@@ -74,7 +82,9 @@ function start({ roles, silence = {}, fails = () => false }: Given) {
   const view = createDatabaseView({ database, clock, memberName: names[0] ?? '' });
   const world = createWorld(informers, view, compilePlacementExpression);
   const tools = {
-    ...{ clock, random: () => 1, logger: silentLogger },
+    clock,
+    random: () => 1,
+    logger: silentLogger,
     clusterApi: {
       delete: () => Promise.reject(new Error('not expected')),
       mergePatch: () => Promise.reject(new Error('writes nothing')),

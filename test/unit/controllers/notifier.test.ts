@@ -13,7 +13,9 @@ import { WebhookServer } from '../../support/servers/webhook-server.ts';
 
 const signingKey = 'k'.repeat(24);
 const buildSecret = (data: Record<string, string>): Secret => ({
-  ...{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 's', namespace: 'muster-system' } },
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name: 's', namespace: 'muster-system' },
   data: Object.fromEntries(Object.entries(data).map(([key, text]) => [key, encodeSecretText(text)])),
 });
 const buildEvent = (
@@ -22,16 +24,20 @@ const buildEvent = (
   version = 1,
   reportingComponent = 'muster-controller',
 ): Event => ({
-  ...{ apiVersion: 'v1', kind: 'Event', metadata: { name: `e${version}`, resourceVersion: String(version) } },
-  ...{ involvedObject: { kind, name: 'x' }, type: 'Warning', reason, reportingComponent },
+  apiVersion: 'v1',
+  kind: 'Event',
+  metadata: { name: `e${version}`, resourceVersion: String(version) },
+  involvedObject: { kind, name: 'x' },
+  type: 'Warning',
+  reason,
+  reportingComponent,
 });
 const buildNotifier = (spec: Partial<Notifier['spec']>, sentVersion?: string): Notifier => ({
-  ...{
-    apiVersion: notifiers.apiVersion,
-    kind: notifiers.kind,
-    metadata: { name: 'n', generation: 1, resourceVersion: '1' },
-  },
-  ...{ spec: { secretName: 's', ...spec }, status: { sentVersion } },
+  apiVersion: notifiers.apiVersion,
+  kind: notifiers.kind,
+  metadata: { name: 'n', generation: 1, resourceVersion: '1' },
+  spec: { secretName: 's', ...spec },
+  status: { sentVersion },
 });
 
 /** A Notifier, and a function that runs one pass. The store's version is above 5 afterwards. */

@@ -189,11 +189,9 @@ describe('controllers: who is woken', () => {
       prepare: ({ disruptionBudgets }) => {
         for (const name of names)
           disruptionBudgets.put({
-            ...{
-              apiVersion: musterApiVersion,
-              kind: 'DisruptionBudget',
-              metadata: { name, namespace: 'default' },
-            },
+            apiVersion: musterApiVersion,
+            kind: 'DisruptionBudget',
+            metadata: { name, namespace: 'default' },
             spec: { selector: { matchLabels: { app: name } }, maxUnavailable: 1 },
           });
       },
@@ -268,7 +266,10 @@ describe('controllers: who is woken', () => {
       prepare?.(informers);
       const controller = create(world, {
         clusterApi: { delete: () => Promise.resolve(), mergePatch: () => new Promise(() => undefined) },
-        ...{ events: { record: () => undefined }, clock, random: () => 0.5, logger: silentLogger },
+        events: { record: () => undefined },
+        clock,
+        random: () => 0.5,
+        logger: silentLogger,
       });
       const ended = new AbortController();
       void controller.run(ended.signal);
@@ -343,7 +344,10 @@ describe('controllers: the work for one change does not grow with the number of 
     const ended = new AbortController();
     void createInstanceController(world, {
       clusterApi: { delete: () => Promise.resolve(), mergePatch: () => new Promise(() => undefined) },
-      ...{ events: { record: () => undefined }, clock, random: () => 0.5, logger: silentLogger },
+      events: { record: () => undefined },
+      clock,
+      random: () => 0.5,
+      logger: silentLogger,
     }).run(ended.signal);
     // Until each worker waits for its first write, which never ends.
     await setImmediate();

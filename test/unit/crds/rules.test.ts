@@ -15,8 +15,11 @@ interface Case {
 const made = { status: { imageDigest: 'sha256:0' } };
 
 const acme = (settings: JsonObject, refused: string): Case => ({
-  ...{ kind: 'Cluster', name: `acme to ${JSON.stringify(settings)}`, refused },
-  ...{ before: { spec: {} }, after: { spec: { acme: settings } } },
+  kind: 'Cluster',
+  name: `acme to ${JSON.stringify(settings)}`,
+  refused,
+  before: { spec: {} },
+  after: { spec: { acme: settings } },
 });
 
 const cases: readonly Case[] = [

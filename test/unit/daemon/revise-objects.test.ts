@@ -28,7 +28,9 @@ function restore<T>(
 
 describe('daemon: work that was unfinished in the backup of a restored store', () => {
   const build = (spec: Partial<Operation['spec']>): Operation => ({
-    ...{ apiVersion: '', kind: 'Operation', metadata: { name: 'op', uid: 'own', creationTimestamp } },
+    apiVersion: '',
+    kind: 'Operation',
+    metadata: { name: 'op', uid: 'own', creationTimestamp },
     spec: { action: 'Rebuild', of: { kind: 'Instance', name: 'web' }, ...spec },
   });
 

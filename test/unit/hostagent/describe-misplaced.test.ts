@@ -5,7 +5,8 @@ import { buildCondition } from '../../support/build-objects.ts';
 describe('hostagent/volume/describe-misplaced', () => {
   const say = (reason: string, status: 'False' | 'True') =>
     describeMisplaced({
-      ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'StorageVolume' },
+      apiVersion: 'muster.dev/v1alpha1',
+      kind: 'StorageVolume',
       metadata: { name: 'data' },
       spec: { pool: 'local' },
       status: { conditions: [buildCondition('Placed', { reason }), buildCondition('InUse', { status })] },

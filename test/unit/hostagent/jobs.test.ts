@@ -28,7 +28,10 @@ function open(maxAtOnce = 2) {
         });
       });
   return {
-    ...{ jobs, woken, begun, stop },
+    jobs,
+    woken,
+    begun,
+    stop,
     ensure: (on: string, doing = 'making') =>
       jobs.ensure({ on, doing, wake: () => void woken.push(`${doing} ${on}`) }, workOn(on)),
     end: async (on: string, error?: Error) => {

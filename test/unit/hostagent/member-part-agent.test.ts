@@ -155,7 +155,8 @@ describe('hostagent/member-part-agent', () => {
 
   it('keeps its part while something runs on it, whatever refers to it by now', async () => {
     const world = build(buildPool({ metadata, status: { members, conditions: [unused] } }), {
-      ...{ held: { uid: 'p1' }, isCarrying: true },
+      held: { uid: 'p1' },
+      isCarrying: true,
     });
     await assert.rejects(world.run(), /running instances are using it/);
     const [part] = (await world.clusterApi.get(storagePools, name))?.status?.members ?? [];
@@ -188,7 +189,8 @@ describe('hostagent/member-part-agent', () => {
 
   it('lets an object go whose place an earlier one has kept', async () => {
     const world = build(buildPool({ metadata, status: { members, conditions: [unused] } }), {
-      ...{ held: { uid: 'p0' }, isHolding: true },
+      held: { uid: 'p0' },
+      isHolding: true,
     });
     assert.deepEqual([await world.run(), [...world.held]], [[], [['default', { uid: 'p0' }]]]);
   });
@@ -210,11 +212,12 @@ describe('hostagent/member-part-agent', () => {
 
 describe('hostagent/member-part-agent: what concerns a member', () => {
   const before = {
-    ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Network' },
+    apiVersion: 'muster.dev/v1alpha1',
+    kind: 'Network',
     metadata: { name: 'br', uid: 'u', generation: 1, resourceVersion: '5' },
     status: { members: [{ name: 'n1' }], ipv4Address: '10.1.0.1/24' },
   };
-  const condition = (type: string) => ({ ...{ type, status: 'True', reason: 'R', message: 'm' } }) as const;
+  const condition = (type: string) => ({ type, status: 'True', reason: 'R', message: 'm' }) as const;
   interface Case {
     readonly name: string;
     readonly status?: object;
@@ -232,8 +235,10 @@ describe('hostagent/member-part-agent: what concerns a member', () => {
     { name: 'what a controller chose', status: { ipv4Address: '10.2.0.1/24' }, want: true },
     { name: 'a wish', metadata: { generation: 2 }, want: true },
     {
-      ...{ name: 'the deletion', metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } },
-      ...{ want: true, wantInstances: false },
+      name: 'the deletion',
+      metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' },
+      want: true,
+      wantInstances: false,
     },
     { name: 'nothing but a revision', metadata: { resourceVersion: '6' }, want: false },
   ];

@@ -18,9 +18,17 @@ import { readDocument } from '../../../src/lxd/forms/read-document.ts';
 import { poolForm, volumeForm } from '../../../src/lxd/forms/storage-forms.ts';
 
 const forms = {
-  ...{ cluster: clusterForm, 'cluster-group': groupForm, 'cluster-link': linkForm, member: memberForm },
-  ...{ instance: instanceForm, profile: profileForm, replicator: replicatorForm },
-  ...{ network: networkForm, 'network-acl': aclForm, 'storage-pool': poolForm, 'storage-volume': volumeForm },
+  cluster: clusterForm,
+  'cluster-group': groupForm,
+  'cluster-link': linkForm,
+  member: memberForm,
+  instance: instanceForm,
+  profile: profileForm,
+  replicator: replicatorForm,
+  network: networkForm,
+  'network-acl': aclForm,
+  'storage-pool': poolForm,
+  'storage-volume': volumeForm,
 };
 const known = {
   networks: new Map([

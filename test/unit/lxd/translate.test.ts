@@ -27,20 +27,17 @@ describe('cli: the objects of LXD', () => {
 
   it('keeps what is served of an instance, and names the rest', () => {
     const config = {
-      ...{
-        'limits.cpu': '2',
-        'limits.memory': '150%',
-        'raw.lxc': 'lxc.cap.drop=',
-        'raw.seccomp': 'x',
-        constructor: 'x',
-        'image.os': 'Debian',
-      },
-      ...{
-        'cloud-init.user-data': 'new',
-        'user.user-data': 'old',
-        'user.team': 'blue',
-        'volatile.eth0.hwaddr': '00:16:3E:00:00:01',
-      },
+      'limits.cpu': '2',
+      'limits.memory': '150%',
+      'raw.lxc': 'lxc.cap.drop=',
+      'raw.seccomp': 'x',
+      constructor: 'x',
+      'image.os': 'Debian',
+
+      'cloud-init.user-data': 'new',
+      'user.user-data': 'old',
+      'user.team': 'blue',
+      'volatile.eth0.hwaddr': '00:16:3E:00:00:01',
     };
     const expanded = {
       expanded_config: { 'snapshots.schedule': '@daily' },
@@ -48,8 +45,12 @@ describe('cli: the objects of LXD', () => {
     };
     assert.deepEqual(translateInstance({ name: 'web', profiles: ['Small'], config, ...expanded }), {
       spec: {
-        ...{ running: false, profiles: ['small'], resources: { cpus: 2 }, cloudInit: { userData: 'new' } },
-        ...{ config: { 'user.team': 'blue' }, raw: { lxc: 'lxc.cap.drop=' } },
+        running: false,
+        profiles: ['small'],
+        resources: { cpus: 2 },
+        cloudInit: { userData: 'new' },
+        config: { 'user.team': 'blue' },
+        raw: { lxc: 'lxc.cap.drop=' },
         devices: { eth0: { type: 'nic', nic: { hwaddr: '00:16:3e:00:00:01', network: 'lan' } } },
       },
       left: ['limits.memory=150%', 'raw.seccomp', 'constructor'],

@@ -16,7 +16,8 @@ function target(
   { policy = 'enforce', isKnown = false }: { policy?: ManifestPolicy; isKnown?: boolean } = {},
 ): ApplyTarget {
   const object = {
-    ...{ apiVersion: 'v1', kind: 'ConfigMap' },
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
     metadata: { name: 'a', namespace: 'default' },
     data,
   };
@@ -57,9 +58,13 @@ describe('manifests/apply-manifest', () => {
     Object.assign(stray.object.metadata, { uid: 'u', resourceVersion: '7' });
     assert.equal(await apply(clusterApi, stray, signal), 'created');
     assert.deepEqual(clusterApi.stored, {
-      ...{ apiVersion: 'v1', kind: 'ConfigMap', data: { x: '1' } },
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      data: { x: '1' },
       metadata: {
-        ...{ name: 'a', namespace: 'default', resourceVersion: '1' },
+        name: 'a',
+        namespace: 'default',
+        resourceVersion: '1',
         annotations: { 'muster.dev/manifest': 'here/a.yaml' },
       },
     });

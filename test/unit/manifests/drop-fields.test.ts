@@ -3,7 +3,8 @@ import { dropFields } from '../../../src/manifests/apply-manifest.ts';
 
 describe('daemon/manifests/drop-fields', () => {
   const object = {
-    ...{ apiVersion: 'v1', kind: 'Thing' },
+    apiVersion: 'v1',
+    kind: 'Thing',
     metadata: { name: 'a', labels: { 'app.io/name': 'x', app: 'y' } },
     spec: { ports: [{ name: 'h' }], driver: 'dir', driverNote: 'z' },
   };

@@ -11,7 +11,9 @@ import { listKinds } from '../../../src/manifests/kinds.ts';
 import { readDefinitions } from '../../support/kinds.ts';
 
 const build = (kind: string, metadata: object = {}, rest: object = {}): KubernetesObject => ({
-  ...{ apiVersion: 'v1', kind, metadata: { name: 'a', ...metadata } },
+  apiVersion: 'v1',
+  kind,
+  metadata: { name: 'a', ...metadata },
   ...rest,
 });
 

@@ -58,7 +58,9 @@ describe('operations/plan-operation', () => {
       const target = { ...rest, metadata: { ...metadata, generation: 1 }, status };
       const operation = buildOperation({}, { applied: true });
       assert.deepEqual(planOperation({ operation, target, snapshot: undefined, result: undefined, nowMs }), {
-        ...{ kind: 'end', phase: 'Succeeded', reason: 'Succeeded' },
+        kind: 'end',
+        phase: 'Succeeded',
+        reason: 'Succeeded',
         message,
       });
     });

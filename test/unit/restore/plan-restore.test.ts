@@ -19,7 +19,8 @@ import {
 const gibibyte = 1024 ** 3;
 const apiVersion = 'muster.dev/v1alpha1';
 const plain = (kind: string, name: string, namespace?: string): KubernetesObject => ({
-  ...{ apiVersion, kind },
+  apiVersion,
+  kind,
   metadata: { name, ...(namespace !== undefined && { namespace }) },
 });
 const root: InstanceDevice = { type: 'disk', disk: { path: '/', pool: 'local' } };
@@ -77,7 +78,8 @@ function buildFacts({
     );
   return {
     request: { of: { kind: 'Instance', namespace: 'default', name: 'web' }, ...request },
-    ...{ contents: { items, objects }, namespace },
+    contents: { items, objects },
+    namespace,
     present: [
       ...(base ?? [plain('Namespace', namespace), plain('Network', 'lan'), profile, image]),
       ...present,
@@ -158,7 +160,8 @@ describe('planRestore', () => {
     [
       'a deleted namespace, with only the networks that it uses',
       {
-        ...{ of: whole, base: [] },
+        of: whole,
+        base: [],
         backedUp: [
           ...[plain('Namespace', 'default'), plain('Network', 'lan'), plain('Network', 'unused')],
           ...['InstanceSet', 'Secret', 'ResourceQuota'].map((kind) => plain(kind, 'x', 'default')),
@@ -275,7 +278,9 @@ describe('planRestore', () => {
     assert.deepEqual(
       plan({ web: instance('web', {}, { labels, ownerReferences }) }).instances[0]?.object.metadata,
       {
-        ...{ name: 'web', namespace: 'default', labels: { app: 'shop' } },
+        name: 'web',
+        namespace: 'default',
+        labels: { app: 'shop' },
         annotations: {
           'muster.dev/hwaddrs': JSON.stringify({ eth0: nicHwaddr('uid-web', 'eth0') }),
           'muster.dev/restored-from': 'web',
@@ -287,12 +292,13 @@ describe('planRestore', () => {
   it('isolates an instance from everything outside, in a namespace without its profile', () => {
     const host: InstanceDevice = { type: 'disk', disk: { path: '/srv', source: '/srv' } };
     const spec: InstanceSpec = {
-      ...{ devices: { data, port, host, gpu: { type: 'gpu' } }, running: false, placement: { member: 'b' } },
-      ...{
-        security: { privileged: true, protectedFromDeletion: true },
-        raw: { lxc: 'x' },
-        readiness: { port: 80 },
-      },
+      devices: { data, port, host, gpu: { type: 'gpu' } },
+      running: false,
+      placement: { member: 'b' },
+
+      security: { privileged: true, protectedFromDeletion: true },
+      raw: { lxc: 'x' },
+      readiness: { port: 80 },
     };
     const isolated = specOf({
       web: instance('web', spec),
@@ -301,8 +307,15 @@ describe('planRestore', () => {
       base: [plain('Namespace', 'drill')],
     });
     assert.deepEqual(JSON.parse(JSON.stringify(isolated)), {
-      ...{ image: 'busybox', profiles: [], running: true, healing: 'never', readiness: { port: 80 } },
-      ...{ boot: {}, resources: {}, security: {}, devices: { root, data } },
+      image: 'busybox',
+      profiles: [],
+      running: true,
+      healing: 'never',
+      readiness: { port: 80 },
+      boot: {},
+      resources: {},
+      security: {},
+      devices: { root, data },
     });
   });
 });

@@ -7,7 +7,7 @@ const pool = (metadata: object = {}, status: object = {}): KubernetesObject => (
   apiVersion: 'muster.dev/v1alpha1',
   kind: 'StoragePool',
   metadata: { name: 'fast', uid: 'p1', generation: 1, ...metadata },
-  ...{ status: { members: [{ name: 'n1', state: 'Creating' }], ...status } },
+  status: { members: [{ name: 'n1', state: 'Creating' }], ...status },
 });
 const condition = (type: string, message: string): object => ({
   conditions: [{ type, status: 'True', reason: 'Referenced', message, lastTransitionTime: '' }],

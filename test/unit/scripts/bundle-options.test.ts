@@ -20,7 +20,11 @@ describe('scripts/bundle-options', () => {
   it('keeps what the sources mean: a failure does not outlive its turn of a loop', async () => {
     const { outputFiles } = await build({
       ...bundleOptions,
-      ...{ stdin: { contents: patient }, write: false, outdir: '/', splitting: false, sourcemap: false },
+      stdin: { contents: patient },
+      write: false,
+      outdir: '/',
+      splitting: false,
+      sourcemap: false,
       banner: {},
     });
     const [{ text } = { text: '' }] = outputFiles;

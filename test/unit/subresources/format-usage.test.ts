@@ -5,17 +5,16 @@ describe('subresources/format-usage', () => {
   it('has the figures of each instance by the names of LXD', () => {
     const traffic = { bytes: 7, packets: 1, errors: 0, dropped: 0 };
     const web = {
-      ...{
-        namespace: 'shop',
-        type: 'container' as const,
-        name: 'web',
-        cpuCount: 1,
-        bytesPerSecond: { read: 0, written: 0, received: 0, sent: 0 },
-        cpuSeconds: 2.5,
-        memoryBytes: 100,
-        memoryLimitBytes: 300,
-      },
-      ...{ processCount: 3, disk: { readBytes: 1, writtenBytes: 2 } },
+      namespace: 'shop',
+      type: 'container' as const,
+      name: 'web',
+      cpuCount: 1,
+      bytesPerSecond: { read: 0, written: 0, received: 0, sent: 0 },
+      cpuSeconds: 2.5,
+      memoryBytes: 100,
+      memoryLimitBytes: 300,
+      processCount: 3,
+      disk: { readBytes: 1, writtenBytes: 2 },
       interfaces: { eth0: { received: traffic, sent: traffic }, 'a"b': { received: traffic, sent: traffic } },
     };
     const text = formatUsage('n1', {

@@ -4,7 +4,11 @@ import { findNewest } from '../../../src/subresources/remote-images.ts';
 describe('subresources/remote-images', () => {
   it('lists the newest version for each architecture', () => {
     const build = (version: string, architecture = 'amd64') => ({
-      ...{ aliases: ['debian/13', 'debian/trixie'], architecture, version, description: '', digest: '' },
+      aliases: ['debian/13', 'debian/trixie'],
+      architecture,
+      version,
+      description: '',
+      digest: '',
       files: [
         { path: 'a', sizeBytes: 1 },
         { path: 'b', sizeBytes: 20 },

@@ -12,12 +12,15 @@ describe('subresources/serve-transfer: a machine that is offered to a link', () 
   };
   async function fetchAs(link: string, allowed: readonly string[]): Promise<void> {
     const [served] = createTransferSubresources({
-      ...{ memberName: 'n1', clock: new FakeClock(), findSurroundings: () => undefined },
+      memberName: 'n1',
+      clock: new FakeClock(),
+      findSurroundings: () => undefined,
       findHost: () => ({ instances: { memory: {} } }) as Host, // nothing is read before the answer begins
       allowsLiveMoves: (name) => Promise.resolve(allowed.includes(name)),
     });
     await served?.handle({
-      ...{ object, query: new URLSearchParams('uid=u&machine') },
+      object,
+      query: new URLSearchParams('uid=u&machine'),
       user: { name: `system:link:${link}`, groups: [] },
       response: { setTimeout: () => assert.fail('it is sent') },
     } as unknown as SubresourceRequest); // all that is looked at until then

@@ -22,7 +22,9 @@ describe('web/model/standing: moves', () => {
   for (const [title, status, want] of cases)
     it(`${title} is ${want ? 'a' : 'no'} problem`, () => {
       const instance = {
-        ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', metadata: { name: 'web', generation: 2 } },
+        apiVersion: 'muster.dev/v1alpha1',
+        kind: 'Instance',
+        metadata: { name: 'web', generation: 2 },
         status: { state: 'Running', member: 'n1', conditions: [ready], ...status },
       };
       assert.equal(isProblem(instance), want);

@@ -30,7 +30,9 @@ describe('api/policy/compile-policy', () => {
   it('knows a card that reserves an IPv6 address also by the one that it makes for itself', () => {
     const hwaddr = '00:16:3e:00:00:07';
     const port: NetworkPort = {
-      ...{ apiVersion: '', kind: '', metadata: { name: 'foe', namespace: 'shop' } },
+      apiVersion: '',
+      kind: '',
+      metadata: { name: 'foe', namespace: 'shop' },
       spec: { network: 'lan', instance: 'foe', device: 'eth0', member: 'm2', hwaddr },
       status: { hwaddr, ipv6Address: 'fd77::7' },
     };
@@ -109,8 +111,13 @@ describe('api/policy/compile-policy', () => {
       const large = buildAcl('other/all', { instanceSelector: {}, ingress: { rules } });
       const sources = castSources({ acls: [modest, large, ...own] });
       const nics = own.map(({ metadata: { name } }) => ({
-        ...{ id: name, instance: 'many', namespace: 'other', labels: {}, acls: [name] },
-        ...{ addresses: [], otherAddresses: [] },
+        id: name,
+        instance: 'many',
+        namespace: 'other',
+        labels: {},
+        acls: [name],
+        addresses: [],
+        otherAddresses: [],
       }));
       const closed = listClosed(compilePolicy(sources, [...nics, ...sources.nics]));
       assert.deepEqual([closed.length, closed.includes('web')], [90, false]);

@@ -30,7 +30,8 @@ const ovn: Spec = { type: 'ovn', ovn: { uplink: 'up' } };
 
 function buildWorld({ lan = vxlan, far, forwards = [], nics, ...objects }: Setting): TraceWorld {
   const status = {
-    ...{ ipv4Address: castNetwork.ipv4, ipv6Address: castNetwork.ipv6 },
+    ipv4Address: castNetwork.ipv4,
+    ipv6Address: castNetwork.ipv6,
     nodes: [{ name: 'n1', hwaddr: '', ipv4Address: '10.77.0.201' }],
     ovn: { uplink: 'up', ipv4Address: '192.0.2.7', ipv6Address: '2001:db8::7', gateways: ['n2'] },
   };
@@ -42,10 +43,17 @@ function buildWorld({ lan = vxlan, far, forwards = [], nics, ...objects }: Setti
   const other = far === undefined ? own : buildNetwork('far', { spec: far, status });
   const sources = castSources({ acls: [], ...objects });
   return {
-    ...{ ...sources, forwards, networks: [own, other] },
+    ...sources,
+    forwards,
+    networks: [own, other],
     nics: sources.nics.map((nic) => ({
-      ...{ ...nic, device: 'eth0', network: nic.namespace === 'shop' ? own : other },
-      ...{ member: `n${cast[nic.id as Player].member}`, isRunning: true, isIsolated: false, ...nics },
+      ...nic,
+      device: 'eth0',
+      network: nic.namespace === 'shop' ? own : other,
+      member: `n${cast[nic.id as Player].member}`,
+      isRunning: true,
+      isIsolated: false,
+      ...nics,
     })),
   };
 }

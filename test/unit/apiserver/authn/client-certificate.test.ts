@@ -29,7 +29,9 @@ describe('apiserver/authn/client-certificate: two authorities', () => {
 
   function authenticate(more: Partial<CertificateAuthenticatorDeps> = {}) {
     return createCertificateAuthenticator({
-      ...{ authorities: () => held.authorities, clock, identities: { find: () => undefined } },
+      authorities: () => held.authorities,
+      clock,
+      identities: { find: () => undefined },
       ...more,
     });
   }

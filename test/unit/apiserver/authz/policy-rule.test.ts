@@ -3,7 +3,11 @@ import { findUncovered } from '../../../../src/apiserver/authz/find-uncovered.ts
 import { type PolicyRule, ruleCovers } from '../../../../src/apiserver/authz/policy-rule.ts';
 
 const buildRule = (rule: Partial<PolicyRule>): PolicyRule => ({
-  ...{ verbs: ['get'], apiGroups: [''], resources: [], resourceNames: [], nonResourceURLs: [] },
+  verbs: ['get'],
+  apiGroups: [''],
+  resources: [],
+  resourceNames: [],
+  nonResourceURLs: [],
   ...rule,
 });
 const getSecret = { verb: 'get', group: '', resource: 'secrets', name: 'a' };

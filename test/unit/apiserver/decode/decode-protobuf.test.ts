@@ -126,14 +126,18 @@ describe('apiserver/decode/decode-protobuf', () => {
     const apiVersion = 'apiextensions.k8s.io/v1';
     const kind = 'CustomResourceDefinition';
     assert.deepEqual(decodeProtobufObject(envelope(apiVersion, kind, definition)), {
-      ...{ apiVersion, kind, metadata: { name: 'foos.x.io' } },
+      apiVersion,
+      kind,
+      metadata: { name: 'foos.x.io' },
       spec: {
         group: 'x.io',
         names: { plural: 'foos', shortNames: ['fo'], kind: 'Foo' },
         scope: 'Namespaced',
         versions: [
           {
-            ...{ name: 'v1', served: true, storage: true },
+            name: 'v1',
+            served: true,
+            storage: true,
             schema: {
               openAPIV3Schema: {
                 type: 'object',

@@ -13,7 +13,11 @@ import { formatPath } from '../../../../src/apiserver/managed-fields/sets/path-e
 
 function buildManager(name: string, differences: Partial<Manager> = {}): Manager {
   return {
-    ...{ name, operation: 'Update', apiVersion: 'x.io/v1', subresource: '', time: '' },
+    name,
+    operation: 'Update',
+    apiVersion: 'x.io/v1',
+    subresource: '',
+    time: '',
     fields: parseFields({ [`f:${name}`]: {} }) ?? emptySet,
     ...differences,
   };
@@ -21,8 +25,12 @@ function buildManager(name: string, differences: Partial<Manager> = {}): Manager
 
 const minute = (number: number): string => `2026-01-01T00:${String(number).padStart(2, '0')}:00Z`;
 const entry = {
-  ...{ manager: 'a', operation: 'Apply', apiVersion: 'x.io/v1', time: minute(1) },
-  ...{ fieldsType: 'FieldsV1', fieldsV1: { 'f:spec': {} } },
+  manager: 'a',
+  operation: 'Apply',
+  apiVersion: 'x.io/v1',
+  time: minute(1),
+  fieldsType: 'FieldsV1',
+  fieldsV1: { 'f:spec': {} },
 };
 
 describe('apiserver/managed-fields managers', () => {

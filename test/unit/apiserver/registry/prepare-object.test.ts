@@ -22,7 +22,10 @@ function buildResourceKind(differences: Partial<ServedKind> = {}): ResourceKind 
   const kindSchema = compileKindSchema(served);
   const versions = { apiVersion: 'x.io/v1', storedApiVersion: 'x.io/v1' };
   return {
-    ...{ served, schema: kindSchema, prefix: '/registry/x.io/foos/', ...versions },
+    served,
+    schema: kindSchema,
+    prefix: '/registry/x.io/foos/',
+    ...versions,
     codec: createObjectCodec(kindSchema, versions),
     tabulator: createTabulator(served),
   };
@@ -32,7 +35,11 @@ const stored = {
   apiVersion: 'x.io/v1',
   kind: 'Foo',
   metadata: {
-    ...{ name: 'a', namespace: 'default', uid: 'u', resourceVersion: '5', generation: 3 },
+    name: 'a',
+    namespace: 'default',
+    uid: 'u',
+    resourceVersion: '5',
+    generation: 3,
     creationTimestamp: '2025-01-01T00:00:00Z',
   },
   spec: { size: 1 },

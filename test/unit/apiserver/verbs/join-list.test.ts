@@ -23,7 +23,11 @@ function buildFoos(storedApiVersion = apiVersion): ResourceKind {
   const served = buildKind({ schema: { type: 'object', properties: { spec: open } }, columns });
   const schema = compileKindSchema(served);
   return {
-    ...{ served, schema, prefix: '/registry/x.io/foos/', apiVersion, storedApiVersion },
+    served,
+    schema,
+    prefix: '/registry/x.io/foos/',
+    apiVersion,
+    storedApiVersion,
     codec: createObjectCodec(schema, { apiVersion, storedApiVersion }),
     tabulator: createTabulator(served),
   };

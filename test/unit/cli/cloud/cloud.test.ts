@@ -134,12 +134,10 @@ describe('cli/cloud: the questions', () => {
   it('are only about the member that is new', async () => {
     const asked: string[] = [];
     const survey = surveyOf({
-      ...{
-        hosts: [host('a'), host('b')],
-        ceph: buildCeph(),
-        cephDisks: [buildCephDisk('a1')],
-        freeProfile: undefined,
-      },
+      hosts: [host('a'), host('b')],
+      ceph: buildCeph(),
+      cephDisks: [buildCephDisk('a1')],
+      freeProfile: undefined,
       pools: [
         buildPool('local-disk', { spec: { driver: 'btrfs', members: [{ name: 'a' }] } }),
         buildPool('remote', { spec: { driver: 'ceph', ceph: { managed: true } } }),

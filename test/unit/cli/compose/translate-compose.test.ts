@@ -67,8 +67,11 @@ describe('cli/compose: translateCompose', () => {
       'environment: {discovery.type: "one ", ID: 123456789012345678, A: yes, B: True, C: "${EMPTY}"}',
       {
         config: {
-          ...{ 'environment.discovery.type': 'one ', 'environment.ID': '123456789012345678' },
-          ...{ 'environment.A': 'yes', 'environment.B': 'true', 'environment.C': '' },
+          'environment.discovery.type': 'one ',
+          'environment.ID': '123456789012345678',
+          'environment.A': 'yes',
+          'environment.B': 'true',
+          'environment.C': '',
         },
       },
     ],

@@ -118,7 +118,9 @@ describe('cli/doctor', () => {
   assert(n1 !== undefined && n2 !== undefined && n3 !== undefined);
   const offline = buildMember('n3', {
     status: {
-      ...{ state: 'Offline', databaseRole: 'voter', message: 'No heartbeat since 2026-01-01T00:00:00Z' },
+      state: 'Offline',
+      databaseRole: 'voter',
+      message: 'No heartbeat since 2026-01-01T00:00:00Z',
       conditions: [buildCondition('Online', { status: 'False' })],
     },
   });
@@ -126,20 +128,27 @@ describe('cli/doctor', () => {
     status: { conditions: [buildCondition('Ready', { status: 'False', message: 'no image' })] },
   });
   const exchanging = buildCondition('AuthorityExchanged', {
-    ...{ status: 'False', reason: 'Signing', message: 'step 2 of 3' },
+    status: 'False',
+    reason: 'Signing',
+    message: 'step 2 of 3',
   });
   const missed = buildCondition('AuthorityTrusted', {
-    ...{ status: 'False', reason: 'Missed', message: 'it was away' },
+    status: 'False',
+    reason: 'Missed',
+    message: 'it was away',
   });
   const full = buildCondition('DiskPressure', { reason: 'DiskFull', message: 'no room' });
   const sick = buildCondition('Healthy', { status: 'False', message: 'read-only' });
   const sickPool = {
-    ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'StoragePool', metadata: { name: 'fast' } },
+    apiVersion: 'muster.dev/v1alpha1',
+    kind: 'StoragePool',
+    metadata: { name: 'fast' },
     status: { conditions: [buildCondition('Ready'), sick] },
   };
   const replicator = (lastRunStatus: 'Failed' | 'Running', type: string) => ({
     ...({ apiVersion: 'muster.dev/v1alpha1', kind: 'Replicator' } as const),
-    ...{ metadata: { name: 'safe', namespace: 'blue' }, spec: { cluster: 'rome' } },
+    metadata: { name: 'safe', namespace: 'blue' },
+    spec: { cluster: 'rome' },
     status: {
       lastRunStatus,
       conditions: [buildCondition(type, { status: 'False', message: `${lastRunStatus}, not ${type}` })],
@@ -193,7 +202,10 @@ describe('cli/doctor', () => {
       'an exchange of the authority that goes on, and a member that has missed one',
       {
         cluster: {
-          ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Cluster', metadata: { name: 'cluster' }, spec: {} },
+          apiVersion: 'muster.dev/v1alpha1',
+          kind: 'Cluster',
+          metadata: { name: 'cluster' },
+          spec: {},
           status: { conditions: [exchanging], leader: 'n1' },
         },
         members: [n1, n2, { ...n3, status: { ...n3.status, conditions: [missed] } }],
@@ -217,7 +229,10 @@ describe('cli/doctor', () => {
       'a certificate that does not come',
       {
         cluster: {
-          ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Cluster', metadata: { name: 'cluster' }, spec: {} },
+          apiVersion: 'muster.dev/v1alpha1',
+          kind: 'Cluster',
+          metadata: { name: 'cluster' },
+          spec: {},
           status: {
             leader: 'n1',
             conditions: [buildCondition('ACMECertificateIssued', { status: 'False', message: 'no' })],

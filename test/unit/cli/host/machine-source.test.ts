@@ -11,16 +11,17 @@ import { MemoryClusterApi } from '../../../support/controllers/memory-cluster-ap
 
 const host: HostRecord = { name: 'h1', source: 'vm', claim: randomUUID(), placeId: 'uid-1', place: 'there' };
 const shape: MachineShape = {
-  ...{
-    namespace: 'lab',
-    image: 'debian',
-    cpus: 2,
-    memory: '2GiB',
-    rootSize: '8GiB',
-    disks: 2,
-    diskSize: '4GiB',
-  },
-  ...{ storage: 'local', network: 'br', profiles: [], target: undefined },
+  namespace: 'lab',
+  image: 'debian',
+  cpus: 2,
+  memory: '2GiB',
+  rootSize: '8GiB',
+  disks: 2,
+  diskSize: '4GiB',
+  storage: 'local',
+  network: 'br',
+  profiles: [],
+  target: undefined,
 };
 const own = buildMachine(host, shape, 'first');
 

@@ -26,8 +26,11 @@ describe('cli/init: where a member cannot be made', () => {
     writeFileSync(path.join(dataDir, 'config.json'), '{"name": "n6"}');
     const unused = (): Promise<never> => Promise.reject(new Error('nothing is to be run'));
     const token = encodeJoinToken({
-      ...{ serverName: 'n7', fingerprint: 'a'.repeat(64), addresses: ['192.0.2.1:8443'] },
-      ...{ secret: 'b'.repeat(64), expiresAt: '2030-01-01T00:00:00Z' },
+      serverName: 'n7',
+      fingerprint: 'a'.repeat(64),
+      addresses: ['192.0.2.1:8443'],
+      secret: 'b'.repeat(64),
+      expiresAt: '2030-01-01T00:00:00Z',
     });
     const joining = carryOut(
       { kind: 'join', by: { token }, address: '192.0.2.7:8443', memberConfig: [] },
@@ -71,8 +74,11 @@ describe('cli/init: where a member cannot be made', () => {
 
   it('refuses a name that the token does not give', async () => {
     const token = encodeJoinToken({
-      ...{ serverName: 'n7', fingerprint: 'a'.repeat(64), addresses: ['192.0.2.1:8443'] },
-      ...{ secret: 'b'.repeat(64), expiresAt: '2030-01-01T00:00:00Z' },
+      serverName: 'n7',
+      fingerprint: 'a'.repeat(64),
+      addresses: ['192.0.2.1:8443'],
+      secret: 'b'.repeat(64),
+      expiresAt: '2030-01-01T00:00:00Z',
     });
     const joining = joinHost({ dataDir, token, name: 'n8', lookupTimeout: 1, sessionTimeout: 1 });
     await assert.rejects(joining, /is for member n7, not n8; .*"muster cluster add n8"/);

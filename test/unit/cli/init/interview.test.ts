@@ -12,13 +12,11 @@ type Answers = Readonly<Record<string, string>>;
 
 const host = { name: 'here', address: '192.0.2.9', addresses: ['10.20.3.7'] };
 const bareHost: HostSurvey = {
-  ...{
-    drivers: ['dir'],
-    btrfsDirectory: undefined,
-    hasRootZpool: false,
-    hasThinTools: true,
-    hasFanKernel: false,
-  },
+  drivers: ['dir'],
+  btrfsDirectory: undefined,
+  hasRootZpool: false,
+  hasThinTools: true,
+  hasFanKernel: false,
   freeBytes: 60 * 1024 ** 3,
   interfaces: new Map([
     ['br0', 'bridge'],
@@ -73,7 +71,10 @@ async function ask(
   const findListeningProblem = (address: string) =>
     Promise.resolve(address === '192.0.2.9:8443' ? undefined : `this host has no address ${address}`);
   const preseed = await interview({
-    ...{ asker, host, lookUpQuestions, findListeningProblem },
+    asker,
+    host,
+    lookUpQuestions,
+    findListeningProblem,
     survey: { ...bareHost, ...survey },
     ways: { ...noWays, ...ways },
   });
@@ -268,8 +269,11 @@ describe('cli/init/interview', () => {
   });
 
   const withPassword = {
-    ...{ joining: 'yes', 'join token': 'password', 'member name': 'n2' },
-    ...{ 'existing cluster member': '192.0.2.1', 'correct fingerprint': 'AB:'.repeat(31) + 'AB' },
+    joining: 'yes',
+    'join token': 'password',
+    'member name': 'n2',
+    'existing cluster member': '192.0.2.1',
+    'correct fingerprint': 'AB:'.repeat(31) + 'AB',
     'trust password': 'open sesame',
   };
 

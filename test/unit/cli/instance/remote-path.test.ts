@@ -4,7 +4,9 @@ import { parseRemotePath } from '../../../../src/cli/instance/shared/remote-path
 describe('cli/instance/remote-path', () => {
   it('reads INSTANCE/PATH', () => {
     assert.deepEqual(parseRemotePath('web/etc//hosts'), {
-      ...{ instance: 'web', path: '/etc/hosts', isDirectory: false },
+      instance: 'web',
+      path: '/etc/hosts',
+      isDirectory: false,
     });
     assert.deepEqual(parseRemotePath('web/root/'), { instance: 'web', path: '/root', isDirectory: true });
   });

@@ -5,8 +5,14 @@ import { readBackup } from '../../../../src/consensus/backup/read-backup.ts';
 import { createBackup } from '../../../../src/consensus/backup/write-backup.ts';
 
 const manifest = {
-  ...{ format: 'muster-backup/1' as const, clusterId: 'c', epoch: 1, revision: 9, featureLevel: 1 },
-  ...{ version: '1', createdAt: '2030-01-01T00:00:00Z', member: 'n1' },
+  format: 'muster-backup/1' as const,
+  clusterId: 'c',
+  epoch: 1,
+  revision: 9,
+  featureLevel: 1,
+  version: '1',
+  createdAt: '2030-01-01T00:00:00Z',
+  member: 'n1',
 };
 
 async function write(keys: readonly string[]): Promise<Buffer> {

@@ -6,7 +6,11 @@ import type { DatabaseRole, Membership, Peer } from '../../../../src/consensus/m
 import { FakeClock } from '../../../support/fake-clock.ts';
 
 const peerOf = (id: string): Peer => ({
-  ...{ id, name: `n${id}`, address: `n${id}:8443`, publicKeySha256: id, failureDomain: 0 },
+  id,
+  name: `n${id}`,
+  address: `n${id}:8443`,
+  publicKeySha256: id,
+  failureDomain: 0,
 });
 
 /** n1, with a vote, is about to stop; n2 is a stand-by. What is asked of others goes into `steps`. */
@@ -24,7 +28,9 @@ function start({ isLeading, candidateTakesMs }: { isLeading: boolean; candidateT
     listNodes: () =>
       Promise.resolve(
         peers.map(({ id, name }) => ({
-          ...{ id, name, isLeader: name === state.leader },
+          id,
+          name,
+          isLeader: name === state.leader,
           role: state.roles[name as 'n1' | 'n2'] as DatabaseRole,
         })),
       ),
@@ -41,7 +47,10 @@ function start({ isLeading, candidateTakesMs }: { isLeading: boolean; candidateT
     });
   });
   const office = new LeaveOffice({
-    ...{ self: peerOf('1'), membership: membership as unknown as Membership, clock, logger: silentLogger },
+    self: peerOf('1'),
+    membership: membership as unknown as Membership,
+    clock,
+    logger: silentLogger,
     isLeading: () => state.leader === 'n1',
     followers: () => ['n2'],
     announce: (limitMs) => departures.announce('n1', limitMs),

@@ -13,8 +13,10 @@ describe('consensus/peer/leader-link: a member that stops, and reaches no leader
       clock.sleep = (ms) => clock.advance(ms);
       // It is never started, and so needs no more.
       const options: Partial<LeaderLinkOptions> = {
-        ...{ clock, tls: { certPem: '', keyPem: '' } },
-        ...{ isLeading: () => false, leaderHint: () => hint },
+        clock,
+        tls: { certPem: '', keyPem: '' },
+        isLeading: () => false,
+        leaderHint: () => hint,
       };
       const link = new LeaderLink(options as LeaderLinkOptions);
       const startMs = clock.monotonicMs();

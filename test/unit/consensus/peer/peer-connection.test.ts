@@ -34,7 +34,9 @@ function connect(clock: FakeClock, wire: Wire = { isCut: false }) {
       seen.pings += [...reader.push(chunk)].filter(({ header }) => header.kind === 'ping').length;
     });
     const connection = new PeerConnection(stream, {
-      ...{ clock, timing, leadsPings },
+      clock,
+      timing,
+      leadsPings,
       handlers: {
         answer: () => Promise.resolve({}),
         push: () => undefined,

@@ -26,7 +26,9 @@ class Bench {
   constructor() {
     const readReport = (): DiskReport => this.report;
     this.guard = new SpaceGuard({
-      ...{ self: { name: 'n1' }, clock: this.clock, logger: silentLogger },
+      self: { name: 'n1' },
+      clock: this.clock,
+      logger: silentLogger,
       gauge: {
         get report() {
           return readReport();

@@ -22,7 +22,10 @@ class Bench {
   readonly state = new StoreState(() => 0);
   readonly targets = new TargetHolder(this.clock);
   readonly store = new ReplicatedStore({
-    ...{ clock: this.clock, state: this.state, targets: this.targets, leaderPatienceMs },
+    clock: this.clock,
+    state: this.state,
+    targets: this.targets,
+    leaderPatienceMs,
     leadership: createLeadershipView(this.targets),
     transactionIds: { next: () => 'mine' },
     readStatistics: () => {
@@ -43,7 +46,10 @@ class Bench {
   /** A leader that answers every commit the same way. */
   async lead(term: number, answer: CommitResult | ConsensusError, settledRevision = 0): Promise<void> {
     const target: CommitTarget = {
-      ...{ term, leader: `leader-${term}`, isLocal: false, settledRevision },
+      term,
+      leader: `leader-${term}`,
+      isLocal: false,
+      settledRevision,
       submit: (_transaction, transactionId) => {
         this.submitted.push(`${term}:${transactionId}`);
         return answer instanceof ConsensusError ? Promise.reject(answer) : Promise.resolve(answer);
@@ -151,7 +157,10 @@ describe('consensus/store/replicated-store', () => {
     let rounds = 0;
     const gate = Promise.withResolvers<number>();
     bench.targets.set({
-      ...{ term: 1, leader: 'leader', isLocal: false, settledRevision: 0 },
+      term: 1,
+      leader: 'leader',
+      isLocal: false,
+      settledRevision: 0,
       submit: () => Promise.reject(notLeader),
       readPoint: () => {
         rounds += 1;

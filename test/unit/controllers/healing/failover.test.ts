@@ -25,7 +25,9 @@ function buildLink(reason = 'Unreachable', said = 'Armed'): ClusterLink {
     buildCondition(failoverCondition, { reason: said }),
   ];
   return {
-    ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'ClusterLink', spec: { failover: { afterSeconds: 60 } } },
+    apiVersion: 'muster.dev/v1alpha1',
+    kind: 'ClusterLink',
+    spec: { failover: { afterSeconds: 60 } },
     metadata: { name: 'paris', resourceVersion: '1' },
     status: { identityStatus: 'active', estate, conditions },
   };
@@ -43,7 +45,9 @@ function buildShop(mode = 'standby', from = 'paris') {
 
 function buildDevice(member: string, { cluster = 'paris', generation = 1, name = member } = {}) {
   return {
-    ...{ apiVersion: '', kind: 'FenceDevice', metadata: { name, generation } },
+    apiVersion: '',
+    kind: 'FenceDevice',
+    metadata: { name, generation },
     spec: { remote: { cluster, member }, agent: 'fence_x' },
     status: { conditions: [buildCondition('Ready', { observedGeneration: 1 })] },
   };
@@ -131,7 +135,9 @@ describe('failover: taking over', () => {
     const clusterApi = new MemoryClusterApi([link, buildShop()]);
     const off: string[] = [];
     const tools = {
-      ...{ clusterApi, clock: new FakeClock(), events: { record: () => undefined } },
+      clusterApi,
+      clock: new FakeClock(),
+      events: { record: () => undefined },
       async readPower({ metadata }: FenceDevice) {
         await ask?.(metadata.name, clusterApi);
         return off.includes(metadata.name) ? ('off' as const) : ('on' as const);
@@ -202,12 +208,10 @@ describe('failover: a device for a member of another cluster', () => {
     it(what, async () => {
       const seen = { link: before };
       const deps = {
-        ...{
-          getMember: () => undefined,
-          isAlive: () => false,
-          getLink: () => seen.link,
-          listDevices: () => [],
-        },
+        getMember: () => undefined,
+        isAlive: () => false,
+        getLink: () => seen.link,
+        listDevices: () => [],
         readPower: () => Promise.resolve('off' as const),
         awaitProbes: () => Promise.resolve(void (seen.link = after)),
       };
@@ -224,7 +228,9 @@ describe('failover: a device for a member of another cluster', () => {
   for (const [what, members, want] of strangers) {
     it(what, async () => {
       const deps = {
-        ...{ getMember: () => undefined, isAlive: () => false, awaitProbes: () => Promise.resolve() },
+        getMember: () => undefined,
+        isAlive: () => false,
+        awaitProbes: () => Promise.resolve(),
         listDevices: () => [],
         getLink: () => ({ ...buildLink(), status: { members: [...members] } }),
         readPower: () => Promise.resolve('on' as const),

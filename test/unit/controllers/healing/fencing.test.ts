@@ -9,14 +9,18 @@ import { FakeClock } from '../../../support/fake-clock.ts';
 
 const lost = buildMember('a', { status: { conditions: [buildCondition('Online', { status: 'False' })] } });
 const secret = {
-  ...{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'bmc', namespace: 'muster-system' } },
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name: 'bmc', namespace: 'muster-system' },
   data: { password: btoa('hunter2\n') },
 };
 
 /** Confirmed at generation 1. The option `plug` says how it behaves. */
 function buildDevice(plug: string, generation = 1) {
   return {
-    ...{ apiVersion: '', kind: 'FenceDevice', metadata: { name: plug, generation } },
+    apiVersion: '',
+    kind: 'FenceDevice',
+    metadata: { name: plug, generation },
     spec: { member: 'a', agent: 'fence_x', secretName: 'bmc', options: { plug } },
     status: { conditions: [buildCondition('Ready', { observedGeneration: 1 })] },
   };

@@ -23,7 +23,10 @@ function openCluster(differences: Partial<HealerDeps> = {}, more: Instance['stat
   const lost = buildMember('a', { status: { conditions: [buildCondition('Online', { status: 'False' })] } });
   const clusterApi = new MemoryClusterApi([lost, ...cached]);
   const deps: HealerDeps = {
-    ...{ clock, clusterApi, events: { record: () => undefined }, powerCuts: { ensure: () => ({}) } },
+    clock,
+    clusterApi,
+    events: { record: () => undefined },
+    powerCuts: { ensure: () => ({}) },
     assumed: { assume: () => undefined, forget: () => undefined },
     settings: () => settings,
     listMembers: () => [lost, buildMember('b')],

@@ -19,7 +19,9 @@ function start(filled: readonly Instance[] = []) {
   const informers = { instances, profiles } as unknown as ControllerInformers;
   const references = createReferences(informers);
   return {
-    ...{ instances, profiles, references },
+    instances,
+    profiles,
+    references,
     pool: (name: string) => references.listUsers(storagePools, { name }).toSorted(),
     network: (name: string) => references.listUsers(networks, { name }).toSorted(),
   };

@@ -26,7 +26,9 @@ function lan(spec: Partial<Network['spec']> = {}, name = 'lan'): Network {
 function forward(listenAddress: string, member: string, status: 'False' | 'True' = 'True'): NetworkForward {
   const conditions = [{ type: 'Accepted', status, reason: 'R', message: '', lastTransitionTime: '' }];
   return {
-    ...{ apiVersion: '', kind: '', metadata: { name: 'web' } },
+    apiVersion: '',
+    kind: '',
+    metadata: { name: 'web' },
     spec: { network: 'lan', listenAddress, targets: [] },
     status: { conditions, targets: [{ instance: 'web', address: '10.5.0.7', member }] },
   };

@@ -28,13 +28,13 @@ function stateOf(disks: string, differences: Partial<CephState> = {}): CephState
     .split(' ')
     .map((word, osd) => ({ osd, uuid: word.slice(0, 2), up: word.endsWith('-') ? 0 : 1, in: 1, up_from: 5 }));
   return {
-    ...{
-      health: { checks: {} },
-      monmap: { mons: ['a', 'b', 'c'].map((name, rank) => ({ name, rank })) },
-      quorum: [0, 1, 2],
-    },
-    ...{ osdmap: { osds, pools: [] }, crushmap: { rules: [{ rule_id: 0, rule_name: 'replicated_rule' }] } },
-    ...{ fsmap: { filesystems: [] }, num_pg_by_state: [{ state: 'active+clean+scrubbing', num: 9 }] },
+    health: { checks: {} },
+    monmap: { mons: ['a', 'b', 'c'].map((name, rank) => ({ name, rank })) },
+    quorum: [0, 1, 2],
+    osdmap: { osds, pools: [] },
+    crushmap: { rules: [{ rule_id: 0, rule_name: 'replicated_rule' }] },
+    fsmap: { filesystems: [] },
+    num_pg_by_state: [{ state: 'active+clean+scrubbing', num: 9 }],
     pool_sum: { stat_sum: { num_objects_degraded: 0, num_objects_misplaced: 0 } },
     ...differences,
   };

@@ -25,7 +25,10 @@ describe('hostagent/cgroup/read-usage', () => {
       network,
     };
     assert.deepEqual(parseUsage(texts), {
-      ...{ cpuSeconds: 2.5, memoryBytes: 4000, processCount: 7, interfaces },
+      cpuSeconds: 2.5,
+      memoryBytes: 4000,
+      processCount: 7,
+      interfaces,
       disk: { readBytes: 105, writtenBytes: 20 },
     });
   });
@@ -41,7 +44,11 @@ describe('hostagent/cgroup/read-usage', () => {
       network,
     };
     assert.deepEqual(parseUsage(texts), {
-      ...{ cpuSeconds: 1.5, memoryBytes: 0, memoryLimitBytes: 8000, processCount: 7, interfaces },
+      cpuSeconds: 1.5,
+      memoryBytes: 0,
+      memoryLimitBytes: 8000,
+      processCount: 7,
+      interfaces,
       disk: { readBytes: 105, writtenBytes: 20 },
     });
   });
@@ -57,7 +64,10 @@ describe('hostagent/cgroup/read-usage', () => {
       network: '',
     };
     assert.deepEqual(parseUsage(texts), {
-      ...{ cpuSeconds: 0, memoryBytes: 0, processCount: 0, interfaces: {} },
+      cpuSeconds: 0,
+      memoryBytes: 0,
+      processCount: 0,
+      interfaces: {},
       disk: { readBytes: 0, writtenBytes: 0 },
     });
   });

@@ -83,8 +83,11 @@ describe('decideLifecycle', () => {
         status: { ...one.status, ...decideLifecycle(one, { settings, bootId: 'now', state, isOnHold }) },
       });
       const after = apply({
-        ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', metadata: { name: 'web', annotations } },
-        ...{ spec, status: { epoch: 1, ...status } },
+        apiVersion: 'muster.dev/v1alpha1',
+        kind: 'Instance',
+        metadata: { name: 'web', annotations },
+        spec,
+        status: { epoch: 1, ...status },
       });
       const outcome = shouldRun(after) ? 'runs' : 'rests';
       assert.equal(after.status?.ephemeral === 'Ended' ? 'ends' : outcome, want);

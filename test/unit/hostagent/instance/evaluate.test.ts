@@ -6,7 +6,8 @@ import { evaluateStray } from '../../../../src/hostagent/instance/strays/evaluat
 
 function buildInstance(uid: string, member?: string): Instance {
   return {
-    ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Instance' },
+    apiVersion: 'muster.dev/v1alpha1',
+    kind: 'Instance',
     metadata: { name: 'web', namespace: 'default', uid },
     spec: { image: 'busybox' },
     status: { member },
@@ -70,7 +71,8 @@ describe('hostagent/instance/judge-stray', () => {
 
 describe('hostagent/instance/judge-disk', () => {
   const record = (isMade: boolean): FoundRecord => ({
-    ...{ uid: 'u1', object: buildInstance('u1') },
+    uid: 'u1',
+    object: buildInstance('u1'),
     disk: { pool: 'default', isMade },
   });
   const absent = { isThere: false, record: undefined, toldDigest: undefined };

@@ -25,7 +25,13 @@ const nic: ResolvedNic = {
   host: { id: 'mv1', hwaddr: '00:16:3e:00:00:01', isUnfiltered: false },
 };
 const runsWith: InstanceSpec = {
-  ...{ name: 'default_web', uid: 'u', epoch: 1, hostname: 'web', rootfs: '/', environment: {}, limits: {} },
+  name: 'default_web',
+  uid: 'u',
+  epoch: 1,
+  hostname: 'web',
+  rootfs: '/',
+  environment: {},
+  limits: {},
   devices: [nic.spec],
 };
 const inet = { interface: 'eth0', family: 'inet', address: '10.5.0.9' } as const;

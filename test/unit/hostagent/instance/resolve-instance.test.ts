@@ -43,7 +43,9 @@ const profile: Profile = {
 };
 
 const volume: StorageVolume = {
-  ...{ ...head, kind: 'StorageVolume', metadata: { name: 'data', namespace: 'default' } },
+  ...head,
+  kind: 'StorageVolume',
+  metadata: { name: 'data', namespace: 'default' },
   spec: { pool: 'default' },
   status: {
     path: '/pools/default/instances/volume_default_data_1/rootfs',
@@ -106,8 +108,13 @@ describe('hostagent/instance/resolve-instance', () => {
     assert.deepEqual(
       { ...disk?.spec, id: '' },
       {
-        ...{ type: 'directory', id: '', path: '/srv', base: volume.status?.path, source: '.' },
-        ...{ isShifted: true, isReadOnly: true },
+        type: 'directory',
+        id: '',
+        path: '/srv',
+        base: volume.status?.path,
+        source: '.',
+        isShifted: true,
+        isReadOnly: true,
       },
     );
     const missing = withVolume('other');
@@ -154,7 +161,10 @@ describe('hostagent/instance/resolve-instance', () => {
       world: {
         cgroupVersion,
         getImage: () => ({
-          ...{ ...head, kind: 'Image' as const, metadata: { name: 'noble' }, spec: { source: {} } },
+          ...head,
+          kind: 'Image' as const,
+          metadata: { name: 'noble' },
+          spec: { source: {} },
           status: { properties: { 'requirements.cgroup': 'v2' } },
         }),
       },

@@ -5,8 +5,13 @@ import { findChanges } from '../../../../src/hostagent/instance/spec/spec-change
 
 const nic = { name: 'eth0', bridge: 'muster0', hwaddr: '00:16:3e:01:02:03', mtu: 1_500 };
 const spec: InstanceSpec = {
-  ...{ name: 'default_web', uid: 'u1', epoch: 1, hostname: 'web', rootfs: '/pool/web/rootfs' },
-  ...{ environment: { A: '1' }, limits: { cpuCount: 2 } },
+  name: 'default_web',
+  uid: 'u1',
+  epoch: 1,
+  hostname: 'web',
+  rootfs: '/pool/web/rootfs',
+  environment: { A: '1' },
+  limits: { cpuCount: 2 },
   devices: [{ type: 'nic', id: 'mv0123456789ab', ...nic }],
 };
 const narrow = [{ type: 'nic', id: 'mv0123456789ab', ...nic, mtu: 1_400 }] as const;

@@ -13,16 +13,14 @@ describe('hostagent/instance/stop-instances', () => {
     /** Those that take the given time to shut down; none: for ever. */
     const run = (name: string, shutdownMs: number) => {
       const spec = {
-        ...{
-          name,
-          uid: name,
-          epoch: 1,
-          hostname: name,
-          rootfs: '/',
-          environment: {},
-          limits: {},
-          devices: [],
-        },
+        name,
+        uid: name,
+        epoch: 1,
+        hostname: name,
+        rootfs: '/',
+        environment: {},
+        limits: {},
+        devices: [],
       };
       running.set(name, { name, uid: name, epoch: 1, spec, state: 'Running', isFrozen: false });
       return { name, shutdownMs };

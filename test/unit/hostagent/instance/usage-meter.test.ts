@@ -20,7 +20,9 @@ describe('hostagent/instance/usage-meter', () => {
         list: () => Promise.resolve(['default_web', 'default_off', 'default_broken']),
         observe: (name) =>
           Promise.resolve({
-            ...{ name, uid: `of ${name}`, epoch: 1 },
+            name,
+            uid: `of ${name}`,
+            epoch: 1,
             state: 'Running',
             isFrozen: false,
             runsWith,

@@ -28,7 +28,11 @@ function build(differences: Partial<NetworkAgentDeps> = {}) {
   const guardedBy: unknown[] = [];
   const clusterApi = new MemoryClusterApi();
   const reconcile = createNetworkAgent({
-    ...{ memberName: 'm1', clusterApi, clock: new FakeClock(), random: () => 0, logger: silentLogger },
+    memberName: 'm1',
+    clusterApi,
+    clock: new FakeClock(),
+    random: () => 0,
+    logger: silentLogger,
     events: { record: () => undefined },
     drivers: { bridge: createSimNetworkDriver(store, (spec) => renderBridge(spec, '/networks')) },
     records: {

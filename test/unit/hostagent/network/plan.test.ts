@@ -3,8 +3,14 @@ import type { NetworkObservation, NetworkSpec, Piece } from '../../../../src/hos
 import { planHosts, planNetwork, planNetworkRemoval } from '../../../../src/hostagent/network/plan.ts';
 
 const network: NetworkSpec = {
-  ...{ name: 'muster0', uid: 'n1', interface: 'muster0', hwaddr: '00:16:3e:00:00:01', mtu: 1_500 },
-  ...{ dns: { domain: 'muster', hasNames: true }, externalInterfaces: [], takenInterfaces: [] },
+  name: 'muster0',
+  uid: 'n1',
+  interface: 'muster0',
+  hwaddr: '00:16:3e:00:00:01',
+  mtu: 1_500,
+  dns: { domain: 'muster', hasNames: true },
+  externalInterfaces: [],
+  takenInterfaces: [],
 };
 const pieceOf = (id: string): Piece => ({ id, text: `of ${id}`, digest: `${id}-1` });
 const wanted = ['link', 'rules', 'host/forward', 'service'].map(pieceOf);

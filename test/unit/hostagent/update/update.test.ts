@@ -48,8 +48,14 @@ describe('hostagent: the update of a host', () => {
   for (const [what, facts, want] of cases)
     it(what, () => {
       const plan = planUpdate({
-        ...{ request: 'r', record: undefined, bootId: 'first', run: { state: 'Absent' } },
-        ...{ isEvacuated: true, needsReboot: false, obstacle: undefined, ...facts },
+        request: 'r',
+        record: undefined,
+        bootId: 'first',
+        run: { state: 'Absent' },
+        isEvacuated: true,
+        needsReboot: false,
+        obstacle: undefined,
+        ...facts,
       });
       assert.equal(
         'wait' in plan

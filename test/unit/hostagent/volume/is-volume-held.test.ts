@@ -25,7 +25,8 @@ describe('hostagent/volume/is-volume-held: a shared volume of a VM that moves li
     it(name, () => {
       const deps = {
         volumes: { get: () => buildVolume('data', { member, rawDisk: true }) },
-        ...{ placed: { list: () => [] }, leaving: { list: () => [] } },
+        placed: { list: () => [] },
+        leaving: { list: () => [] },
         [cache]: { list: () => [instance] },
       } as unknown as HeldVolumeDeps; // all that is asked of them
       assert.equal(isVolumeHeld(deps, 'default/data'), want);

@@ -20,12 +20,13 @@ describe('daemon/authority: a member in an exchange', () => {
   before(async () => {
     [former, next] = [await found(), await found()];
     open = (step) => ({
-      ...{ step, startedAt: '2026-01-01T00:00:00Z', endsAt: '2026-02-01T00:00:00Z' },
-      ...{
-        formerCert: former.certPem,
-        newCert: next.certPem,
-        keys: { former: former.keyPem, new: next.keyPem },
-      },
+      step,
+      startedAt: '2026-01-01T00:00:00Z',
+      endsAt: '2026-02-01T00:00:00Z',
+
+      formerCert: former.certPem,
+      newCert: next.certPem,
+      keys: { former: former.keyPem, new: next.keyPem },
     });
   });
 

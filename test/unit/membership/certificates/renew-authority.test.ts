@@ -74,7 +74,9 @@ describe('daemon/certificates/renew-authority', () => {
     for (const offered of ['rubbish', (await found(0)).certPem]) {
       const clusterApi = new MemoryClusterApi();
       const object = {
-        ...{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { ...authorityPlace } },
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        metadata: { ...authorityPlace },
         data: { 'ca.crt': offered },
       };
       await clusterApi.create(configMaps, object);

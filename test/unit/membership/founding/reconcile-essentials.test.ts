@@ -17,7 +17,10 @@ function start() {
   const stop = new AbortController();
   const running = reconcileEssentials(
     {
-      ...{ store, clusterApi, clock, logger: silentLogger },
+      store,
+      clusterApi,
+      clock,
+      logger: silentLogger,
       peers: { list: () => peers },
       syncDefinitions() {
         seen.syncs += 1;

@@ -50,7 +50,13 @@ async function buildWorld() {
   const deps: AcceptJoinDeps = {
     resolveNames: ([address = '']) =>
       Promise.resolve(new Map(address.startsWith('gone') ? [['gone', []]] : [])),
-    ...{ clusterApi, membership, clusterId: 'c1', authority, version: '0.1.0', clock, logger: silentLogger },
+    clusterApi,
+    membership,
+    clusterId: 'c1',
+    authority,
+    version: '0.1.0',
+    clock,
+    logger: silentLogger,
   };
   await clusterApi.create(members, buildMember(first.name));
   const token = await issueJoinToken({ clusterApi, caPem: authority.certPem, clock }, 'n2', signal);

@@ -23,8 +23,13 @@ describe('membership/links/proxied-head', () => {
 
   it('passes nothing on that says who asks', () => {
     const headers = {
-      ...{ authorization: 'Bearer x', cookie: 'a=b', 'impersonate-user': 'root', 'muster-leader-term': '3' },
-      ...{ 'content-length': '5', accept: '*/*', 'muster-metadata-bytes': '7' },
+      authorization: 'Bearer x',
+      cookie: 'a=b',
+      'impersonate-user': 'root',
+      'muster-leader-term': '3',
+      'content-length': '5',
+      accept: '*/*',
+      'muster-metadata-bytes': '7',
     };
     assert.deepEqual(headersOn(headers, { hasBody: false, isUpgrade: false }), {
       accept: '*/*',
@@ -40,11 +45,9 @@ describe('membership/links/proxied-head', () => {
       'content-security-policy': '',
     };
     assert.deepEqual(headersBack(headers), {
-      ...{
-        'content-type': 'text/html',
-        'content-security-policy': 'sandbox',
-        'x-content-type-options': 'nosniff',
-      },
+      'content-type': 'text/html',
+      'content-security-policy': 'sandbox',
+      'x-content-type-options': 'nosniff',
     });
   });
 });

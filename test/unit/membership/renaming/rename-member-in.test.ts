@@ -3,7 +3,9 @@ import { renameMemberIn } from '../../../../src/membership/renaming/rename-refer
 
 const name = { from: 'n1', to: 'west-1' };
 const build = (kind: string, fields: object) => ({
-  ...{ apiVersion: 'muster.dev/v1alpha1', kind, metadata: { name: 'n1' } },
+  apiVersion: 'muster.dev/v1alpha1',
+  kind,
+  metadata: { name: 'n1' },
   ...fields,
 });
 

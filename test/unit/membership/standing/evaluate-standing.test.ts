@@ -9,7 +9,11 @@ import {
 import type { Standing, StandingAnswer } from '../../../../src/membership/standing/standing-protocol.ts';
 
 const peer = (id: string, publicKeySha256: string) => ({
-  ...{ id, publicKeySha256, name: 'n2', address: '192.0.2.2:8443', failureDomain: 0 },
+  id,
+  publicKeySha256,
+  name: 'n2',
+  address: '192.0.2.2:8443',
+  failureDomain: 0,
 });
 
 describe('daemon/standing/judge-standing', () => {
@@ -71,7 +75,10 @@ describe('daemon/standing/judge-standing', () => {
   });
 
   const answer = (standing: Standing, epoch = 1): StandingAnswer => ({
-    ...{ clusterId: 'c', epoch, standing, member: 'n1' },
+    clusterId: 'c',
+    epoch,
+    standing,
+    member: 'n1',
   });
   const decisions: readonly { name: string; answers: readonly StandingAnswer[]; want: string }[] = [
     { name: 'goes on when nobody answers', answers: [], want: 'go' },

@@ -70,7 +70,9 @@ describe('reconcilers/ceph: monitors', () => {
   for (const [what, all, seated, quorum, want] of cases)
     it(what, async () => {
       const seats = split(seated).map((word) => ({
-        ...{ name: word.slice(0, 1), member: word.slice(0, 1), address: `ip-${word.slice(0, 1)}` },
+        name: word.slice(0, 1),
+        member: word.slice(0, 1),
+        address: `ip-${word.slice(0, 1)}`,
         ...(word.endsWith('*') ? { outSince: '2026-01-01T11:00:00Z' } : {}),
       }));
       const report =

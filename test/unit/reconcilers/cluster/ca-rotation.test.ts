@@ -171,7 +171,10 @@ describe('reconcilers/cluster/ca-rotation', () => {
 
   it('says nothing where the authority was never exchanged', async () => {
     assert.deepEqual(await run(undefined, ['n1:-']), {
-      ...{ made: [], reason: 'NeverExchanged', status: undefined, message: '' },
+      made: [],
+      reason: 'NeverExchanged',
+      status: undefined,
+      message: '',
     });
   });
 

@@ -38,7 +38,9 @@ describe('reconcilers/cluster/feature-level', () => {
         ...offline.map((level) => build(level, 'False')),
       ];
       const cluster: Draft<Cluster> = {
-        ...{ apiVersion: musterApiVersion, kind: 'Cluster', metadata: { name: 'cluster' } },
+        apiVersion: musterApiVersion,
+        kind: 'Cluster',
+        metadata: { name: 'cluster' },
         status: before === undefined ? {} : { featureLevel: before },
       };
       await featureLevelStep.run(cluster, { listMembers: () => members }, new AbortController().signal);

@@ -43,7 +43,8 @@ interface Case {
 }
 
 const on = (step: ClusterStatusUpgrade['step'], b: Member, more: Case = {}): Case => ({
-  ...{ before: { member: 'b', step }, members: [leader, b, member('c')] },
+  before: { member: 'b', step },
+  members: [leader, b, member('c')],
   ...more,
 });
 

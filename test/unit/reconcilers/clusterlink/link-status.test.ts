@@ -13,7 +13,8 @@ const link: ClusterLink = {
   spec: {},
 };
 const asked = (...states: RemoteMember['state'][]): Finding => ({
-  ...{ kind: 'asked', fingerprint: 'f' },
+  kind: 'asked',
+  fingerprint: 'f',
   members: states.map((state, index) => ({ address: `m${index}:1`, state })),
 });
 

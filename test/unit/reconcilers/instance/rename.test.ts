@@ -76,7 +76,9 @@ describe('reconcilers/instance/rename', () => {
 
   const owner = { apiVersion: 'muster.dev/v1alpha1', kind: 'Instance', name: 'web', uid: 'old' };
   const snapshot: Snapshot = {
-    ...{ apiVersion: owner.apiVersion, kind: 'Snapshot', status: { takenAt: time, sequence: 7 } },
+    apiVersion: owner.apiVersion,
+    kind: 'Snapshot',
+    status: { takenAt: time, sequence: 7 },
     metadata: { namespace: 'default', name: 'web.before', uid: 's', ownerReferences: [owner] },
     spec: { of: { kind: 'Instance', name: 'web' } },
   };

@@ -41,7 +41,9 @@ class World {
         listOwned: () => [...this.replicas.values()],
         listSnapshots: (name: string) =>
           [...this.snapshots.values()].filter(({ spec }) => spec.of.name === name),
-        ...{ hasInstance: () => false, hasVolume: () => false, getOperation: () => undefined },
+        hasInstance: () => false,
+        hasVolume: () => false,
+        getOperation: () => undefined,
       };
       const { status, batches, outcome } = planStep(this.set, surroundings, this.nowMs);
       for (const write of batches.flat()) this.#apply(write);

@@ -19,8 +19,11 @@ describe('reconcilers/member/discards', () => {
         ...(desired === undefined ? {} : { [discardAnnotation]: desired }),
       };
       draft.status.strays = strays.map((id) => ({
-        ...{ id, namespace: 'default', name: 'web' },
-        ...{ state: 'Stopped', reason: 'Unknown' },
+        id,
+        namespace: 'default',
+        name: 'web',
+        state: 'Stopped',
+        reason: 'Unknown',
       }));
       await runStep(discards, draft, {});
       const left = want === undefined ? {} : { [discardAnnotation]: want };

@@ -141,15 +141,14 @@ describe('reconcilers/member/removal', () => {
     const deleted: string[] = [];
     const atOnce = { now: 0, most: 0 };
     await runStep(removal, buildMember('a', { annotations: { 'muster.dev/force-removal': 'true' } }), {
-      ...{
-        instancesOn: () => instances,
-        imagesOnlyOn: () => [],
-        volumesOnlyOn: () => [],
-        ...noCeph,
-        countMembers: () => 3,
-      },
+      instancesOn: () => instances,
+      imagesOnlyOn: () => [],
+      volumesOnlyOn: () => [],
+      ...noCeph,
+      countMembers: () => 3,
       countOtherVoters: () => ({ all: 2, online: 2 }),
-      ...{ revokeJoinTokens: () => Promise.resolve(), removeFromDatabase: () => Promise.resolve() },
+      revokeJoinTokens: () => Promise.resolve(),
+      removeFromDatabase: () => Promise.resolve(),
       async deleteInstance(key: string) {
         atOnce.now += 1;
         atOnce.most = Math.max(atOnce.most, atOnce.now);

@@ -17,14 +17,12 @@ describe('reconcilers/ovn/balancers', () => {
       ports: [{ protocol: 'tcp', first: 1, last: 100 }],
     }));
     const logical: LogicalNetwork = {
-      ...{
-        network: buildNetwork('net', { uid: 'u' }),
-        forwards,
-        ports: [],
-        peers: [],
-        way: undefined,
-        barredSet: '',
-      },
+      network: buildNetwork('net', { uid: 'u' }),
+      forwards,
+      ports: [],
+      peers: [],
+      way: undefined,
+      barredSet: '',
       policy: { groups: [], sets: new Map(), problems: [] },
     };
     const problems: string[] = [];

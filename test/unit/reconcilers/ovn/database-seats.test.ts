@@ -56,8 +56,11 @@ describe('reconcilers/ovn/database-seats', () => {
   for (const [name, seats, members, want, { lost = '', isAnswering = false } = {}] of cases) {
     it(name, () => {
       const plan = planSeats({
-        ...{ seats: (seats.match(/./g) ?? []).map(seatOf), members: members.split(' ').map(toMember) },
-        ...{ isLost: ({ member }) => lost.includes(member), isAnswering, now: 'now' },
+        seats: (seats.match(/./g) ?? []).map(seatOf),
+        members: members.split(' ').map(toMember),
+        isLost: ({ member }) => lost.includes(member),
+        isAnswering,
+        now: 'now',
       });
       const retired = plan.retired.map((address) => ` retires ${address.slice(3)}`).join('');
       assert.equal(

@@ -45,7 +45,9 @@ function render(
     buildNetwork('out', { spec: { type: 'physical', vlan: 7, uplink } }),
   ];
   const nic: NetworkPort = {
-    ...{ apiVersion: '', kind: '', metadata: { name: 'mv1', namespace: 'shop' } },
+    apiVersion: '',
+    kind: '',
+    metadata: { name: 'mv1', namespace: 'shop' },
     spec: { network: 'net', instance: 'web', device: 'eth0', member: 'a', hwaddr, ...port },
     status: { hwaddr, ipv4Address: '10.1.0.5', ipv6Address: 'fd01::5', ...held },
   };
@@ -65,14 +67,12 @@ function render(
       ]
     : [];
   const { rows, problems } = renderCluster({
-    ...{
-      clusterId: 'c',
-      listenAddresses: new Set<string>(),
-      networks,
-      ports: [nic],
-      findLiveTarget: () => liveTarget,
-      compileRules: () => ({ policy, forwards }),
-    },
+    clusterId: 'c',
+    listenAddresses: new Set<string>(),
+    networks,
+    ports: [nic],
+    findLiveTarget: () => liveTarget,
+    compileRules: () => ({ policy, forwards }),
     members: ['a', 'b'].map((name) =>
       buildMember(name, { status: { ovn: { chassis: `${name}-1`, uplinks: [] } } }),
     ),

@@ -125,7 +125,9 @@ describe('reconcilers/policy/acceptance', () => {
       const { reason = 'Accepted' } = await acceptance.run(
         draft,
         {
-          ...{ listNetworks: () => networks, listWithSameAddress: () => [], getZonePort: () => 8853 },
+          listNetworks: () => networks,
+          listWithSameAddress: () => [],
+          getZonePort: () => 8853,
           listClusterAddresses: () => [{ address: '192.0.2.2', port: 8443 }],
         },
         neverAborted,

@@ -8,7 +8,9 @@ import { buildCondition } from '../../../support/build-objects.ts';
 const at = (time: string): string => `2026-01-02T${time}:00Z`;
 const ms = (time: string): number => Date.parse(at(time));
 const build = (status: TransferStatus, name = 'web'): Transfer => ({
-  ...{ apiVersion: 'v', kind: 'Transfer', metadata: { name, creationTimestamp: at('01:00') } },
+  apiVersion: 'v',
+  kind: 'Transfer',
+  metadata: { name, creationTimestamp: at('01:00') },
   spec: { of: { kind: 'Instance', name }, request: 'now' },
   status: { request: 'now', ...status },
 });

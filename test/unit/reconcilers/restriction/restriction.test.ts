@@ -9,7 +9,9 @@ import { buildInstance } from '../../../support/build-objects.ts';
 import { buildHost, createPlacementWorld } from '../../../support/controllers/placement-world.ts';
 
 const restriction: Restriction = {
-  ...{ apiVersion, kind: 'Restriction', metadata: { namespace: 'default', name: 'default' } },
+  apiVersion,
+  kind: 'Restriction',
+  metadata: { namespace: 'default', name: 'default' },
   spec: { clusterGroups: ['blue'] },
 };
 const hosts = [
@@ -59,7 +61,11 @@ describe('reconcilers/restriction: cluster groups', () => {
       'none',
     );
     const { standby } = planStandby(web, {
-      ...{ findPlace, nowMs: Date.parse(copy.at), localPool: 'local', volumes: [], allowedGroups: ['blue'] },
+      findPlace,
+      nowMs: Date.parse(copy.at),
+      localPool: 'local',
+      volumes: [],
+      allowedGroups: ['blue'],
       listMembers: () => hosts,
       getMember: (name) => members.get(name),
     });

@@ -15,7 +15,9 @@ const build = (
   status: NonNullable<Snapshot['status']> = {},
   spec: Partial<Snapshot['spec']> = {},
 ): Draft<Snapshot> => ({
-  ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'Snapshot', status },
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'Snapshot',
+  status,
   metadata: { name: 'web.a', namespace: 'default', ...metadata },
   spec: { of: { kind: 'Instance', name: 'web' }, ...spec },
 });

@@ -9,7 +9,9 @@ const build = (
   spec: Partial<StorageVolume['spec']> = {},
   status: NonNullable<StorageVolume['status']> = {},
 ): Draft<StorageVolume> => ({
-  ...{ apiVersion: 'muster.dev/v1alpha1', kind: 'StorageVolume', status },
+  apiVersion: 'muster.dev/v1alpha1',
+  kind: 'StorageVolume',
+  status,
   metadata: { name: 'data', namespace: 'default' },
   spec: { pool: 'local', ...spec },
 });
@@ -21,7 +23,10 @@ const depsWith = (...members: readonly (string | undefined)[]) => ({
   findAnyMember: () => 'b',
   getMember: (name: string) => (name === 'z' ? undefined : buildMember(name)),
   pool: {
-    ...{ apiVersion: '', kind: '', metadata: { name: 'local' }, spec: { driver: 'dir' as const } },
+    apiVersion: '',
+    kind: '',
+    metadata: { name: 'local' },
+    spec: { driver: 'dir' as const },
     status: { members: ['a', 'b', 'c'].map((name) => ({ name, state: 'Created' as const })) },
   },
   sharedPool: undefined,

@@ -176,7 +176,10 @@ describe('reconcilers/transfer', () => {
 
   it('lists only the snapshots that people would miss', () => {
     const build = (name: string, { spec, status, ...metadata }: Differences<Snapshot> = {}): Snapshot => ({
-      ...{ apiVersion: 'v', kind: 'Snapshot', metadata: { name, ...metadata }, spec: { of, ...spec } },
+      apiVersion: 'v',
+      kind: 'Snapshot',
+      metadata: { name, ...metadata },
+      spec: { of, ...spec },
       status: status ?? { takenAt: 'then', conditions: [buildCondition('Ready')] },
     });
     const all = [

@@ -59,7 +59,9 @@ describe('scripts/demo', () => {
 
   it('is complete whatever the user’s own images and instances are like', () => {
     const wanted: DemoTargets = {
-      ...{ members: 1, voters: 1, replicas: 1 },
+      members: 1,
+      voters: 1,
+      replicas: 1,
       objects: { images: ['busybox'], instances: ['hello'] },
     };
     const hello = buildInstance('hello', { status: running });

@@ -11,7 +11,8 @@ import { FakeClock } from '../../../../support/fake-clock.ts';
 import { waitUntil } from '../../../../support/wait-until.ts';
 
 const noHeaders = deflateSync(Buffer.alloc(4), {
-  ...{ dictionary: headerDictionary, finishFlush: constants.Z_SYNC_FLUSH },
+  dictionary: headerDictionary,
+  finishFlush: constants.Z_SYNC_FLUSH,
 });
 const open = (id: number): Buffer => buildControl(controlTypes.openStream, id, 0, Buffer.alloc(2), noHeaders);
 

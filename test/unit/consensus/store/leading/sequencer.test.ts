@@ -22,7 +22,11 @@ class Bench {
   readonly counters = new StoreCounters();
   refusal: ConsensusError | undefined;
   readonly sequencer = new Sequencer({
-    ...{ clock: this.clock, log: this.log, state: this.state, leaseMs, counters: this.counters },
+    clock: this.clock,
+    log: this.log,
+    state: this.state,
+    leaseMs,
+    counters: this.counters,
     provenAtMs: this.clock.monotonicMs() - leaseMs,
     onCommitted: (batch) => this.published.push(batch.map(({ revision }) => revision)),
     onLost: (cause) => this.lost.push(cause),

@@ -4,7 +4,10 @@ import { StuckNode, type NodeSight } from '../../../../../src/consensus/store/le
 import { FakeClock } from '../../../../support/fake-clock.ts';
 
 const led: NodeSight = {
-  ...{ leaderId: '2', isFollowing: true, hasFailed: false, isDiskFull: false },
+  leaderId: '2',
+  isFollowing: true,
+  hasFailed: false,
+  isDiskFull: false,
   isSpare: () => false,
 };
 const deaf: NodeSight = { ...led, leaderId: undefined };

@@ -154,7 +154,9 @@ describe('consensus/store/leading/take-over', () => {
     const follower = new StoreState(() => 0);
     follower.apply(
       ['1', '2', '3'].map((text, index) => ({
-        ...{ revision: index + 1, transactionId: 'run.1', operations: [put('/a', text)] },
+        revision: index + 1,
+        transactionId: 'run.1',
+        operations: [put('/a', text)],
       })),
     );
     follower.compact(3);

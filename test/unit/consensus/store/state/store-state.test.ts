@@ -175,8 +175,10 @@ describe('consensus/store/state/store-state', () => {
     });
     const prefixes = fc.constantFrom('/', '/a', '/a/', '/c');
     const query = fc.record({
-      ...{ prefix: prefixes, after: fc.constantFrom('', '/a', '/a/1', '/b') },
-      ...{ limit: fc.integer({ min: 1, max: 4 }), back: fc.nat(12) },
+      prefix: prefixes,
+      after: fc.constantFrom('', '/a', '/a/1', '/b'),
+      limit: fc.integer({ min: 1, max: 4 }),
+      back: fc.nat(12),
     });
     fc.assert(
       fc.property(fc.array(operation, { minLength: 1, maxLength: 30 }), query, (list, asked) => {

@@ -83,14 +83,20 @@ describe('daemon/commands/cluster/member-edit', () => {
   it('tells a change of addresses from one of roles', () => {
     const moved = change(3, { address: '198.51.100.4:8443' });
     assert.deepEqual(evaluate(before, { members: moved }), {
-      ...{ kind: 'edited', members: moved, areAddressesChanged: true, areRolesChanged: false },
+      kind: 'edited',
+      members: moved,
+      areAddressesChanged: true,
+      areRolesChanged: false,
     });
     // As one member writes it for the others.
     const followed = evaluate(before, { members: moved.map(({ role: _, ...rest }) => rest) });
     assert.deepEqual(followed, evaluate(before, { members: moved }));
     const promoted = change(2, { role: 'voter' });
     assert.deepEqual(evaluate(before, { members: promoted }), {
-      ...{ kind: 'edited', members: promoted, areAddressesChanged: false, areRolesChanged: true },
+      kind: 'edited',
+      members: promoted,
+      areAddressesChanged: false,
+      areRolesChanged: true,
     });
   });
 

@@ -19,13 +19,11 @@ const split = (digit: string, metadata = 'lxd.tar.xz') => ({
 const products = {
   products: {
     'debian:13:amd64:default': {
-      ...{
-        aliases: 'debian/13,debian/trixie',
-        arch: 'amd64',
-        os: 'Debian',
-        release_title: '13',
-        variant: 'default',
-      },
+      aliases: 'debian/13,debian/trixie',
+      arch: 'amd64',
+      os: 'Debian',
+      release_title: '13',
+      variant: 'default',
       versions: {
         '20260901_0524': split('1'),
         '20260902_0524': split('2', 'incus.tar.xz'),
@@ -35,11 +33,13 @@ const products = {
     },
     'debian:13:arm64:default': { aliases: 'debian/13', arch: 'arm64', versions: { '20260904': split('5') } },
     'old:1:amd64:default': {
-      ...{ aliases: 'old', arch: 'amd64' },
+      aliases: 'old',
+      arch: 'amd64',
       versions: { '20200101': { items: { a: item('lxd_combined.tar.gz', { sha256: hex('6') }) } } },
     },
     'vm:1:amd64:default': {
-      ...{ aliases: 'vm', arch: 'amd64' },
+      aliases: 'vm',
+      arch: 'amd64',
       versions: { '20260904': { items: { a: item('lxd.tar.xz'), b: item('disk-kvm.img') } } },
     },
     broken: 7,
@@ -70,8 +70,11 @@ describe('hostagent/image/remote/simplestreams', () => {
 
   it('takes metadata and squashfs as one image', () => {
     assert.deepEqual(readProducts(products)[0], {
-      ...{ aliases: ['debian/13', 'debian/trixie'], architecture: 'amd64', version: '20260901_0524' },
-      ...{ description: 'Debian 13 default', digest: `sha256:${hex('1')}` },
+      aliases: ['debian/13', 'debian/trixie'],
+      architecture: 'amd64',
+      version: '20260901_0524',
+      description: 'Debian 13 default',
+      digest: `sha256:${hex('1')}`,
       files: [
         { path: 'a/lxd.tar.xz', sizeBytes: 10 },
         { path: 'a/squashfs', sizeBytes: 10 },

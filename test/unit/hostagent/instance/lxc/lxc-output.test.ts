@@ -79,7 +79,8 @@ describe('hostagent/instance/lxc parsers', () => {
     { name: 'one for all', mounts: unified, process: `0::${placed}\n`, want: ['/sys/fs/cgroup'] },
     {
       name: 'below a service, and with processes that have moved down',
-      ...{ mounts: unified, process: `0::/system.slice/musterd.service${placed}/init.scope\n` },
+      mounts: unified,
+      process: `0::/system.slice/musterd.service${placed}/init.scope\n`,
       want: ['/sys/fs/cgroup/system.slice/musterd.service'],
     },
     {
@@ -91,7 +92,8 @@ describe('hostagent/instance/lxc parsers', () => {
     {
       name: 'of a host that is a container itself',
       mounts: mountInfo('/docker/7f', '/sys/fs/cgroup', 'cgroup2', 'rw'),
-      ...{ process: `0::/docker/7f${placed}\n`, want: ['/sys/fs/cgroup'] },
+      process: `0::/docker/7f${placed}\n`,
+      want: ['/sys/fs/cgroup'],
     },
     { name: 'none', mounts: unified, process: '0::/muster/abc/default_web-2/payload\n', want: [] },
   ];

@@ -8,14 +8,22 @@ import {
 } from '../../../../../src/hostagent/instance/lxc/application/plan-launch.ts';
 
 const image = parseApplication({
-  ...{ Entrypoint: ['entry'], Cmd: ['serve'], User: 'web:logs', WorkingDir: 'srv' },
-  ...{ Env: ['PATH=/opt', 'A=b=c', 'B=image', 'broken'], StopSignal: 'quit' },
+  Entrypoint: ['entry'],
+  Cmd: ['serve'],
+  User: 'web:logs',
+  WorkingDir: 'srv',
+  Env: ['PATH=/opt', 'A=b=c', 'B=image', 'broken'],
+  StopSignal: 'quit',
 });
 const plain = { hostname: 'web', environment: { B: 'own' } };
 
 describe('hostagent/instance/lxc: planLaunch', () => {
   const usual: Launch = {
-    ...{ words: ['entry', 'serve'], directory: '/srv', user: 'web', group: 'logs', stopSignal: 3 },
+    words: ['entry', 'serve'],
+    directory: '/srv',
+    user: 'web',
+    group: 'logs',
+    stopSignal: 3,
     environment: { PATH: '/opt', HOSTNAME: 'web', A: 'b=c', B: 'own' },
   };
   const cases: readonly (readonly [InstanceApplication, Partial<Launch>])[] = [

@@ -16,7 +16,12 @@ const version1: MachineSpec = { hasSecureBoot: false };
 const version2: MachineSpec = { ...version1, version: 2 };
 const uid = '11111111-2222-3333-4444-555555555555';
 const spec: InstanceSpec = {
-  ...{ name: 'default_vm', uid, epoch: 1, hostname: 'vm', rootfs: '/r', environment: {} },
+  name: 'default_vm',
+  uid,
+  epoch: 1,
+  hostname: 'vm',
+  rootfs: '/r',
+  environment: {},
   limits: { cpuCount: 2 },
   devices: [{ type: 'nic', id: 'tap0', name: 'eth0', bridge: 'br0', hwaddr: '00:16:3e:00:00:01' }],
 };

@@ -11,9 +11,16 @@ const ipv4 = {
   dhcpExpirySeconds: 3_600,
 };
 const network: NetworkSpec = {
-  ...{ name: 'muster0', uid: 'n1', interface: 'muster0', hwaddr: '00:16:3e:00:00:01', mtu: 1_500, ipv4 },
+  name: 'muster0',
+  uid: 'n1',
+  interface: 'muster0',
+  hwaddr: '00:16:3e:00:00:01',
+  mtu: 1_500,
+  ipv4,
   ipv6: { address: 'fd42:5::1/64', hasNat: true, hasDhcp: true },
-  ...{ dns: { domain: 'muster', hasNames: true }, externalInterfaces: [], takenInterfaces: [] },
+  dns: { domain: 'muster', hasNames: true },
+  externalInterfaces: [],
+  takenInterfaces: [],
 };
 const noLeases = new Map<string, string>();
 
