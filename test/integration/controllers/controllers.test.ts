@@ -13,7 +13,8 @@ import {
 } from '../../../src/api/generated/resources.ts';
 import { nicHwaddr } from '../../../src/api/instance/device-names.ts';
 import type { Condition } from '../../../src/api/meta.ts';
-import { buildInstance, buildNetwork } from '../../support/build-objects.ts';
+import { instanceFinalizer } from '../../../src/api/names.ts';
+import { buildInstance, buildNetwork, neverAborted } from '../../support/build-objects.ts';
 import {
   createInstances,
   memberNames,
@@ -271,10 +272,18 @@ describe('controllers', function () {
   });
 
   it('keeps an instance until its member has let go of it', async () => {
+    const { resourceVersion: before } = await cluster.clusterApi.list(instances, {}, neverAborted);
     await createInstances(cluster, ['web']);
-    await waitUntil(async () => {
-      assert.equal((await placements()).join().length, 1);
-    });
+    // A watch sees every version, so the first with a member must have the finalizer.
+    for await (const event of cluster.clusterApi.watch(
+      instances,
+      { resourceVersion: before },
+      AbortSignal.timeout(10_000),
+    )) {
+      if (event.type !== 'MODIFIED' || event.object.status?.member === undefined) continue;
+      assert.deepEqual(event.object.metadata.finalizers, [instanceFinalizer]);
+      break;
+    }
     await cluster.delete(instances, 'web');
     await waitUntil(async () => {
       assert.match(

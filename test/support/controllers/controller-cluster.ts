@@ -66,7 +66,16 @@ export async function startControllerCluster(): Promise<ControllerCluster> {
   const endpoint = { server: api.url, ...api.adminTls };
   const clusterApi = createClusterApi(endpoint);
   const ended = new AbortController();
-  const options = { clusterApi, clock: systemClock, random: Math.random, logger: silentLogger };
+  // The controllers have their own identity, as in the daemon, because admission depends on it.
+  const connectInside = () =>
+    api.server.connectInside({ name: 'controller', groups: [controllersGroup, mastersGroup] });
+  const controllerApi = createClusterApi({ ...endpoint, connectInside });
+  const options = {
+    clusterApi: controllerApi,
+    clock: systemClock,
+    random: Math.random,
+    logger: silentLogger,
+  };
   const informers = createControllerInformers(options);
   const all = Object.values<Pick<Informer<KubernetesObject>, 'start'>>({ ...informers });
   for (const informer of all) informer.start(ended.signal);
@@ -104,10 +113,7 @@ export async function startControllerCluster(): Promise<ControllerCluster> {
       await clusterApi.create(resource, object, signal);
     },
     async createAsController(resource, object) {
-      const connectInside = () =>
-        api.server.connectInside({ name: 'controller', groups: [controllersGroup, mastersGroup] });
-      using own = createClusterApi({ server: api.url, ...api.adminTls, connectInside });
-      await own.create(resource, object, signal);
+      await controllerApi.create(resource, object, signal);
     },
     get: (resource, name) => clusterApi.get(resource, nameIn(resource, name), signal),
     async getRow(resource, name) {
@@ -130,6 +136,7 @@ export async function startControllerCluster(): Promise<ControllerCluster> {
     async close() {
       ended.abort();
       await running;
+      await controllerApi.close();
       await clusterApi.close();
       await client.close();
       await api.close();
