@@ -163,7 +163,7 @@ Muster serves the API on one thread, where the peer uses every CPU. With 64 clie
 the controllers' caches 10%, merging the applied fields 9%, admission 8%, garbage collection 6% and the audit log 3%.
 With one client, the thread is idle for about half of each call, while the commit passes through the helper processes to the disks of two members.
 The same steps then take two to three times the CPU time that they take in a batch, and a fifth of the thread's time goes to socket writes and the event loop.
-About half of the helpers' CPU time is spent in SQLite, which dqlite 1.11 opens again for each entry. dqlite's public API has no setting for that ([ADR 43](../adr/0043-use-only-public-api-of-dqlite.md)).`;
+A third of the helpers' CPU time is spent in SQLite, which dqlite 1.11 opens again for each entry. dqlite's public API has no setting for that ([ADR 43](../adr/0043-use-only-public-api-of-dqlite.md)).`;
 }
 
 function callTable(calls: readonly CallFigures[]): string {
