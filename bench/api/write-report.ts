@@ -159,6 +159,7 @@ The rates therefore show how fast writes are accepted, not how fast they are rec
 
 ${table}
 
+On this shared host, the ratios for Instances can differ by 15% from one run to the next, so a create with 64 clients does not always meet its target.
 Muster serves the API on one thread, where the peer uses every CPU. With 64 clients that thread is saturated, and the profile of an apply is flat: validation takes 10% of it,
 the controllers' caches 10%, merging the applied fields 9%, admission 8%, garbage collection 6% and the audit log 3%.
 With one client, the thread is idle for about half of each call, while the commit passes through the helper processes to the disks of two members.
