@@ -7,6 +7,7 @@ import type { Network } from '../../src/api/generated/network.ts';
 import { instances, members, networks } from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import type { Resource } from '../../src/api/resource.ts';
+import { mixedFamiliesFlag } from '../../src/hostagent/bgp/bgp-speaker.ts';
 import { buildObject, buildPlacedInstance, createSurroundings } from '../support/host/host-objects.ts';
 import { createTestHost, eventually, type TestAgent, type TestHost } from '../support/host/test-host.ts';
 
@@ -127,6 +128,7 @@ describe('smoke: BGP, against a router of FRR', function () {
       '--vty_socket',
       router.dataDir,
     ];
+    if (router.run('/usr/lib/frr/bgpd', '--help').includes(mixedFamiliesFlag)) words.push(mixedFamiliesFlag);
     execFileSync('nsenter', [`--net=/run/netns/${router.namespace}`, '/usr/lib/frr/bgpd', ...words], {
       stdio: 'ignore',
     });

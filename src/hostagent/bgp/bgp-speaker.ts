@@ -34,6 +34,11 @@ interface Told {
 }
 
 const bgpdProgram = '/usr/lib/frr/bgpd';
+/**
+ * Without zebra, bgpd knows no local IPv6 address for a session over IPv4. FRR 10 then closes the session unless it has this flag,
+ * which FRR 8 rejects. IPv6 prefixes go over such a session only with an explicit next hop.
+ */
+export const mixedFamiliesFlag = '--v6-with-v4-nexthop';
 const answerMs = 30_000;
 
 const maxBytes = 4 * 1024 ** 2;
@@ -124,9 +129,11 @@ export class BgpSpeaker {
       { program: 'install', args: ['-d', '-o', 'frr', '-g', 'frr', '-m', '700', directory] },
       signal,
     );
+    const help = await commands.run({ program: bgpdProgram, args: ['--help'] }, signal);
     const args = [
       ...[this.#service.mark, `--vty_socket=${directory}`, '--config_file=/dev/null', '--daemon'],
       ...['--no_zebra', '--no_kernel', '--bgp_port=0', '--vty_port=0', '--limit-fds=4096', '--log=syslog'],
+      ...(help.includes(mixedFamiliesFlag) ? [mixedFamiliesFlag] : []),
     ];
     await commands.run({ program: bgpdProgram, args }, signal);
     const process = await this.#find();
