@@ -2,6 +2,8 @@
 import { cp, link, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
+import { privilegeProbe } from '../../src/cli/doctor/probe-privileges.ts';
+import { root } from '../root.ts';
 import { formatSbom } from './format-sbom.ts';
 
 /** Fills `release` from a tree that is set up, and from the directory of `buildPrograms`. */
@@ -25,6 +27,8 @@ export async function stagePortableFiles(tree: string, release: string): Promise
   const whole = ['crds', 'manifests/default'].map((directory) => path.join(tree, directory));
   for (const file of [...app, ...page, ...whole])
     await cp(file, path.join(release, path.relative(tree, file)), { recursive: true });
+  // From this checkout, because `tree` may be an earlier release.
+  await cp(path.join(root, privilegeProbe), path.join(release, privilegeProbe));
 
   await mkdir(path.join(release, 'build/bin'));
   for (const launcher of ['build/bin/muster', 'build/bin/musterd']) {

@@ -4,6 +4,8 @@ import { bad, good, warning, type Finding } from './finding.ts';
 /** The facts read from this host. A field is undefined if it could not be read. */
 export interface HostReading {
   readonly isRoot: boolean;
+  /** What this process lacks to run containers. */
+  readonly missingPrivileges: readonly string[];
   /** The missing programs, each with its Debian package. */
   readonly missingPackages: readonly string[];
   /** Like `missingPackages`, for programs that only application containers need. */
@@ -37,10 +39,15 @@ export function evaluateHost(host: HostReading): readonly Finding[] {
   ];
 }
 
-function evaluateRights({ isRoot }: HostReading): Finding {
-  return isRoot
-    ? good('rights', 'running as root')
-    : warning('rights', 'not running as root: some checks are incomplete', 'run it as root');
+function evaluateRights({ isRoot, missingPrivileges }: HostReading): Finding {
+  // A user's own privileges say nothing about those of musterd.
+  if (!isRoot) return warning('rights', 'not running as root: some checks are incomplete', 'run it as root');
+  if (missingPrivileges.length === 0) return good('rights', 'running as root');
+  return bad(
+    'rights',
+    `running as root, but without ${missingPrivileges.join('; ')}`,
+    'run Muster on a host, in a VM or in a privileged container; in a checkout, "npm start -- --simulate" needs no privileges',
+  );
 }
 
 function evaluatePackages({ missingPackages }: HostReading): Finding {
@@ -55,7 +62,8 @@ function evaluateApplications({ missingForApplications }: HostReading): readonly
   return [warning('applications', `OCI images need: ${names}`, `apt-get install ${names}`)];
 }
 
-function evaluateContainers({ hasUserNamespaces, subordinateIds }: HostReading): Finding {
+function evaluateContainers(host: HostReading): Finding {
+  const { hasUserNamespaces, subordinateIds, isRoot, missingPrivileges } = host;
   if (!hasUserNamespaces) {
     const help = 'boot a kernel with CONFIG_USER_NS, and allow it: sysctl user.max_user_namespaces';
     return bad('containers', 'the kernel does not allow user namespaces, so no container can start', help);
@@ -68,6 +76,8 @@ function evaluateContainers({ hasUserNamespaces, subordinateIds }: HostReading):
       help,
     );
   }
+  if (isRoot && missingPrivileges.length > 0)
+    return bad('containers', 'root lacks the privileges to start a container', 'see "rights" above');
   return good('containers', 'user namespaces and subordinate IDs are available');
 }
 

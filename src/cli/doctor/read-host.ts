@@ -9,6 +9,7 @@ import { isThere } from '../../base/is-there.ts';
 import { findLxcfsDirectory } from '../../base/lxcfs.ts';
 import { makeDirectory } from '../../base/make-directory.ts';
 import type { HostReading } from './evaluate-host.ts';
+import { findMissingPrivileges } from './probe-privileges.ts';
 
 /** The programs and directories that a host needs, each with the Debian package that provides it. */
 const programs: readonly (readonly [string, string])[] = [
@@ -38,6 +39,7 @@ export async function readHost(dataDir: string): Promise<HostReading> {
   const exists = await isThere(dataDir, constants.R_OK);
   return {
     isRoot: process.getuid?.() === 0,
+    missingPrivileges: await findMissingPrivileges(),
     missingPackages: await findMissing(programs),
     missingForApplications: await findMissing(forApplications),
     hasUserNamespaces: await isThere('/proc/self/ns/user', constants.R_OK),

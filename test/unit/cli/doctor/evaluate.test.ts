@@ -13,6 +13,7 @@ import { buildCondition, buildInstance, buildMember } from '../../../support/bui
 
 const soundHost: HostReading = {
   isRoot: true,
+  missingPrivileges: [],
   missingPackages: [],
   missingForApplications: [],
   hasUserNamespaces: true,
